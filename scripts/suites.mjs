@@ -10,7 +10,7 @@ export const suites = {
   test: [
     `packages/{core,engine-*,testkit}/dist-test/**/!(${processes}|${schedules}).test.js`,
     `{packages/!(core|engine-*|testkit),examples/*}/dist-test/**/!(${processes}|${schedules}).test.js`,
-    'test/dist-test/!(interop|e2e|author|known-bugs|packaging|planted|simulation|install)/**/*.test.js',
+    'test/dist-test/!(interop|faults|e2e|author|known-bugs|packaging|planted|simulation|install)/**/*.test.js',
   ],
   simulation: [
     `packages/*/dist-test/**/@(${schedules}).test.js`,
@@ -28,15 +28,17 @@ export const suites = {
     'test/dist-test/interop/@(interop|knet|knet-tools|mixed-ring).test.js',
     'test/dist-test/interop/!(interop|knet|knet-tools|mixed-ring).test.js',
   ],
+  faults: ['test/dist-test/faults/*.test.js'],
   install: ['test/dist-test/install/**/*.test.js'],
 };
 
-const { simulation, e2e, interop } = suites;
+const { simulation, e2e, interop, faults } = suites;
 const [tutorial, rings, daemons, users, packaging, author] = e2e;
 const [mixedRings, programs] = interop;
 
 /** Those of `npm run test:slow`. The tests of programs and rings mostly wait, so they run while others compute, and short suites come last. */
 export const slow = [
   ...simulation,
+  ...faults,
   ...[programs, daemons, mixedRings, author, users, tutorial, rings, packaging],
 ];

@@ -1,8 +1,6 @@
-import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { checkRecorded } from '@coterie/testkit';
 import { check } from './checker.js';
 import { corosyncConf } from './corosync-conf.js';
@@ -11,6 +9,7 @@ import { encryption, newKey, writeKey } from './keys.js';
 import type { Network } from './network.js';
 import { ClusterNode, CoterieNode, RealNode, project } from './nodes.js';
 import type { TrafficClient } from './traffic-client.js';
+import { trafficProgram } from './traffic-program.js';
 import { until } from './until.js';
 
 const CONF = 'corosync.conf';
@@ -53,9 +52,6 @@ export interface ClusterPlan {
   readonly sections?: string;
 }
 
-/** The C client, which is compiled once for this process. */
-let trafficProgram: string | undefined;
-
 /** A ring of daemons on a separate network, with a traffic client for each. */
 export class Cluster {
   readonly nodes: ClusterNode[];
@@ -90,7 +86,6 @@ export class Cluster {
 
   /** @param hosts a network with at least as many hosts as the plan has nodes */
   static create(plan: ClusterPlan, hosts: Network): Cluster {
-    if (plan.nodes.includes('corosync') || plan.library) trafficProgram ??= compileTraffic();
     return new Cluster(plan, hosts, mkdtempSync(join(tmpdir(), 'coterie-ring-of-daemons-')));
   }
 
@@ -242,8 +237,8 @@ export class Cluster {
     const installed = { node, project: plan.project?.(id) ?? project, cpg: plan.cpg };
     const place = { id, hosts, folder, configuration, own: plan.own ?? {}, slowness, ...installed };
     return kind === 'corosync'
-      ? new RealNode(place, trafficProgram!)
-      : new CoterieNode(place, plan.library && trafficProgram);
+      ? new RealNode(place, trafficProgram())
+      : new CoterieNode(place, plan.library && trafficProgram());
   }
 
   private mustBeSound(): void {
@@ -315,12 +310,4 @@ async function disagreementOfGroups(
   }));
   const other = known.find(({ processes }) => processes !== expected.join());
   return other && `node ${other.id} knows the processes ${other.processes} instead of ${expected.join()}`;
-}
-
-function compileTraffic(): string {
-  const source = fileURLToPath(new URL('../../clients/cpg-traffic.c', import.meta.url));
-  const program = join(mkdtempSync(join(tmpdir(), 'coterie-clients-')), 'cpg-traffic');
-  execFileSync('gcc', ['-O1', '-Wall', '-o', program, source, '-lcpg', '-lquorum']);
-  process.once('exit', () => rmSync(join(program, '..'), { recursive: true, force: true }));
-  return program;
 }
