@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
+import { makeFolderSync } from '@coterie/sdk/internal';
 import { installCommand } from './install-command.js';
 import { writeKey } from './key-file.js';
 import { KEY, decide, type Project, type Wishes } from './project.js';
@@ -40,7 +41,7 @@ export function generate(choices: Choices, from: string): Generated {
   }
   if (!choices.dryRun) {
     for (const { path, text } of files) {
-      mkdirSync(dirname(join(directory, path)), { recursive: true });
+      makeFolderSync(dirname(join(directory, path)));
       // Files that have appeared in the meantime are not overwritten.
       writeFileSync(join(directory, path), text, { flag: 'wx' });
     }

@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { closeSync, fsyncSync, mkdirSync, openSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, fsyncSync, openSync, rmSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
+import { makeFolderSync } from '@coterie/sdk/internal';
 import './errors.js';
 
 /** The size in bytes of a key, as in corosync-keygen. */
@@ -28,7 +29,7 @@ export function writeKey(file: string, size = KEY_SIZE): void {
 
 function create(file: string): number {
   try {
-    mkdirSync(dirname(file), { recursive: true });
+    makeFolderSync(dirname(file));
   } catch (error) {
     throw refused(file, error);
   }

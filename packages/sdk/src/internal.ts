@@ -1,2 +1,3 @@
 /** For the other packages of this project, and for its build. These exports are not public. */
+export { makeFolder, makeFolderSync } from './make-folder.js';
 export { schemaKey, validatorOf } from './schema-validators.js';

@@ -4,7 +4,6 @@ import {
   constants,
   copyFileSync,
   existsSync,
-  mkdirSync,
   mkdtempSync,
   readFileSync,
   rmSync,
@@ -15,6 +14,7 @@ import { basename, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { CoterieError } from '@coterie/sdk';
 import { Args, Flags } from '@oclif/core';
+import { makeFolderSync } from '@coterie/sdk/internal';
 import { DaemonCommand } from '../command.js';
 import { configurationOf } from '../doctor/configuration-file.js';
 import { historyFilesAt, stateDir, stateFolders } from '../history/source.js';
@@ -120,7 +120,7 @@ async function pack(file: string, parts: Readonly<Record<string, string>>): Prom
   const work = mkdtempSync(join(tmpdir(), 'coterie-report-'));
   try {
     const folder = join(work, FOLDER);
-    mkdirSync(join(folder, 'history'), { recursive: true });
+    makeFolderSync(join(folder, 'history'));
     for (const [name, text] of Object.entries(parts)) writeFileSync(join(folder, name), text);
     const packed = join(work, 'report');
     await run('tar', ['-czf', packed, '-C', work, FOLDER]);

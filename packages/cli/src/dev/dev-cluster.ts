@@ -1,7 +1,8 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { writeKey } from 'create-coterie';
+import { makeFolderSync } from '@coterie/sdk/internal';
 import { corosyncConf } from './corosync-conf.js';
 import { NodeProcess, type NodePlace } from './node-process.js';
 import { claim, workFolder } from './running-cluster.js';
@@ -68,7 +69,7 @@ export class DevCluster {
       throw error;
     }
     for (const { log } of places) {
-      mkdirSync(join(log, '..'), { recursive: true });
+      makeFolderSync(join(log, '..'));
       rmSync(log, { force: true });
     }
     const key = encrypt ? join(work, 'authkey') : undefined;

@@ -1,7 +1,8 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
+import { makeFolderSync } from '@coterie/sdk/internal';
 
 const END_WITH_PARENT = new URL('./end-with-parent.js', import.meta.url).href;
 
@@ -40,8 +41,8 @@ export class NodeProcess {
 
   start(): void {
     const { nodeId, runDir, stateDir, log } = this.place;
-    mkdirSync(runDir, { recursive: true, mode: 0o700 });
-    mkdirSync(stateDir, { recursive: true, mode: 0o700 });
+    makeFolderSync(runDir, 0o700);
+    makeFolderSync(stateDir, 0o700);
     const out = openSync(log, 'a');
     const options = ['-f', '-c', this.configuration, '--node', `${nodeId}`];
     options.push('--run-dir', runDir, '--state-dir', stateDir);

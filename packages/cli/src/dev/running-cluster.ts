@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
+import { makeFolderSync } from '@coterie/sdk/internal';
 
 /** A running development cluster, as its file `cluster.json` describes it to other commands. */
 export interface RunningCluster {
@@ -51,7 +52,7 @@ export function claim(project: string, cluster: RunningCluster): () => void {
   }
   if (left) rmSync(left.runs, { recursive: true, force: true });
   rmSync(path, { force: true });
-  mkdirSync(dirname(path), { recursive: true });
+  makeFolderSync(dirname(path));
   try {
     writeFileSync(path, `${JSON.stringify(cluster, undefined, 2)}\n`, { flag: 'wx' });
   } catch (cause) {

@@ -8,6 +8,7 @@ import type { PluginPlan } from '../plugins/plan.js';
 import type { CommandLine } from './command-line.js';
 import { readConfiguration } from './installation.js';
 import type { Logging } from './logging.js';
+import { logFileProblems } from './places.js';
 import { protectionOf } from './protection.js';
 
 /** The corosync.conf of a running daemon. */
@@ -38,6 +39,11 @@ export class DaemonConfigurationFile implements ConfigurationFile {
     const { configuration } = reload;
     const protection = challenge === undefined ? undefined : protectionOf(configuration, challenge);
     configuration.key?.wipe();
+    // A log file that is in use stays, even if its disk has failed since.
+    const { toLogfile, logfile } = this.configuration.logging;
+    const moved = !toLogfile || logfile !== configuration.logging.logfile;
+    const errors = moved ? logFileProblems(configuration).map(formatProblem) : [];
+    if (errors.length > 0) return { ...report, changed: [], errors };
     return protection === undefined ? report : { ...report, protection };
   }
 
@@ -56,7 +62,12 @@ export class DaemonConfigurationFile implements ConfigurationFile {
   }
 
   private async readAndApply(): Promise<ReloadReport> {
-    this.reopenLogs();
+    try {
+      this.reopenLogs();
+    } catch (error) {
+      // The new configuration may name a better file.
+      this.log.warn((error as Error).message);
+    }
     const { reload, report } = await this.read();
     for (const warning of report.warnings) this.log.warn(warning);
     for (const error of report.errors) this.log.error(error);

@@ -50,7 +50,9 @@ export async function main(args: readonly string[], program: string): Promise<nu
     const { configuration, plan } = await check(line);
     if (line.action === 'test') {
       const { plugins } = await load(plan);
-      refuse(await rehearse(configuration, plugins, line.stateDir));
+      const problems = await rehearse(configuration, plugins, line);
+      refuse(problems);
+      for (const warning of problems) await complain(formatProblem(warning), line);
       return print(`${line.config}: no errors`);
     }
     const daemon = new Daemon(line, configuration, plan);
@@ -71,9 +73,9 @@ class Refused extends Error {
   }
 }
 
-/** @throws Refused if there are problems */
+/** @throws Refused if a problem is an error */
 function refuse(problems: readonly Problem[]): void {
-  const [first] = problems;
+  const first = problems.find(({ severity }) => severity === 'error');
   if (first === undefined) return;
   throw new Refused(exitCodeOf(new CoterieError(first.code as ErrorCode, '')), problems.map(formatProblem));
 }

@@ -1,7 +1,6 @@
 import {
   closeSync,
   fsyncSync,
-  mkdirSync,
   openSync,
   readFileSync,
   renameSync,
@@ -11,6 +10,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { CoterieError, type Storage } from '@coterie/sdk';
+import { makeFolderSync } from '@coterie/sdk/internal';
 import { KeptFile } from './kept-file.js';
 import { SECTOR } from './sector.js';
 
@@ -24,7 +24,7 @@ export class FileStorage implements Storage {
   /** Makes the folder if it does not exist. @throws CoterieError COTERIE_E_STATE_WRITE */
   constructor(private readonly folder: string) {
     try {
-      mkdirSync(folder, { recursive: true, mode: 0o700 });
+      makeFolderSync(folder, 0o700);
     } catch (cause) {
       throw new CoterieError(
         'COTERIE_E_STATE_WRITE',

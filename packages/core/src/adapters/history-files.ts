@@ -1,6 +1,7 @@
-import { appendFile, mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
+import { appendFile, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, KeptLines, LinePage, LinesWanted, Logger } from '@coterie/sdk';
+import { makeFolder } from '@coterie/sdk/internal';
 import { HistoryPages } from '../history/pages.js';
 import { recordLine } from '../history/record.js';
 import type { HistoryStore } from '../history/recorder.js';
@@ -103,7 +104,7 @@ export class HistoryFiles implements HistoryStore, KeptLines {
   }
 
   private async newest(): Promise<{ number: number; size: number }> {
-    await mkdir(this.folder, { recursive: true, mode: 0o700 });
+    await makeFolder(this.folder, 0o700);
     const numbers = historyFiles(await readdir(this.folder));
     const number = numbers.at(-1) ?? 1;
     // A daemon that was killed may not have got this far.

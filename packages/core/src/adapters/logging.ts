@@ -1,6 +1,6 @@
-import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { CoterieError, type Logger } from '@coterie/sdk';
+import { makeFolderSync } from '@coterie/sdk/internal';
 import type { LoggingSettings, LogLevel, SubsystemLogging } from '../config/configuration.js';
 import type { Logs } from '../observe/logs.js';
 import { RecentLines } from '../observe/recent-lines.js';
@@ -254,7 +254,7 @@ class Subsystem implements Logger {
 
 function makeFolder(path: string): void {
   try {
-    mkdirSync(path, { recursive: true });
+    makeFolderSync(path);
   } catch (error) {
     if (!isOfDisk(error)) throw error;
   }

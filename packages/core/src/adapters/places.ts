@@ -1,54 +1,70 @@
-import { statSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { join, resolve } from 'node:path';
+import { SOCKET_NAME, defaultRunDir } from '@coterie/sdk/client';
 import type { Configuration, Problem } from '../config/configuration.js';
+import { defaultStateDir, type CommandLine } from './command-line.js';
+import { HISTORY_FOLDER } from './history-files.js';
+import { LONGEST_PATH } from './unix-listener.js';
+import { obstacleToFile, obstacleToFolder, type Obstacle } from './writable.js';
+
+/** The paths of the command line. */
+export type Places = Pick<CommandLine, 'stateDir' | 'runDir' | 'trace'>;
 
 /**
- * Finds out whether the daemon can make the files and folders that the configuration names.
- * @param stateDir the state folder of the command line, which replaces that of the file
+ * Finds out whether the daemon can write its files and folders.
+ * @param places undefined: only the paths that the configuration names
  */
-export function placeProblems(
-  { logging, system, file, lineOf }: Configuration,
-  stateDir: string | undefined,
-): readonly Problem[] {
-  const problems: Problem[] = [];
-  const report = (code: Problem['code'], setting: string, message: string): void =>
-    void problems.push({ code, severity: 'error', file, line: lineOf(setting), message: `${message}.` });
-  const { toLogfile, logfile } = logging;
-  const log = toLogfile && logfile !== undefined ? obstacleToFile(logfile) : undefined;
-  if (log !== undefined)
-    report('COTERIE_E_LOG_FILE', 'logging.logfile', `cannot write the log file ${logfile}: ${log}`);
-  const state = stateDir === undefined && system.stateDir !== undefined && obstacleToFolder(system.stateDir);
-  if (state)
-    report(
-      'COTERIE_E_STATE_WRITE',
-      'system.state_dir',
-      `cannot use the state folder ${system.stateDir}: ${state}`,
-    );
-  return problems;
+export function placeProblems(configuration: Configuration, places?: Places): readonly Problem[] {
+  return [
+    ...logFileProblems(configuration),
+    ...stateProblems(configuration, places),
+    ...(places === undefined ? [] : runProblems(configuration.file, places.runDir)),
+    ...(places?.trace === undefined ? [] : traceProblems(configuration.file, places.trace)),
+  ];
 }
 
-function obstacleToFile(path: string): string | undefined {
-  const found = look(path);
-  if (found === 'folder') return 'it is a folder';
-  return found === 'file' ? undefined : found === 'nothing' ? obstacleToFolder(dirname(path)) : found.reason;
+export function logFileProblems({ logging: { toLogfile, logfile }, file, lineOf }: Configuration): Problem[] {
+  if (!toLogfile || logfile === undefined) return [];
+  const where = { code: 'COTERIE_E_LOG_FILE', file, line: lineOf('logging.logfile') };
+  return problems(where, `cannot write the log file ${logfile}`, obstacleToFile(logfile, true));
 }
 
-/** The daemon makes folders that are not there. */
-function obstacleToFolder(path: string): string | undefined {
-  const found = look(path);
-  if (found === 'folder') return undefined;
-  if (found === 'file') return `${path} is not a folder`;
-  return found === 'nothing' ? obstacleToFolder(dirname(path)) : found.reason;
+function stateProblems({ system, file, lineOf }: Configuration, places: Places | undefined): Problem[] {
+  const named = places?.stateDir ?? system.stateDir;
+  if (named === undefined && places === undefined) return [];
+  const folder = named ?? defaultStateDir();
+  const line = places?.stateDir === undefined && named !== undefined ? lineOf('system.state_dir') : 0;
+  const where = { code: 'COTERIE_E_STATE_WRITE', file, line };
+  const obstacle = obstacleToFolder(folder);
+  if (obstacle !== undefined)
+    return problems(where, `cannot use the state folder ${folder}`, obstacle, named !== undefined);
+  // The daemon runs without a history.
+  const history = join(folder, HISTORY_FOLDER);
+  return problems(where, `cannot keep the history in ${history}`, obstacleToFolder(history), false);
 }
 
-function look(path: string): 'folder' | 'file' | 'nothing' | { readonly reason: string | undefined } {
-  if (path === '') return { reason: 'the path is empty' };
-  try {
-    return statSync(path).isDirectory() ? 'folder' : 'file';
-  } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'ENOTDIR') return 'nothing';
-    // The daemon may have more rights than the user who checks its file.
-    return { reason: code === 'EACCES' ? undefined : message };
-  }
+function runProblems(file: string, runDir: string): Problem[] {
+  const socket = join(runDir, SOCKET_NAME);
+  const obstacle =
+    Buffer.byteLength(socket) > LONGEST_PATH
+      ? { reason: `the path is over ${LONGEST_PATH} bytes long`, certain: true }
+      : obstacleToFolder(runDir);
+  const where = { code: 'COTERIE_E_IPC_SOCKET', file, line: 0 };
+  return problems(where, `cannot listen on ${socket}`, obstacle, runDir !== resolve(defaultRunDir()));
+}
+
+function traceProblems(file: string, trace: string): Problem[] {
+  const where = { code: 'COTERIE_E_TRACE_FILE', file, line: 0 };
+  return problems(where, `cannot write the trace ${trace}`, obstacleToFile(trace, false));
+}
+
+/** @param fatal false: a warning. So it is for a default folder, which a service manager may provide at the start. */
+function problems(
+  where: Pick<Problem, 'code' | 'file' | 'line'>,
+  what: string,
+  obstacle: Obstacle | undefined,
+  fatal = true,
+): Problem[] {
+  if (obstacle === undefined) return [];
+  const severity = fatal && obstacle.certain ? 'error' : 'warning';
+  return [{ ...where, severity, message: `${what}: ${obstacle.reason}.` }];
 }

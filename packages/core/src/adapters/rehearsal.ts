@@ -6,7 +6,7 @@ import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import { SharedFolders } from './client-files.js';
 import { systemClock } from './clock.js';
 import { SystemHttpListener } from './http-listener.js';
-import { placeProblems } from './places.js';
+import { placeProblems, type Places } from './places.js';
 import { systemProcesses } from './processes.js';
 import { systemRandom } from './random.js';
 import { SystemTimers } from './timers.js';
@@ -24,13 +24,13 @@ const silent: Logger = {
 /**
  * Builds everything that the daemon would run, and starts nothing. This finds the problems that only the code of
  * plugins knows.
- * @param stateDir the state folder of the command line
+ * @param places the paths of the command line
  * @throws CoterieError for the first part that cannot be built
  */
 export async function rehearse(
   configuration: Configuration,
   plugins: readonly LoadedPlugin[],
-  stateDir?: string,
+  places?: Places,
 ): Promise<readonly Problem[]> {
   const timers = new SystemTimers(systemClock);
   const executive = new Executive(await settleNetmtu(configuration, plugins, timers), plugins, {
@@ -47,5 +47,5 @@ export async function rehearse(
     listener: undefined,
     uid: -1,
   });
-  return [...placeProblems(configuration, stateDir), ...executive.check()];
+  return [...placeProblems(configuration, places), ...executive.check()];
 }

@@ -1,15 +1,16 @@
-import { chmodSync, lstatSync, mkdirSync, rmSync } from 'node:fs';
+import { chmodSync, lstatSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { CoterieError, type Peer, type PeerCredentials } from '@coterie/sdk';
 import type { StreamSocket } from '@coterie/sdk/client';
+import { makeFolderSync } from '@coterie/sdk/internal';
 import type { ByteStream, ByteStreamEvents, StreamListener } from '../ipc/stream.js';
 
 /** More than the router accepts, so that it can tell the others why it refuses them. */
 const MAX_SOCKETS = 1024 + 128;
 
 /** The address of a Unix socket has room for so many bytes. The system would cut a longer path without an error. */
-const LONGEST_PATH = 107;
+export const LONGEST_PATH = 107;
 
 /** Without this information the permissions of the socket decide. */
 const UNKNOWN_PEER = { pid: -1, uid: -1, gid: -1 };
@@ -33,7 +34,7 @@ export class UnixListener implements StreamListener {
     try {
       if (Buffer.byteLength(this.path) > LONGEST_PATH)
         throw new Error(`the path is over ${LONGEST_PATH} bytes long`);
-      mkdirSync(dirname(this.path), { recursive: true });
+      makeFolderSync(dirname(this.path));
       await makeWay(this.path);
       this.server = await listen(this.path, (socket) =>
         serve(socket, credentials?.available ? peerOf(socket, credentials) : UNKNOWN_PEER, accepted),
