@@ -1,4 +1,5 @@
 import type { AgreedTime } from '@coterie/sdk';
+import { MinHeap } from './min-heap.js';
 
 /** Milliseconds: what ends within the same ones ends together, at their end. */
 const GRAIN = 50;
@@ -7,6 +8,8 @@ const GRAIN = 50;
 export class Deadlines<T> {
   /** By the time at which they end. */
   private readonly groups = new Map<number, Set<T>>();
+  /** The keys of {@link groups}, and some that it no longer has. */
+  private times = new MinHeap();
 
   /** @param end is called for each thing whose time has come, at the same place in the order on all members */
   constructor(
@@ -22,7 +25,11 @@ export class Deadlines<T> {
     const at = rounded(until);
     const group = this.groups.get(at);
     if (group !== undefined) group.add(item);
-    else this.groups.set(at, new Set([item]));
+    else {
+      if (this.times.size > 2 * this.groups.size) this.times = new MinHeap(this.groups.keys());
+      this.groups.set(at, new Set([item]));
+      this.times.push(at);
+    }
     this.time.wait(at);
   }
 
@@ -34,19 +41,20 @@ export class Deadlines<T> {
 
   clear(): void {
     this.groups.clear();
+    this.times = new MinHeap();
   }
 
   private tick(): void {
     const over: Set<T>[] = [];
-    let next = Infinity;
-    for (const [at, group] of this.groups) {
-      if (at > this.time.now) next = Math.min(next, at);
-      else {
-        over.push(group);
-        this.groups.delete(at);
-      }
+    const { times, groups, time } = this;
+    for (; times.size > 0; times.pop()) {
+      const group = groups.get(times.min);
+      if (group === undefined) continue;
+      if (times.min > time.now) break;
+      over.push(group);
+      groups.delete(times.min);
     }
-    if (next < Infinity) this.time.wait(next);
+    if (times.size > 0) time.wait(times.min);
     for (const group of over) for (const item of group) this.end(item);
   }
 }

@@ -22,15 +22,25 @@ import {
   type Session,
   type Synchroniser,
 } from '@coterie/sdk';
+import { Followers } from './followers.js';
 import { Lists } from './lists.js';
 import * as ring from './ring-messages.js';
 import { RingMessage } from './ring-messages.js';
-import { StateEntry, type TableRecord } from './state-entry.js';
-import type { Table } from './table.js';
+import { StateEntry, text } from './state-entry.js';
+import { TABLE_SIZE, type Table, type TableHead } from './table.js';
 import { Tables } from './tables.js';
 import { Uploads } from './uploads.js';
 import * as wire from './wire.js';
-import { CheckpointsRequest, MAX_KEY, MAX_NAME, MAX_PIECE, NEVER, SERVICE, WriteFlag } from './wire.js';
+import {
+  CheckpointsRequest,
+  MAX_KEY,
+  MAX_NAME,
+  MAX_PIECE,
+  MAX_VALUE,
+  NEVER,
+  SERVICE,
+  WriteFlag,
+} from './wire.js';
 
 const MIB = 1024 * 1024;
 const NO_QUORUM: RingId = { sequence: 0, representative: 0 };
@@ -49,6 +59,7 @@ type Accepted = Readonly<{ session: Session; accepted: RingId }>;
 export class CheckpointsEngine implements Engine {
   readonly tables: Tables;
   private readonly uploads = new Uploads();
+  private readonly followers = new Followers();
   /** False: this node is still getting the tables of the other members. */
   private complete = true;
   readonly sync: Synchroniser;
@@ -67,10 +78,11 @@ export class CheckpointsEngine implements Engine {
       () => cluster.view.ring,
       (record) => this.retain(record),
     );
-    sessions.onEnd((ended) => {
-      this.tables.end(ended);
-      this.uploads.end(ended);
+    sessions.onEnd((ended, only) => {
+      this.tables.end(ended, only);
+      this.uploads.end(ended, only);
     });
+    cluster.onQuorum(() => this.followers.tell(this.stale));
     this.sync = replicateEntries(StateEntry, {
       entries: () => this.tables.entries(),
       clear: () => {
@@ -93,6 +105,7 @@ export class CheckpointsEngine implements Engine {
 
   onDisconnect(client: Client): void {
     (client.state as Program | undefined)?.lists.endAll();
+    this.followers.delete(client);
   }
 
   @Request(CheckpointsRequest.open, wire.Open, { flowControl: true })
@@ -102,6 +115,8 @@ export class CheckpointsEngine implements Engine {
     // Others may have this table. A session that began here would end when this node meets them.
     if (!quorate && !this.tables.has(name)) return client.respond(CheckpointsRequest.open, CsError.TRY_AGAIN);
     const create = flags & wire.OpenFlag.create;
+    if (create !== 0 && !this.tables.has(name) && !this.fits(TABLE_SIZE))
+      return client.respond(CheckpointsRequest.open, CsError.NO_SPACE);
     const accepted = quorate ? view.ring : NO_QUORUM;
     const message = { session: this.sessions.of(client), accepted, limits, keepFor, create, name };
     this.send(client, CheckpointsRequest.open, RingMessage.open, ring.OpenMessage, message);
@@ -187,14 +202,15 @@ export class CheckpointsEngine implements Engine {
 
   @Request(CheckpointsRequest.write, wire.Write, { flowControl: true })
   write(request: Infer<typeof wire.Write>, client: Client): void {
-    const { key, data, expires } = request;
+    const { key, data, expires, offset, flags } = request;
     const refuse = (error: CsError) => client.respond(CheckpointsRequest.write, error);
-    if (this.openTable(client, CheckpointsRequest.write, request.table) === undefined) return;
-    if (key.length > MAX_KEY) return refuse(CsError.NAME_TOO_LONG);
+    const table = this.openTable(client, CheckpointsRequest.write, request.table);
+    if (table === undefined) return;
     if (data.length > MAX_PIECE) return refuse(CsError.TOO_BIG);
-    const { tables, uploads, config } = this;
-    if (tables.usage.bytes + uploads.size + data.length > config.section.memory * MIB)
-      return refuse(CsError.NO_SPACE);
+    const size = offset + data.length;
+    const discards = (flags & WriteFlag.more) !== 0 && size === 0 && key.length <= MAX_KEY;
+    const refusal = discards ? undefined : this.refusal(client, table, key, size);
+    if (refusal !== undefined) return refuse(refusal);
     const message = this.accept(client, CheckpointsRequest.write);
     if (message === undefined) return;
     const times = { until: this.until(expires), updated: Math.max(0, this.clock.wall()) };
@@ -220,8 +236,23 @@ export class CheckpointsEngine implements Engine {
     if (data === undefined) return respond(CsError.TRY_AGAIN);
     const result = this.tables.write(message, data);
     if (client === undefined) return;
-    if (typeof result === 'number' || (flags & WriteFlag.soon) !== 0) respond(result);
+    if (typeof result === 'number') this.answer(session, CheckpointsRequest.write, result, flags);
+    else if ((flags & WriteFlag.soon) !== 0) respond(result);
     else this.whenStable(client, CheckpointsRequest.write, () => respond(result));
+  }
+
+  @Request(CheckpointsRequest.room, wire.Room, { readOnly: true })
+  room({ table, size, key }: Infer<typeof wire.Room>, client: Client): void {
+    const found = this.openTable(client, CheckpointsRequest.room, table);
+    if (found === undefined) return;
+    const refusal = this.refusal(client, found, key, size) ?? found.refusal(text(key), size);
+    client.respond(CheckpointsRequest.room, refusal ?? CsError.OK);
+  }
+
+  @Request(CheckpointsRequest.follow, empty, { readOnly: true })
+  follow(_: undefined, client: Client): void {
+    this.followers.add(client, this.stale);
+    client.respond(CheckpointsRequest.follow, CsError.OK);
   }
 
   @Request(CheckpointsRequest.read, wire.Read, { readOnly: true })
@@ -308,8 +339,32 @@ export class CheckpointsEngine implements Engine {
     this.tables.retain(table, closed, until);
   }
 
+  /** True: another part of the cluster may have changed the tables. */
+  private get stale(): boolean {
+    return !this.cluster.quorate;
+  }
+
+  /**
+   * Why this node does not take a value of this size. Only the node of the program asks, before it sends anything, so members
+   * with different limits cannot diverge.
+   */
+  private refusal(client: Client, table: Table, key: Uint8Array, size: number): CsError | undefined {
+    if (key.length > MAX_KEY) return CsError.NAME_TOO_LONG;
+    if (size > Math.min(MAX_VALUE, table.record.limits.valueSize || Infinity)) return CsError.TOO_BIG;
+    const uploaded = this.uploads.size === 0 ? 0 : this.uploads.sizeOf(this.sessions.of(client));
+    return this.fits(table.growth(text(key), size), uploaded) ? undefined : CsError.NO_SPACE;
+  }
+
+  /** What needs no more memory fits even above the limit. `uploaded` bytes of the uploads do not count. */
+  private fits(growth: number, uploaded = 0): boolean {
+    const { tables, uploads, config } = this;
+    return (
+      growth <= 0 || tables.usage.bytes + uploads.size - uploaded + growth <= config.section.memory * MIB
+    );
+  }
+
   /** Every member says when the table ends, and the first one counts: each of them may fail now. */
-  private retain({ id: table, closed, keepFor }: TableRecord): void {
+  private retain({ id: table, closed, keepFor }: TableHead): void {
     if (!this.complete) return;
     const until = this.time.after(keepFor);
     this.outbox.send(RingMessage.retain, ring.RetainMessage, { table, closed, until });
@@ -345,13 +400,20 @@ export class CheckpointsEngine implements Engine {
     const client = this.sessions.client(session);
     if (client === undefined) return;
     const respond = () => client.respond(request, result);
-    if (result !== CsError.OK || (flags & WriteFlag.soon) !== 0) respond();
-    else this.whenStable(client, request, respond);
+    if (result === CsError.TRY_AGAIN || (flags & WriteFlag.soon) !== 0) respond();
+    // A refusal, such as a conflict, reveals earlier changes. It is true only if these cannot be lost any more.
+    else
+      this.whenStable(client, request, respond, result === CsError.OK ? CsError.TIMEOUT : CsError.TRY_AGAIN);
   }
 
-  /** Calls `respond` when the change cannot be lost any more. */
-  private whenStable(client: Client, request: number, respond: () => void): void {
-    this.stability.reached((stable) => (stable ? respond() : client.respond(request, CsError.TIMEOUT)));
+  /** Calls `respond` when the change cannot be lost any more. Answers with `unstable` if that stays uncertain. */
+  private whenStable(
+    client: Client,
+    request: number,
+    respond: () => void,
+    unstable: CsError = CsError.TIMEOUT,
+  ): void {
+    this.stability.reached((stable) => (stable ? respond() : client.respond(request, unstable)));
   }
 }
 

@@ -4,6 +4,8 @@ import { ANY_VERSION, MAX_VALUE } from './wire.js';
 
 /** Bytes that an entry takes besides its key and value, about. */
 const ENTRY_SIZE = 300;
+/** Bytes that an empty table takes with its name, about. */
+export const TABLE_SIZE = 1024;
 
 /** Bytes that all tables take in memory, about. */
 export interface Usage {
@@ -13,23 +15,34 @@ export interface Usage {
 /** Hears of each change of a table. `section` is undefined if the key is gone. */
 export type Watcher = (key: string, section: Section | undefined) => void;
 
+/** What is known of a table besides its entries and who has it open. */
+export type TableHead = Omit<TableRecord, 'openBy'>;
+
 /** A table with its entries, on one node. */
 export class Table {
   readonly sections = new Map<string, Section>();
   readonly watchers = new Set<Watcher>();
   /** Bytes of all values. */
   size = 0;
+  /** This table's part of {@link Usage}. */
+  private charged = 0;
 
   constructor(
-    public record: TableRecord,
+    public record: TableHead,
     private readonly usage: Usage,
   ) {
-    usage.bytes += ENTRY_SIZE;
+    this.charge(TABLE_SIZE);
   }
 
   /** The table is gone. */
   end(): void {
-    this.usage.bytes -= this.size + (this.sections.size + 1) * ENTRY_SIZE;
+    this.charge(-this.charged);
+  }
+
+  /** Bytes by which {@link Usage} grows if the key gets a value of this size. */
+  growth(key: string, size: number): number {
+    const old = this.sections.get(key);
+    return old === undefined ? ENTRY_SIZE + key.length + size : size - old.value.length;
   }
 
   /** Why the entry cannot be changed by somebody who expects this version. Undefined: it can. */
@@ -54,19 +67,21 @@ export class Table {
 
   set(section: Section): void {
     const old = this.sections.get(section.key);
-    this.grow(section.value.length - (old?.value.length ?? 0), old === undefined ? 1 : 0);
+    this.size += section.value.length - (old?.value.length ?? 0);
+    this.charge(this.growth(section.key, section.value.length));
     this.sections.set(section.key, section);
     for (const watcher of this.watchers) watcher(section.key, section);
   }
 
   delete({ key, value }: Section): void {
-    this.grow(-value.length, -1);
+    this.size -= value.length;
+    this.charge(-(ENTRY_SIZE + key.length + value.length));
     this.sections.delete(key);
     for (const watcher of this.watchers) watcher(key, undefined);
   }
 
-  private grow(bytes: number, entries: number): void {
-    this.size += bytes;
-    this.usage.bytes += bytes + entries * ENTRY_SIZE;
+  private charge(bytes: number): void {
+    this.charged += bytes;
+    this.usage.bytes += bytes;
   }
 }

@@ -1,6 +1,5 @@
 import {
   CsError,
-  sameSession,
   type AgreedTime,
   type Infer,
   type ReplicatedEntries,
@@ -8,9 +7,10 @@ import {
   type Session,
 } from '@coterie/sdk';
 import { Deadlines } from './deadlines.js';
+import { Openers } from './openers.js';
 import type { DeleteMessage, ExpireMessage, OpenMessage, WriteMessage } from './ring-messages.js';
-import { text, type Section, type StateEntry, type TableRecord } from './state-entry.js';
-import { Table, type Usage } from './table.js';
+import { text, type Section, type StateEntry } from './state-entry.js';
+import { Table, type TableHead, type Usage } from './table.js';
 import { NEVER, WriteFlag } from './wire.js';
 
 /** Changes on one ring have numbers from here on, times the sequence of the ring. So they are higher than those of all earlier rings. */
@@ -21,6 +21,7 @@ const LAST_SEQUENCE = 2 ** 33 - 1;
 export class Tables implements ReplicatedEntries<StateEntry> {
   private readonly all = new Map<number, Table>();
   private readonly named = new Map<string, Table>();
+  private readonly openers = new Openers();
   private last = 0;
   readonly usage: Usage = { bytes: 0 };
   private readonly expiring: Deadlines<Section>;
@@ -33,7 +34,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
   constructor(
     time: AgreedTime,
     private readonly ring: () => RingId,
-    private readonly closed: (record: TableRecord) => void,
+    private readonly closed: (record: TableHead) => void,
   ) {
     this.expiring = new Deadlines(time, (section) => this.all.get(section.table)?.delete(section));
     this.ending = new Deadlines(time, (table) => this.remove(table));
@@ -48,8 +49,8 @@ export class Tables implements ReplicatedEntries<StateEntry> {
   }
 
   /** The tables whose end the members still have to agree on. */
-  get unsettled(): readonly TableRecord[] {
-    return [...this.all.values()].map(({ record }) => record).filter(isUnsettled);
+  get unsettled(): readonly TableHead[] {
+    return [...this.all.values()].map(({ record }) => record).filter((record) => this.isUnsettled(record));
   }
 
   /** @param mayCreate there was quorum */
@@ -62,36 +63,33 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     if (found !== undefined) {
       const { record } = found;
       this.ending.delete(found, record.until);
-      found.record = { ...record, openBy: [...record.openBy, session], until: Infinity };
+      found.record = { ...record, until: Infinity };
+      this.openers.open(record.id, session);
       return { table: found, created: false };
     }
     if (create === 0) return CsError.NOT_EXIST;
     if (!mayCreate) return CsError.TRY_AGAIN;
     const id = this.count();
-    const record = { id, name: key, limits, keepFor, openBy: [session], closed: 0, until: Infinity };
+    const record = { id, name: key, limits, keepFor, closed: 0, until: Infinity };
     const table = new Table(record, this.usage);
     this.all.set(id, table);
     this.named.set(key, table);
+    this.openers.open(id, session);
     return { table, created: true };
   }
 
   close(id: number, session: Session): CsError {
     const table = this.all.get(id);
-    const at = table?.record.openBy.findIndex((other) => sameSession(other, session)) ?? -1;
-    if (table === undefined || at < 0) return CsError.BAD_HANDLE;
-    this.leave(table, table.record.openBy.toSpliced(at, 1));
+    if (table === undefined || !this.openers.close(id, session)) return CsError.BAD_HANDLE;
+    this.left(table);
     return CsError.OK;
   }
 
-  /** These sessions are over. */
-  end(ended: (session: Session) => boolean): void {
-    for (const table of [...this.all.values()]) {
-      const { openBy } = table.record;
-      if (openBy.some(ended))
-        this.leave(
-          table,
-          openBy.filter((session) => !ended(session)),
-        );
+  /** These sessions are over. It takes the arguments of a listener of `Sessions.onEnd`. */
+  end(ended: (session: Session) => boolean, only?: Session): void {
+    for (const id of this.openers.end(ended, only)) {
+      const table = this.all.get(id);
+      if (table !== undefined) this.left(table);
     }
   }
 
@@ -100,7 +98,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     if (table === undefined) return CsError.NOT_EXIST;
     this.named.delete(text(name));
     table.record = { ...table.record, name: undefined };
-    if (table.record.openBy.length === 0) this.remove(table);
+    if (!this.openers.isOpen(table.record.id)) this.remove(table);
     return CsError.OK;
   }
 
@@ -115,7 +113,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
   /** The members agree on the end of a table, unless somebody has opened it since. */
   retain(id: number, closed: number, until: number): void {
     const table = this.all.get(id);
-    if (table === undefined || table.record.closed !== closed || !isUnsettled(table.record)) return;
+    if (table === undefined || table.record.closed !== closed || !this.isUnsettled(table.record)) return;
     table.record = { ...table.record, until };
     this.ending.add(table, until);
   }
@@ -169,7 +167,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
   *entries(): Iterable<StateEntry> {
     yield { last: this.last };
     for (const { record, sections } of this.all.values()) {
-      yield record;
+      yield { ...record, openBy: this.openers.of(record.id) };
       yield* sections.values();
     }
   }
@@ -177,6 +175,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
   clear(): void {
     this.all.clear();
     this.named.clear();
+    this.openers.clear();
     this.expiring.clear();
     this.ending.clear();
     this.last = 0;
@@ -189,7 +188,9 @@ export class Tables implements ReplicatedEntries<StateEntry> {
       this.all.get(entry.table)?.set(entry);
       this.expiring.add(entry, entry.until);
     } else {
-      const table = new Table(entry, this.usage);
+      const { openBy, ...head } = entry;
+      const table = new Table(head, this.usage);
+      for (const session of openBy) this.openers.open(entry.id, session);
       this.all.set(entry.id, table);
       if (entry.name !== undefined) this.named.set(entry.name, table);
       this.ending.add(table, entry.until);
@@ -208,10 +209,14 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     this.expiring.add(section, section.until);
   }
 
-  private leave(table: Table, openBy: readonly Session[]): void {
-    const { keepFor, name } = table.record;
-    table.record = { ...table.record, openBy };
-    if (openBy.length > 0) return;
+  private isUnsettled({ id, keepFor, until }: TableHead): boolean {
+    return !this.openers.isOpen(id) && keepFor !== NEVER && until === Infinity;
+  }
+
+  /** A session has closed the table. */
+  private left(table: Table): void {
+    const { id, keepFor, name } = table.record;
+    if (this.openers.isOpen(id)) return;
     if (name === undefined || keepFor === 0) return this.remove(table);
     table.record = { ...table.record, closed: this.count() };
     if (keepFor !== NEVER) this.closed(table.record);
@@ -225,10 +230,6 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     if (name !== undefined) this.named.delete(name);
     for (const section of table.sections.values()) this.expiring.delete(section, section.until);
   }
-}
-
-function isUnsettled({ openBy, keepFor, until }: TableRecord): boolean {
-  return openBy.length === 0 && keepFor !== NEVER && until === Infinity;
 }
 
 /** A copy of the value with `data` at `offset`. */

@@ -1,9 +1,8 @@
-import { CsError, type Infer, type Session } from '@coterie/sdk';
+import { BySession, CsError, type Infer, type Session } from '@coterie/sdk';
 import type { WriteMessage } from './ring-messages.js';
 import { MAX_VALUE } from './wire.js';
 
 interface Upload {
-  readonly session: Session;
   readonly table: number;
   readonly key: Uint8Array;
   readonly pieces: Uint8Array[];
@@ -12,7 +11,7 @@ interface Upload {
 
 /** The first pieces of values that programs are sending. Each ring begins without any, so no new member can miss one. */
 export class Uploads {
-  private readonly all = new Map<string, Upload>();
+  private readonly all = new BySession<Upload>();
   /** Bytes of all pieces. */
   size = 0;
 
@@ -21,7 +20,7 @@ export class Uploads {
     const { session, table, key, offset, data } = message;
     if (offset === 0) {
       this.drop(session);
-      this.all.set(idOf(session), { session, table, key: key.slice(), pieces: [], size: 0 });
+      this.all.set(session, { table, key: key.slice(), pieces: [], size: 0 });
     }
     const upload = this.before(message);
     if (upload === undefined) return CsError.TRY_AGAIN;
@@ -43,31 +42,31 @@ export class Uploads {
   }
 
   drop(session: Session): void {
-    const id = idOf(session);
-    this.size -= this.all.get(id)?.size ?? 0;
-    this.all.delete(id);
+    this.size -= this.sizeOf(session);
+    this.all.delete(session);
+  }
+
+  /** Bytes of the pieces of one program. */
+  sizeOf(session: Session): number {
+    return this.all.get(session)?.size ?? 0;
   }
 
   /** The pieces that this one continues. */
   private before({ session, table, key, offset }: Infer<typeof WriteMessage>): Upload | undefined {
-    const upload = this.all.get(idOf(session));
+    const upload = this.all.get(session);
     if (upload?.table !== table || upload.size !== offset) return undefined;
     return Buffer.compare(upload.key, key) === 0 ? upload : undefined;
   }
 
   /** These sessions are over. */
-  end(ended: (session: Session) => boolean): void {
-    for (const { session } of [...this.all.values()]) if (ended(session)) this.drop(session);
+  end(ended: (session: Session) => boolean, only?: Session): void {
+    for (const [session] of this.all.ended(ended, only)) this.drop(session);
   }
 
   clear(): void {
     this.all.clear();
     this.size = 0;
   }
-}
-
-function idOf({ node, life, client }: Session): string {
-  return `${node}.${life}.${client}`;
 }
 
 function join(pieces: readonly Uint8Array[], size: number): Uint8Array {

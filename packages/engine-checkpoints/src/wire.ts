@@ -35,10 +35,16 @@ export const CheckpointsRequest = {
   end: 11,
   /** No body: answered when this node has everything that any program had written before. */
   catchUp: 12,
+  /** {@link Room}: would a value of this size fit now? Ask before you upload a long one. The errors are those of {@link Write}. */
+  room: 13,
+  /** No body: the event {@link Staleness} comes before the answer, and with each change from then on. */
+  follow: 14,
 } as const;
 
 /** The id of the event {@link Change}. */
 export const CHANGE_EVENT = 0;
+/** The id of the event {@link Staleness}. */
+export const STALENESS_EVENT = 1;
 
 /** The largest safe integer, 2^53 - 1: the time of what never ends, and the version that any entry has. */
 export const NEVER = Number.MAX_SAFE_INTEGER;
@@ -94,7 +100,8 @@ export const WriteFlag = {
   part: 2,
   /**
    * The rest of the value follows in the next requests, with the same key. Only the last one, without this flag, changes the entry.
-   * In all of them `offset` is the number of bytes of the value that were sent before. Not together with `part`.
+   * In all of them `offset` is the number of bytes of the value that were sent before. Not together with `part`. An empty
+   * first piece discards what was sent before.
    */
   more: 4,
   /** Leaves the time at which the entry ends as it is. */
@@ -121,6 +128,7 @@ export const Write = struct({
   key: bytes('keySize'),
   data: bytes('dataSize'),
 });
+export const Room = struct({ table: safeU64, size: safeU64, keySize: u32, key: bytes('keySize') });
 /** The version of an entry is another one after each write, and higher than all earlier ones. */
 export const Version = struct({ version: safeU64 });
 
@@ -168,6 +176,9 @@ export const ListFlag = { watch: 1 } as const;
 export const List = struct({ table: safeU64, flags: u32, prefixSize: u32, prefix: bytes('prefixSize') });
 export const Listed = struct({ list: u32, entries: u32 });
 export const ListId = struct({ list: u32 });
+
+/** 1: another part of the cluster may have changed the tables, and this node would not know. */
+export const Staleness = struct({ stale: u32 });
 
 export const ChangeKind = { set: 1, deleted: 2 } as const;
 /** A change of a watched table. `data` is empty for a value longer than {@link MAX_PIECE}. */

@@ -75,7 +75,7 @@ export class LocksEngine implements Engine, ClaimListener {
       (name) => (this.counts ? this.table.holder(name) : undefined),
       ({ owner }, client) => sessions.client(owner) === client,
     );
-    sessions.onEnd((ended) => this.table.end(ended, cluster.view.ring));
+    sessions.onEnd((ended, only) => this.table.end(ended, cluster.view.ring, only));
     cluster.onQuorum((quorate) => this.quorumChanged(quorate));
   }
 
@@ -125,7 +125,7 @@ export class LocksEngine implements Engine, ClaimListener {
 
   @Request(LockRequest.purge, wire.Purge, { flowControl: true })
   purge({ name }: Infer<typeof wire.Purge>, client: Client): void {
-    const exists = Array.from(this.table.claims(name)).some(({ orphan }) => orphan);
+    const exists = this.table.hasOrphan(name);
     if (exists) this.outbox.send(RingMessage.purged, Purged, { name: Buffer.from(name) });
     client.respond(LockRequest.purge, exists ? CsError.OK : CsError.NOT_EXIST);
   }

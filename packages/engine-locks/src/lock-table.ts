@@ -1,4 +1,5 @@
-import { sameSession, type RingId, type Session } from '@coterie/sdk';
+import { BySession, type RingId, type Session } from '@coterie/sdk';
+import { ClaimQueue, type Place } from './claim-queue.js';
 import { nextFence } from './fence.js';
 import type { State } from './ring-messages.js';
 import { DeniedReason, Flag, MOST_CLAIMS, Mode } from './wire.js';
@@ -31,75 +32,77 @@ export interface ClaimListener {
   stolen(claim: Claim): void;
   /** `waiting` waits for a lock that `holder` has. */
   wanted(holder: Claim, waiting: Claim): void;
-  /** Other programs than before have this lock. */
+  /** The lock has another {@link LockTable.holder} than before. */
   changed(name: string): void;
 }
 
-/** The claims on one lock: first those that have it, then those that wait, in the order in which they came. */
-interface Queue {
-  readonly claims: Claim[];
-  /** How many of them have the lock. */
-  held: number;
-}
+type Queue = ClaimQueue<Claim>;
+
+/** Telling each holder of each waiter is quadratic. So above this number of holders, only so many waiters are announced. */
+const MOST_ANNOUNCED = 16;
 
 /**
  * Who has which lock, and who waits: the state that all members share. It changes at the same places in the order with the
- * same arguments, so it must depend on nothing else.
+ * same arguments, so it must depend on nothing else. The cost of a change is proportional to the claims that it affects.
  */
 export class LockTable {
   /** The number of all claims. */
   size = 0;
   private last = 0n;
   private readonly queues = new Map<string, Queue>();
+  private ranks = 0;
+  /** The claims of each session by their numbers, orphans excepted. */
+  private readonly owned = new BySession<Map<number, Place<Claim>>>();
 
   constructor(private readonly listener: ClaimListener) {}
 
   claim(claim: Claim, ring: RingId): void {
-    const { name, flags } = claim;
-    const queue = this.queues.get(name) ?? { claims: [], held: 0 };
-    const reason = this.refusal(claim, queue);
+    const { name, flags, owner, number } = claim;
+    // Only a faulty member sends a claim twice.
+    if (this.owned.get(owner)?.has(number)) return;
+    const reason = this.refusal(claim, this.queues.get(name));
     if (reason !== undefined) return this.listener.denied(claim, reason);
-    this.queues.set(name, queue);
-    this.size++;
-    if ((flags & Flag.steal) !== 0) {
-      const stolen = queue.claims.splice(0, queue.held, claim);
-      this.size -= stolen.length;
-      queue.held = 0;
+    const queue = this.queueOf(name);
+    const holder = this.holder(name);
+    if ((flags & Flag.steal) === 0) this.index(queue.append(claim));
+    else {
+      const stolen = [...queue.held()];
+      while (queue.holders > 0) this.remove(queue.first!);
+      this.index(queue.prepend(claim));
       for (const each of stolen) this.listener.stolen(each);
-    } else queue.claims.push(claim);
-    if (this.grant(queue, ring)) return this.listener.changed(name);
-    for (const holder of queue.claims.slice(0, queue.held))
-      if (!bothShared(holder, claim)) this.listener.wanted(holder, claim);
+    }
+    this.settle(queue, holder, ring);
+    if (claim.fence > 0n || bothShared(queue.first!.claim, claim)) return;
+    if (Math.min(queue.holders, queue.waiters) > MOST_ANNOUNCED) return;
+    for (const each of queue.held()) this.listener.wanted(each, claim);
   }
 
   /** @param keep a lock that was taken with `keep` becomes an orphan */
   release(name: string, owner: Session, number: number, keep: boolean, ring: RingId): void {
-    const queue = this.queues.get(name);
-    const found = queue?.claims.find((each) => each.number === number && sameSession(each.owner, owner));
-    if (queue === undefined || found === undefined || found.orphan) return;
-    if (keep && becomesOrphan(found)) found.orphan = true;
-    else this.remove(name, queue, new Set([found]), ring);
+    const place = this.owned.get(owner)?.get(number);
+    if (place?.claim.name !== name) return;
+    if (keep && becomesOrphan(place.claim)) this.abandon(place);
+    else this.drop(place.queue, [place], ring);
   }
 
-  /** The sessions of some programs have ended. */
-  end(ended: (session: Session) => boolean, ring: RingId): void {
-    for (const [name, queue] of this.queues) {
-      const gone = new Set<Claim>();
-      for (const claim of queue.claims) {
-        if (claim.orphan || !ended(claim.owner)) continue;
-        if (becomesOrphan(claim)) claim.orphan = true;
-        else gone.add(claim);
+  /** The sessions of some programs have ended. `ended` and `only` are the arguments of a listener of `Sessions.onEnd`. */
+  end(ended: (session: Session) => boolean, ring: RingId, only?: Session): void {
+    const gone = new Map<Queue, Place<Claim>[]>();
+    for (const [, places] of this.owned.ended(ended, only))
+      for (const place of places.values()) {
+        if (becomesOrphan(place.claim)) this.abandon(place);
+        else if (gone.has(place.queue)) gone.get(place.queue)!.push(place);
+        else gone.set(place.queue, [place]);
       }
-      this.remove(name, queue, gone, ring);
-    }
+    // The order of the grants decides their fencing tokens, so all members must use that of the queues.
+    for (const [queue, places] of [...gone].sort(([a], [b]) => a.rank - b.rank))
+      this.drop(queue, places, ring);
   }
 
   /** Removes the orphans of a lock. */
   purge(name: string, ring: RingId): void {
     const queue = this.queues.get(name);
-    if (queue === undefined) return;
-    const orphans = queue.claims.filter(({ orphan }) => orphan);
-    this.remove(name, queue, new Set(orphans), ring);
+    if (queue?.orphans !== undefined) this.drop(queue, [...queue.orphans], ring);
   }
 
   /**
@@ -107,26 +110,29 @@ export class LockTable {
    * counts now.
    */
   renumber(ring: RingId): void {
-    for (const { claims, held } of this.queues.values())
-      for (const claim of claims.slice(0, held)) claim.fence = this.last = nextFence(this.last, ring);
+    for (const queue of this.queues.values())
+      for (const claim of queue.held()) claim.fence = this.last = nextFence(this.last, ring);
   }
 
   /** The claims on a lock, or on all of them, each lock's in their order. */
   *claims(name?: string): Generator<Claim, void> {
-    if (name !== undefined) return yield* this.queues.get(name)?.claims ?? [];
-    for (const { claims } of this.queues.values()) yield* claims;
+    if (name !== undefined) return yield* this.queues.get(name)?.claims() ?? [];
+    for (const queue of this.queues.values()) yield* queue.claims();
   }
 
   /** The program that has the lock. If several share it, the one that has had it longest. */
   holder(name: string): Claim | undefined {
-    const queue = this.queues.get(name);
-    return queue === undefined || queue.held === 0 ? undefined : queue.claims[0];
+    const first = this.queues.get(name)?.first;
+    return first?.held ? first.claim : undefined;
   }
 
   /** The program that gets the lock next. */
   next(name: string): Claim | undefined {
-    const queue = this.queues.get(name);
-    return queue?.claims[queue.held];
+    return this.queues.get(name)?.firstWaiter?.claim;
+  }
+
+  hasOrphan(name: string): boolean {
+    return (this.queues.get(name)?.orphans?.size ?? 0) > 0;
   }
 
   snapshot(): State {
@@ -140,49 +146,77 @@ export class LockTable {
 
   restore({ last, entries }: State): void {
     this.last = last;
-    this.size = entries.length;
+    this.size = 0;
     this.queues.clear();
+    this.owned.clear();
     for (const entry of entries) {
       const name = Buffer.from(entry.name).toString();
-      let queue = this.queues.get(name);
-      if (queue === undefined) this.queues.set(name, (queue = { claims: [], held: 0 }));
-      queue.claims.push({ ...entry, name, orphan: entry.orphan !== 0 });
-      if (entry.fence > 0n) queue.held++;
+      const queue = this.queueOf(name);
+      const place = queue.append({ ...entry, name, orphan: false });
+      this.index(place);
+      if (entry.fence > 0n) queue.advance();
+      if (entry.orphan !== 0) this.abandon(place);
     }
   }
 
-  private refusal({ flags, mode }: Claim, { claims, held }: Queue): number | undefined {
+  private refusal(claim: Claim, queue: Queue | undefined): number | undefined {
+    const { flags, name } = claim;
     if (this.size >= MOST_CLAIMS) return DeniedReason.tooMany;
-    if ((flags & Flag.steal) !== 0) return undefined;
-    if ((flags & Flag.keep) !== 0 && claims.some(({ orphan }) => orphan)) return DeniedReason.orphan;
-    const free =
-      claims.length === 0 ||
-      (held === claims.length && mode === Mode.shared && claims[0]!.mode === Mode.shared);
+    if (queue === undefined || (flags & Flag.steal) !== 0) return undefined;
+    if ((flags & Flag.keep) !== 0 && this.hasOrphan(name)) return DeniedReason.orphan;
+    const free = queue.waiters === 0 && bothShared(queue.first!.claim, claim);
     return (flags & Flag.ifAvailable) !== 0 && !free ? DeniedReason.taken : undefined;
   }
 
-  private remove(name: string, queue: Queue, gone: ReadonlySet<Claim>, ring: RingId): void {
-    if (gone.size === 0) return;
-    const left = queue.claims.filter((claim) => !gone.has(claim));
-    const released = queue.claims.slice(0, queue.held).filter((claim) => gone.has(claim)).length;
-    queue.claims.splice(0, queue.claims.length, ...left);
-    queue.held -= released;
-    this.size -= gone.size;
-    if (left.length === 0) this.queues.delete(name);
-    const granted = this.grant(queue, ring);
-    if (released > 0 || granted) this.listener.changed(name);
+  private queueOf(name: string): Queue {
+    let queue = this.queues.get(name);
+    if (queue === undefined) this.queues.set(name, (queue = new ClaimQueue(name, this.ranks++)));
+    return queue;
   }
 
-  /** Gives the lock to those whose turn has come. False: there were none. */
-  private grant(queue: Queue, ring: RingId): boolean {
-    const { claims, held } = queue;
-    for (let next = claims[held]; next !== undefined; next = claims[queue.held]) {
-      if (queue.held > 0 && !bothShared(claims[0]!, next)) break;
-      next.fence = this.last = nextFence(this.last, ring);
-      queue.held++;
-      this.listener.granted(next);
+  private index(place: Place<Claim>): void {
+    const { owner, number } = place.claim;
+    const places = this.owned.get(owner);
+    if (places === undefined) this.owned.set(owner, new Map([[number, place]]));
+    else places.set(number, place);
+    this.size++;
+  }
+
+  private disown({ owner, number }: Claim): void {
+    const places = this.owned.get(owner);
+    if (places?.delete(number) && places.size === 0) this.owned.delete(owner);
+  }
+
+  private abandon(place: Place<Claim>): void {
+    place.claim.orphan = true;
+    (place.queue.orphans ??= new Set()).add(place);
+    this.disown(place.claim);
+  }
+
+  private remove(place: Place<Claim>): void {
+    place.queue.delete(place);
+    if (!place.claim.orphan) this.disown(place.claim);
+    this.size--;
+  }
+
+  /** Removes claims, and passes the lock on. */
+  private drop(queue: Queue, places: readonly Place<Claim>[], ring: RingId): void {
+    const holder = this.holder(queue.name);
+    for (const place of places) this.remove(place);
+    if (queue.first === undefined) this.queues.delete(queue.name);
+    this.settle(queue, holder, ring);
+  }
+
+  /** Gives the lock to those whose turn has come. `holder` had it before the change. */
+  private settle(queue: Queue, holder: Claim | undefined, ring: RingId): void {
+    while (queue.firstWaiter !== undefined) {
+      const { claim } = queue.firstWaiter;
+      if (queue.holders > 0 && !bothShared(queue.first!.claim, claim)) break;
+      claim.fence = this.last = nextFence(this.last, ring);
+      queue.advance();
+      this.listener.granted(claim);
     }
-    return queue.held > held;
+    if (this.holder(queue.name) !== holder) this.listener.changed(queue.name);
   }
 }
 

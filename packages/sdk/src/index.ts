@@ -35,6 +35,7 @@ export * from './codec/scalars.js';
 export * from './codec/struct.js';
 
 // State that all members share
+export { BySession } from './by-session.js';
 export { LastWriter } from './replication/last-writer.js';
 export { replicate, type ReplicatedState } from './replication/replicate.js';
 export { replicateEntries, type ReplicatedEntries } from './replication/replicate-entries.js';

@@ -85,15 +85,15 @@ export class EngineSessions implements Sessions, RingFollower {
 
   private ended(message: Session, from: NodeId): void {
     if (message.node !== from) return;
-    if (message.client !== EARLIER) this.tell((session) => sameSession(session, message));
+    if (message.client !== EARLIER) this.tell((session) => sameSession(session, message), message);
     else {
       const { members } = this.cluster.view;
       this.tell(({ node, life }) => (node === from ? life !== message.life : !members.includes(node)));
     }
   }
 
-  private tell(ended: (session: Session) => boolean): void {
+  private tell(ended: (session: Session) => boolean, only?: Session): void {
     for (const listener of this.listeners)
-      this.guard.runReplicated('a listener of sessions', () => listener(ended), undefined);
+      this.guard.runReplicated('a listener of sessions', () => listener(ended, only), undefined);
   }
 }

@@ -96,12 +96,10 @@ export class StableMessages {
   private release(): void {
     const { line } = this;
     if (line === undefined) return;
-    for (;;) {
-      const first = this.waiting[0];
-      if (first?.seq === undefined || isBefore(line, first.seq)) return;
-      this.waiting.shift();
-      first.tell(true);
-    }
+    // One splice: `shift` copies a long array each time, and one message can grant 50,000 locks.
+    const unstable = this.waiting.findIndex(({ seq }) => seq === undefined || isBefore(line, seq));
+    if (unstable === 0 || this.waiting.length === 0) return;
+    for (const { tell } of this.waiting.splice(0, unstable < 0 ? Infinity : unstable)) tell(true);
   }
 }
 

@@ -27,8 +27,8 @@ export interface Sessions {
   client(session: Session): Client | undefined;
   /**
    * Calls `listener` on every member at the same place in the order when sessions have ended: those for which `ended`
-   * returns true.
+   * returns true. If that is one session, `only` names it, which spares a search: see `BySession`.
    */
-  onEnd(listener: (ended: (session: Session) => boolean) => void): void;
+  onEnd(listener: (ended: (session: Session) => boolean, only?: Session) => void): void;
 }
 export const Sessions = token<Sessions>('Sessions');
