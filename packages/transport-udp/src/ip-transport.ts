@@ -31,11 +31,15 @@ import {
   type Source,
   type UdpSocket,
 } from '@coterie/udp-sockets';
+import { Fallback, Mode } from './fallback.js';
+import { FRAGMENT_SIZE, Fragmenter, Reassembler } from './fragments.js';
 
 /** The shortest time in milliseconds between two checks of the interface after a failed send. */
 const RECHECK_INTERVAL = 100;
 /** With less than half of the requested buffer, a busy machine may lose packets when all members send a full window. */
 const SMALL_BUFFER = BUFFER_SIZE / 2;
+/** The size in bytes of the headers of IPv6 and UDP, which `netmtu` does not count. */
+const IP_AND_UDP = 48;
 
 /** The settings with which the sockets are opened. */
 export interface Site extends OwnEnd {
@@ -74,6 +78,17 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
   private checking = false;
   private lastCheck = -Infinity;
   private strangersReported = 0;
+  /** The settings since the last reload. Those of {@link Site} are from the start. */
+  private settings: TransportContext['totem'];
+  private fallback: Fallback | undefined;
+  private fragmenter: Fragmenter | undefined;
+  private readonly reassembler = new Reassembler(
+    (node) => this.targets.has(node),
+    (batch) => this.received(batch),
+    () => this.tally.add('rx_dropped.fragment'),
+  );
+  /** The MTU of {@link device} at the last check. */
+  private mtu: number | undefined;
 
   constructor(
     context: TransportContext,
@@ -84,6 +99,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     private readonly machine: Machine,
   ) {
     super(context, log, new Counters(), (run) => machine.soon(run));
+    this.settings = context.totem;
     this.complaints = new Complaints(log, clock);
     this.checkTimer = timers.timer(() => void this.checkLink());
   }
@@ -98,22 +114,27 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
       machine: this.machine,
       counters: this.tally,
       queue: this.queue,
-      inbox: () => new Inbox((batch) => this.received(batch)),
+      inbox: () => new Inbox((batch) => this.reassembler.receive(batch)),
       refused: (code) => this.onRefused(code),
     };
     this.book = new AddressBook(own.family, resolveByHost, this.log, () => this.applyMembers());
+    this.prepareFallback(FRAGMENT_SIZE[own.family]);
     await this.bringUp(this.site);
     if (this.closed) return;
     this.reportSmallBuffers();
     this.book.set(this.others);
-    this.checkTimer.start(totem.downcheck);
+    this.checkTimer.start(this.settings.downcheck);
   }
 
   broadcast(slab: Slab, offset: number, length: number): void {
+    this.fallback?.broadcast(slab.bytes, offset, length);
     this.enqueue(this.everybody, slab, offset, length);
+    // The whole packet leaves too, because corosync nodes ignore the fragments.
+    if (this.fallback?.mode === Mode.fragments) this.fragmenter!.cut(slab.bytes, offset, length);
   }
 
   unicast(member: NodeId, slab: Slab, offset: number, length: number): boolean {
+    this.fallback?.unicast(slab.bytes, offset, length);
     if (member === this.context.nodeId) {
       this.toSelf(slab, offset, length);
       return true;
@@ -131,6 +152,13 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
 
   drain(): void {
     this.sockets?.drained?.drain();
+  }
+
+  reconfigure({ totem }: TransportContext): void {
+    const { downcheck } = this.settings;
+    this.settings = totem;
+    this.applyMembers();
+    if (totem.downcheck !== downcheck && this.checkTimer.running) this.checkTimer.start(totem.downcheck);
   }
 
   links(): readonly LinkStatus[] {
@@ -156,6 +184,32 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     return this.sockets !== undefined;
   }
 
+  private prepareFallback(fragmentSize: number): void {
+    this.fallback = new Fallback(fragmentSize, this.log, this.clock, () => this.applyMode());
+    this.fragmenter = new Fragmenter(this.context.nodeId, fragmentSize, (slab, offset, length) => {
+      this.tally.add('tx_fragments');
+      this.enqueue(this.everybody, slab, offset, length);
+    });
+  }
+
+  private applyMode(): void {
+    this.sockets?.sender.setSegmentation?.(this.fallback?.mode === Mode.segmented);
+  }
+
+  /** Follows the MTU of the interface. IP fragments this node's own packets to fit it, but the other nodes do not know it. */
+  private checkMtu(): void {
+    const mtu = this.machine.mtuOf?.(this.device);
+    if (mtu === undefined || mtu === this.mtu) return;
+    this.mtu = mtu;
+    this.applyMode();
+    const { netmtu } = this.settings;
+    if (mtu >= netmtu) return;
+    this.log.warn(
+      `The MTU of ${this.device} is ${mtu}, but totem.netmtu is ${netmtu}: long packets from nodes with a larger MTU are lost. ` +
+        `Raise the MTU, or write "netmtu: ${mtu - IP_AND_UDP}" into the section totem on every node`,
+    );
+  }
+
   /** Handles a packet that the kernel has refused. The interface may be gone. */
   private onRefused(code: string): void {
     const hint = code === 'EPERM' ? ' (a firewall on this machine?)' : '';
@@ -179,7 +233,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     }));
     sockets.sender.setPeers(sockets.group ? [sockets.group, ...peers] : peers);
     const own = { nodeId: this.context.nodeId, address: site.address };
-    const listed = site.totem.blockUnlistedIps ? sourcesOf([own, ...members]) : undefined;
+    const listed = this.settings.blockUnlistedIps ? sourcesOf([own, ...members]) : undefined;
     for (const receiver of sockets.receivers) receiver.setSources(listed);
     if (sockets.group)
       sockets.sender.setLoopback(members.some(({ address }) => this.machine.isLocal(address)));
@@ -191,6 +245,8 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     this.device = this.machine.interfaceOf(site.address) ?? this.device;
     this.joinedOn = this.machine.numberOf(this.device);
     this.downReason = undefined;
+    this.applyMode();
+    this.checkMtu();
     if (this.closed) this.bringDown('closed');
   }
 
@@ -224,8 +280,9 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     this.checking = false;
     if (this.closed) return;
     book.retry();
+    this.checkMtu();
     this.reportStrangers();
-    this.checkTimer.start(this.context.totem.downcheck);
+    this.checkTimer.start(this.settings.downcheck);
   }
 
   /**

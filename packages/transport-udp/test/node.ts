@@ -55,6 +55,7 @@ export class TestNode {
   /** Copies of all received packets. */
   readonly packets: Buffer[] = [];
   readonly linkChanges: boolean[] = [];
+  private readonly context: TransportContext;
   batches = 0;
   /** Called for each batch before its packets are copied. */
   onBatch: (batch: PacketBatch) => void = () => {};
@@ -89,6 +90,7 @@ export class TestNode {
         },
       },
     };
+    this.context = context;
     const Type = name === 'udp' ? UdpTransport : UdpuTransport;
     this.transport = new Type(context, log, timers, clock);
   }
@@ -106,6 +108,10 @@ export class TestNode {
       linkChanged: (up) => void this.linkChanges.push(up),
     });
     return this;
+  }
+
+  reload(settings: Partial<TotemTransportSettings>): void {
+    this.transport.reconfigure({ ...this.context, totem: { ...this.context.totem, ...settings } });
   }
 
   broadcast(...packets: readonly Uint8Array[]): void {

@@ -67,6 +67,7 @@ class Socket : public Napi::ObjectWrap<Socket> {
                            InstanceMethod<&Socket::SetSources>("setSources"),
                            InstanceMethod<&Socket::SetOwn>("setOwn"),
                            InstanceMethod<&Socket::SetLoopback>("setLoopback"),
+                           InstanceMethod<&Socket::SetSegmentation>("setSegmentation"),
                            InstanceMethod<&Socket::Send>("send"),
                            InstanceMethod<&Socket::Drain>("drain"),
                            InstanceMethod<&Socket::Stranger>("stranger"),
@@ -280,6 +281,8 @@ class Socket : public Napi::ObjectWrap<Socket> {
   void SetLoopback(const Napi::CallbackInfo& info) {
     if (fd_ >= 0) coterie::SetLoopback(fd_, family_, info[0].ToBoolean());
   }
+
+  void SetSegmentation(const Napi::CallbackInfo& info) { sender_->SetSegmentation(info[0].ToBoolean()); }
 
   /**
    * send(count, memory): packet i of the queue is in `memory[queue.buffers[i]]`. Returns the errno of the last

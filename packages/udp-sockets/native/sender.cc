@@ -41,7 +41,13 @@ Counter CounterOf(int error) {
 Sender::Sender(int fd, double* counters) : fd_(fd), counters_(counters) {
   int size = 0;
   socklen_t length = sizeof size;
-  segmentation_ = getsockopt(fd, SOL_UDP, UDP_SEGMENT, &size, &length) == 0;
+  kernel_segments_ = getsockopt(fd, SOL_UDP, UDP_SEGMENT, &size, &length) == 0;
+  segmentation_ = kernel_segments_;
+}
+
+void Sender::SetSegmentation(bool on) {
+  segmentation_ = on && kernel_segments_;
+  for (Peer& peer : peers_) peer.segment_limit = kLargestPacket;
 }
 
 void Sender::SetPeers(std::vector<Endpoint> peers) {
@@ -52,7 +58,6 @@ void Sender::SetPeers(std::vector<Endpoint> peers) {
     // A message passes the network stack as one packet. With its headers (UDP 8, IP 20 or 40, Ethernet 14) it must stay below the
     // interface's gso_max_size of 65536. Otherwise the kernel divides it early, which costs three to four times as much.
     peer.message_limit = endpoint.address.ss_family == AF_INET6 ? 65473 : 65493;
-    if (!segmentation_) peer.segment_limit = 0;
     peers_.push_back(peer);
   }
 }
@@ -79,7 +84,7 @@ void Sender::AddRun(Peer& peer, iovec* packets, size_t count) {
   while (from < count) {
     const size_t segment = packets[from].iov_len;
     size_t to = from + 1;
-    if (segment != 0 && segment <= peer.segment_limit) {
+    if (segmentation_ && segment != 0 && segment <= peer.segment_limit) {
       size_t total = segment;
       // Only the last segment can be shorter.
       while (to < count && to - from < segments_ && packets[to - 1].iov_len == segment &&

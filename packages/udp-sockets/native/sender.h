@@ -20,6 +20,8 @@ class Sender {
   Sender(int fd, double* counters);
 
   void SetPeers(std::vector<Endpoint> peers);
+  /** Sets whether runs leave as one message, and forgets which sizes the kernel has refused. */
+  void SetSegmentation(bool on);
   /**
    * Sends packet i to peer `targets[i]`. The caller may use the memory again after that, because packets for which
    * the socket buffer has no room are copied. Returns the errno of the last refusal, or 0.
@@ -32,6 +34,7 @@ class Sender {
 
  private:
   static constexpr size_t kMessages = 64;
+  static constexpr size_t kLargestPacket = 65507;
   /** The most segments of a message: UDP_MAX_SEGMENTS of newer kernels, and of older ones. */
   static constexpr size_t kManySegments = 128;
   static constexpr size_t kFewSegments = 64;
@@ -40,7 +43,7 @@ class Sender {
   struct Peer {
     Endpoint endpoint;
     /** The largest packet that can be a segment. The kernel refuses larger ones because of the path MTU. */
-    size_t segment_limit = 65507;
+    size_t segment_limit = kLargestPacket;
     /** The largest sum of all segments of a message; see SetPeers. */
     size_t message_limit = 0;
   };
@@ -65,6 +68,7 @@ class Sender {
 
   const int fd_;
   double* const counters_;
+  bool kernel_segments_;
   bool segmentation_;
   /** The current limit of segments in a message. It is reduced when the kernel refuses a message. */
   size_t segments_ = kManySegments;

@@ -19,6 +19,8 @@ export const counterNames = [
   'tx_dropped.error',
   'tx_segmentation_refused',
   'tx_dropped.link_down',
+  'tx_fragments',
+  'rx_dropped.fragment',
 ] as const;
 
 export type CounterName = (typeof counterNames)[number];

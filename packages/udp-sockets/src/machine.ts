@@ -1,6 +1,6 @@
 import type { Logger } from '@coterie/sdk';
 import type { Family } from '@coterie/sdk/transport';
-import { interfaceOf, isLocal, isUsable, numberOf } from './local-address.js';
+import { interfaceOf, isLocal, isUsable, mtuOf, numberOf } from './local-address.js';
 import { chooseSockets } from './open-socket.js';
 import type { OpenSocket } from './socket.js';
 
@@ -11,6 +11,8 @@ export interface Machine {
   interfaceOf(address: string): string | undefined;
   /** The number of an interface; a new interface of the same name has another one. Undefined if it is unknown. */
   numberOf(device: string | undefined): number | undefined;
+  /** The MTU of an interface; undefined if it is unknown. */
+  mtuOf?(device: string | undefined): number | undefined;
   isLocal(address: string): boolean;
   /** Whether packets can be sent from the address now. `device` is the interface that had the address, if known. */
   isUsable(address: string, family: Family, device: string | undefined): Promise<boolean>;
@@ -28,6 +30,7 @@ export function thisMachine(log: Logger): Machine {
     },
     interfaceOf,
     numberOf,
+    mtuOf,
     isLocal,
     isUsable,
     soon: setImmediate,

@@ -26,6 +26,7 @@ interface NativeHandle {
   setSources(sources: readonly Source[] | undefined): void;
   setOwn(own: Endpoint): void;
   setLoopback(on: boolean): void;
+  setSegmentation(on: boolean): void;
   send(count: number, memory: readonly Uint8Array[]): number;
   drain(): void;
   stranger(): string | undefined;
@@ -83,6 +84,10 @@ export class NativeSocket implements UdpSocket {
 
   setLoopback(on: boolean): void {
     this.handle.setLoopback(on);
+  }
+
+  setSegmentation(on: boolean): void {
+    this.handle.setSegmentation(on);
   }
 
   send(queue: SendQueue): void {

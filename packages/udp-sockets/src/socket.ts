@@ -60,6 +60,11 @@ export interface UdpSocket {
   /** Sets whether other sockets of this machine get the packets that this one sends to a group. */
   setLoopback(on: boolean): void;
   /**
+   * Sets whether packets of equal size to one peer leave in one send (UDP_SEGMENT), as they do at first. It also forgets which sizes
+   * the kernel has refused to segment. Absent: packets always leave one by one.
+   */
+  setSegmentation?(on: boolean): void;
+  /**
    * Sends all packets of the queue, in order for each peer. The caller may clear the queue afterwards. Packets for which the
    * system has no room wait in memory, up to a limit.
    */

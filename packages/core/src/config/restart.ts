@@ -14,8 +14,9 @@ const always: ReadonlySet<string> = new Set([
   // corosync reads it when it starts, and says nothing.
   'totem.link_mode',
 ]);
-/** Other transports than knet are told once, when they open. */
-const exceptKnet: ReadonlySet<string> = new Set([
+/** The transports, besides knet, that follow a reload of {@link transportKeys}. Others are told once, when they open. */
+const reloading: ReadonlySet<string> = new Set(['udp', 'udpu']);
+const transportKeys: ReadonlySet<string> = new Set([
   'totem.block_unlisted_ips',
   'totem.downcheck',
   'runtime.config.totem.block_unlisted_ips',
@@ -26,7 +27,8 @@ const exceptKnet: ReadonlySet<string> = new Set([
 export function needsRestart(key: string, inForce: Configuration): boolean {
   if (always.has(key) || key.startsWith('system.')) return true;
   const { knet } = inForce.transportSettings;
-  if (knet === undefined) return exceptKnet.has(key) || key.startsWith('totem.interface.');
+  if (knet === undefined)
+    return transportKeys.has(key) ? !reloading.has(inForce.transport) : key.startsWith('totem.interface.');
   const link = /^totem\.interface\.([0-7])\.mcastport$/.exec(key)?.[1];
   return link !== undefined && knet.links.some((each) => each.link === Number(link));
 }
@@ -34,6 +36,8 @@ export function needsRestart(key: string, inForce: Configuration): boolean {
 /** What the transport is told after a reload. */
 export function reloadedSettings(old: Configuration, next: Configuration): TotemTransportSettings {
   const [before, after] = [old.transportSettings, next.transportSettings];
+  if (reloading.has(old.transport))
+    return { ...before, blockUnlistedIps: after.blockUnlistedIps, downcheck: after.downcheck };
   if (before.knet === undefined || after.knet === undefined) return before;
   const portOf = (link: number) => before.knet?.links.find((each) => each.link === link)?.port;
   return {

@@ -117,7 +117,7 @@ describe('planReload', () => {
     assert.deepEqual(configuration.section('quorum'), { provider: 'a', votes: 2 });
     assert.equal(configuration.transport, 'udpu');
     assert.equal(configuration.totem.netmtu, 1400);
-    assert.equal(configuration.transportSettings, old.transportSettings);
+    assert.deepEqual(configuration.transportSettings, old.transportSettings);
     assert.equal(configuration.system.stateDir, undefined);
   });
 

@@ -78,7 +78,7 @@ function run(configuration: Configuration): Executive {
   const log = new RecordedLog();
   const time = new ManualTime();
   const storage = { read: () => undefined, write: () => undefined, save: () => Promise.resolve() };
-  const transports = { knet: Encrypting, udpu: Recorder };
+  const transports = { knet: Encrypting, udpu: Encrypting, udp: Encrypting, other: Recorder };
   // The engine comes first, as it does by its name.
   const plugins = [
     plugin('curious', definePlugin({ engines: [Curious] })),
@@ -90,7 +90,7 @@ function run(configuration: Configuration): Executive {
   });
 }
 
-const installed = { transports: ['knet', 'udpu'] };
+const installed = { transports: ['knet', 'udpu', 'udp', 'other'] };
 const sealed = (byte: number): Partial<LoadInput> => ({ ...installed, key: keyFile(byte) });
 const file = (...lines: string[]) => ['totem {', 'version: 2', 'cluster_name: x', ...lines, '}\n'].join('\n');
 const node = (id: number, name: string, ...more: string[]) => [
@@ -111,7 +111,7 @@ describe('the transport of an executive', () => {
     run(loaded(file('secauth: on') + two, sealed(1)));
     assert.deepEqual(Curious.last.links.status(), [status]);
     assert.equal(Curious.last.keyChange, change);
-    run(loaded(file('transport: udpu', 'crypto_cipher: none') + two, installed));
+    run(loaded(file('transport: other', 'crypto_cipher: none') + two, installed));
     assert.deepEqual(Curious.last.links.status(), [status]);
     assert.equal(Curious.last.keyChange, undefined);
   });
@@ -157,11 +157,35 @@ describe('the transport of an executive', () => {
     assert.deepEqual(context?.key, new Uint8Array(256).fill(1));
   });
 
+  const quiet = ['crypto_cipher: none', 'block_unlisted_ips: no', 'downcheck: 5000'];
+
+  for (const name of ['udpu', 'udp']) {
+    it(`gets block_unlisted_ips and downcheck of a reload: ${name}`, () => {
+      const before = loaded(file(`transport: ${name}`, 'crypto_cipher: none') + two, installed);
+      const executive = run(before);
+      reload(executive, before, loaded(file(`transport: ${name}`, ...quiet) + two, installed));
+      assert.deepEqual(
+        Recorder.last.told.map(({ totem }) => totem),
+        [{ ...before.transportSettings, blockUnlistedIps: false, downcheck: 5000 }],
+      );
+      assert.equal(executive.database.get('runtime.config.totem.downcheck')?.value, 5000);
+      assert.equal(executive.database.get('runtime.config.totem.block_unlisted_ips')?.value, 0);
+    });
+  }
+
+  it('needs a restart for these two if it is told once', () => {
+    const before = loaded(file('transport: other', 'crypto_cipher: none') + two, installed);
+    const after = loaded(file('transport: other', ...quiet) + two, installed);
+    const { problems, configuration } = planReload(before, after, run(before).database);
+    assert.match(JSON.stringify(problems), /totem\.block_unlisted_ips.*totem\.downcheck/);
+    assert.deepEqual(configuration.transportSettings, before.transportSettings);
+  });
+
   it('may be one that is told once', () => {
-    const before = loaded(file('transport: udpu', 'crypto_cipher: none') + two, installed);
+    const before = loaded(file('transport: other', 'crypto_cipher: none') + two, installed);
     const executive = run(before);
     const three = nodelist(node(1, 'one'), node(2, 'two'), node(3, 'three'));
-    reload(executive, before, loaded(file('transport: udpu', 'crypto_cipher: none') + three, installed));
+    reload(executive, before, loaded(file('transport: other', 'crypto_cipher: none') + three, installed));
     assert.equal(Recorder.last.members.length, 3);
   });
 });

@@ -1,0 +1,120 @@
+import assert from 'node:assert/strict';
+import type { Logger } from '@coterie/sdk';
+import { Fallback, Mode } from '../dist/fallback.js';
+
+/** A node of a ring, which retransmits the messages that node 3 lacks. */
+class Sender {
+  readonly logged: string[] = [];
+  readonly fallback: Fallback;
+  now = 0;
+  ring = 4;
+  lacking: number[] = [];
+  /** Just before the sequence numbers wrap around. */
+  private seq = 0xffff_fff0;
+
+  constructor(
+    public arrives: (mode: Mode) => boolean,
+    private readonly length = 1455,
+  ) {
+    const say = (message: string): void => void this.logged.push(message);
+    const log: Logger = { error: say, warn: say, info: say, debug: say, trace: say, enabled: () => true };
+    this.fallback = new Fallback(548, log, { now: () => this.now, wall: () => 0 }, () => {});
+    this.visit(0);
+  }
+
+  /** Handles the token: retransmits, sends new messages, and passes it on. */
+  visit(count: number): void {
+    const sent = [...this.lacking, ...Array.from({ length: count }, () => (this.seq = (this.seq + 1) >>> 0))];
+    for (const seq of sent) {
+      const message = packet(1, this.length);
+      message.writeUInt32LE(seq, 17);
+      this.fallback.broadcast(message, 0, message.length);
+    }
+    const token = packet(0, 57);
+    token.writeUInt32LE(this.seq, 13);
+    token.writeUInt32LE(3, 25);
+    token.writeUInt32LE(this.ring, 33);
+    this.fallback.unicast(token, 0, token.length);
+    this.lacking = sent.filter(() => !this.arrives(this.fallback.mode));
+  }
+
+  idle(visits: number): void {
+    for (let i = 0; i < visits; i++) this.visit(0);
+  }
+
+  /** Sends messages, and returns the number of visits until all have arrived. */
+  deliver(): number {
+    let visits = 1;
+    for (this.visit(20); this.lacking.length > 0 && visits < 100; visits++) this.visit(0);
+    this.idle(5);
+    return visits;
+  }
+}
+
+function packet(type: number, length: number): Buffer {
+  const bytes = Buffer.alloc(length);
+  bytes.set([0x70, 0xc0, 3, type]);
+  return bytes;
+}
+
+describe('the fallback of udp and udpu', () => {
+  it('sends single packets if segmented sends vanish, and says so', () => {
+    const sender = new Sender((mode) => mode !== Mode.segmented);
+    assert.equal(sender.deliver(), 10);
+    assert.match(sender.logged.join('\n'), /^Segmented sends \(UDP_SEGMENT\) do not reach node 3.*$/);
+    assert.equal(sender.deliver(), 1);
+    assert.equal(sender.fallback.mode, Mode.single);
+  });
+
+  it('sends fragments if long packets vanish, and names the MTU', () => {
+    const sender = new Sender((mode) => mode === Mode.fragments);
+    assert.equal(sender.deliver(), 12);
+    assert.match(sender.logged.join('\n'), /^Packets of 1455 bytes do not reach node 3.* MTU .*$/);
+    assert.equal(sender.deliver(), 1);
+  });
+
+  it('tries segmented sends again after a minute', () => {
+    const sender = new Sender((mode) => mode !== Mode.segmented);
+    sender.deliver();
+    sender.now += 60_000;
+    sender.idle(1);
+    assert.equal(sender.deliver(), 10);
+    sender.arrives = () => true;
+    sender.now += 60_000;
+    assert.equal(sender.deliver(), 1);
+    assert.equal(sender.fallback.mode, Mode.segmented);
+  });
+
+  it('names the node if nothing helps, and blames no mode when the fault ends', () => {
+    const sender = new Sender(() => false);
+    sender.deliver();
+    sender.arrives = () => true;
+    sender.deliver();
+    assert.match(sender.logged.join('\n'), /^A packet of 1455 bytes does not reach node 3.* MTU .*$/);
+    assert.equal(sender.fallback.mode, Mode.segmented);
+  });
+
+  it('does not blame the MTU for a short packet', () => {
+    const sender = new Sender((mode) => mode === Mode.fragments, 300);
+    sender.deliver();
+    assert.deepEqual(sender.logged, []);
+  });
+
+  it('does not take the end of a ring for the arrival of its messages', () => {
+    const sender = new Sender(() => false);
+    sender.visit(5);
+    sender.idle(9);
+    assert.equal(sender.fallback.mode, Mode.single);
+    sender.lacking = [];
+    sender.ring += 4;
+    sender.idle(10);
+    assert.deepEqual([sender.logged, sender.fallback.mode], [[], Mode.segmented]);
+  });
+
+  it('says nothing if half of all packets are lost at random', () => {
+    let state = 1;
+    const sender = new Sender(() => (state = (state * 48_271) % 0x7fff_ffff) > 0x3fff_ffff, 600);
+    for (let i = 0; i < 2000; i++) sender.visit(10);
+    assert.deepEqual(sender.logged, []);
+  });
+});
