@@ -79,6 +79,29 @@ describe('the address book', () => {
     assert.match(logged[0]!, /192\.0\.2\.2 stays in use/);
   });
 
+  it('takes an answer that is slower than the next nodelist, and warns while it waits', async () => {
+    const members = [{ nodeId: 2, address: 'two', port: 0 }];
+    for (let second = 0; second < 4; second++) {
+      book.set(members);
+      book.retry();
+    }
+    assert.deepEqual(names.asked, ['two']);
+    assert.deepEqual(logged, ['Node 2: the resolver has not answered for two yet: nothing is sent to it']);
+    await names.answer('192.0.2.2');
+    assert.deepEqual(addresses(), ['2 192.0.2.2']);
+  });
+
+  it('resolves the name of a connected member only until it has an address', async () => {
+    const member = { nodeId: 2, address: 'two', port: 0 };
+    book.set([{ ...member, connected: true }]);
+    await names.answer('192.0.2.2');
+    book.set([{ ...member, connected: true }]);
+    assert.deepEqual(names.asked, []);
+    book.set([member]);
+    await names.answer('192.0.2.9');
+    assert.equal(book.addressOf(2), '192.0.2.9');
+  });
+
   it('forgets the answer to a question about a member that has gone', async () => {
     book.set([{ nodeId: 2, address: 'two', port: 0 }]);
     book.set([{ nodeId: 2, address: '192.0.2.9', port: 0 }]);

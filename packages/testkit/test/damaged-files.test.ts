@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import childProcess from 'node:child_process';
 import dns from 'node:dns/promises';
 import { readdirSync, readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -22,15 +23,18 @@ describe('coteried -t', function () {
   const names = readdirSync(FOLDER);
   const text = (name: string): string => readFileSync(join(FOLDER, name), 'utf8');
   const { lookup } = dns;
+  const { fork } = childProcess;
   let trials: Trials;
 
   before(async () => {
-    // No name server is asked.
+    // No name server is asked. Without a child process, the lookups run in this one.
+    Object.assign(childProcess, { fork: () => assert.fail('no child process') });
     Object.assign(dns, {
-      lookup: async (name: string, { family }: { family: 4 | 6 }) => {
-        const address = hosts.get(name)?.find((each) => isIPv6(each) === (family === 6));
-        if (address === undefined) throw Object.assign(new Error(`ENOTFOUND ${name}`), { code: 'ENOTFOUND' });
-        return { address, family };
+      lookup: async (name: string, { family }: { family: 0 | 4 | 6 }) => {
+        const found =
+          hosts.get(name)?.filter((each) => family === 0 || isIPv6(each) === (family === 6)) ?? [];
+        if (found.length === 0) throw Object.assign(new Error(`ENOTFOUND ${name}`), { code: 'ENOTFOUND' });
+        return found.map((address) => ({ address }));
       },
     });
     syncBuiltinESMExports();
@@ -39,6 +43,7 @@ describe('coteried -t', function () {
 
   after(() => {
     Object.assign(dns, { lookup });
+    Object.assign(childProcess, { fork });
     syncBuiltinESMExports();
   });
 

@@ -193,6 +193,10 @@ export class Knet implements Transport {
     return Array.from(this.table.links.values(), (link) => statusOf(link, this.peers, now));
   }
 
+  addressOf(node: NodeId, link: number): string | undefined {
+    return this.table.links.get(link)?.addressOf(node);
+  }
+
   counters(): ReadonlyMap<string, number> {
     return new Map([...this.tally.snapshot(), ...this.drops.snapshot()]);
   }

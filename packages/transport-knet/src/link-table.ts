@@ -8,6 +8,8 @@ const TEMPORARY: readonly string[] = ['COTERIE_E_UDP_ADDRESS', 'COTERIE_E_KNET_A
 /** The links of this node, by number. */
 export class LinkTable {
   readonly links = new Map<number, Link>();
+  /** The code of the problem that was logged last for a link. */
+  private readonly reported = new WeakMap<Link, string>();
 
   constructor(
     private readonly owner: LinkOwner,
@@ -37,29 +39,35 @@ export class LinkTable {
     for (const link of before.values()) link.close();
   }
 
-  /** Opens all links. @throws CoterieError if a link has a permanent error, or if no link can be opened */
+  /** Opens the links whose addresses are there. @throws CoterieError if a link has a permanent error */
   async open(): Promise<void> {
     const links = [...this.links.values()];
     const results = await Promise.all(links.map((link) => link.open()));
-    const problems = results.filter((one): one is CoterieError => one !== undefined);
-    const mistake = problems.find(({ code }) => !TEMPORARY.includes(code));
+    const mistake = results.find((problem) => problem !== undefined && !TEMPORARY.includes(problem.code));
     if (mistake) throw mistake;
-    if (problems.length === links.length && problems[0]) throw problems[0];
-    for (const { message } of problems)
-      this.log.warn(`${message}: the link will be opened as soon as that is possible`);
+    links.forEach((link, i) => this.report(link, results[i]));
   }
 
-  /** Tries again to open the links that are closed. */
+  /** Tries again to open the links that are closed. A slow lookup for one of them does not delay the others. */
   async retry(): Promise<void> {
-    for (const link of [...this.links.values()]) {
-      if (link.isOpen) continue;
+    const attempts = Array.from(this.links.values(), async (link) => {
+      link.closeIfStale();
+      if (link.isOpen) return;
       const problem = await link.open();
+      this.report(link, problem);
       if (problem === undefined && link.isOpen)
-        this.log.info(`Link ${link.number} is open at ${link.address}`);
-    }
+        this.log.info(`Link ${link.number} is open at ${link.addressOf(link.ownId)}`);
+    });
+    await Promise.all(attempts);
   }
 
   close(): void {
     for (const link of this.links.values()) link.close();
+  }
+
+  private report(link: Link, problem: CoterieError | undefined): void {
+    if (problem === undefined || this.reported.get(link) === problem.code) return;
+    this.reported.set(link, problem.code);
+    this.log.warn(`${problem.message}: link ${link.number} will be opened as soon as that is possible`);
   }
 }

@@ -6,18 +6,14 @@ import type {
   Slab,
   TotemTransportSettings,
 } from '@coterie/sdk';
-import {
-  AddressBook,
-  type Family,
-  type ResolvedMember,
-  resolveByHost,
-  resolveOwn,
-  SendQueue,
-} from '@coterie/sdk/transport';
+import { AddressBook, type Family, type ResolvedMember, Resolver, SendQueue } from '@coterie/sdk/transport';
 import {
   type Counters,
   explainOpenError,
   Inbox,
+  interfaceOf,
+  isLinkLocal,
+  numberOf,
   type OpenSocket,
   plain,
   type Source,
@@ -55,6 +51,11 @@ export class Link {
   reason: string | undefined = 'not open';
   private readonly queue = new SendQueue();
   private socket: UdpSocket | undefined;
+  private readonly resolver: Resolver;
+  /** This node's IP address; undefined until its name is resolved. */
+  private ownAddress: string | undefined;
+  /** The number of the interface to which a link-local address has tied the socket. */
+  private tiedTo: number | undefined;
   private book: AddressBook | undefined;
   private listed: readonly Member[] = [];
   private opening = false;
@@ -73,6 +74,7 @@ export class Link {
     private readonly owner: LinkOwner,
   ) {
     this.number = settings.link;
+    this.resolver = new Resolver(totem.ipVersion);
   }
 
   /** Opens the socket. Returns the error if that fails; the caller may try again later. */
@@ -94,6 +96,21 @@ export class Link {
     return this.socket !== undefined;
   }
 
+  /** The IP address of a node on this link; undefined while its name is not resolved. */
+  addressOf(nodeId: NodeId): string | undefined {
+    const address = nodeId === this.ownId ? this.ownAddress : this.book?.addressOf(nodeId);
+    return address && plain(address);
+  }
+
+  /** Closes a socket that is tied to an interface which has been replaced, so that {@link open} makes a new one. */
+  closeIfStale(): void {
+    if (this.socket === undefined || this.tiedTo === undefined) return;
+    if ((numberOf(interfaceOf(this.ownAddress!)) ?? this.tiedTo) === this.tiedTo) return;
+    this.socket.close();
+    this.socket = undefined;
+    this.reason = `the interface of ${this.ownAddress} has been replaced`;
+  }
+
   /** The size in bytes of the receive buffer that the system has granted. */
   get buffer(): number {
     return this.socket?.buffers.receive ?? 0;
@@ -103,7 +120,8 @@ export class Link {
   setMembers(members: readonly Member[]): void {
     this.listed = members.flatMap((member) => {
       const end = endOn(member, this.number);
-      return end ? [{ nodeId: member.nodeId, address: end.address, port: end.port }] : [];
+      const { nodeId, connected = false } = member;
+      return end ? [{ nodeId, address: end.address, port: end.port, connected }] : [];
     });
     this.book?.set(this.listed);
   }
@@ -164,13 +182,8 @@ export class Link {
 
   private async bind(): Promise<void> {
     const { owner, port } = this;
-    const own = await resolveOwn(this.address, this.totem.ipVersion, resolveByHost);
-    if (own === undefined) {
-      throw new CoterieError(
-        'COTERIE_E_KNET_ADDRESS',
-        `ring${this.number}_addr "${this.address}" of this node (${this.ownId}) does not resolve to an address for ip_version ${this.totem.ipVersion}`,
-      );
-    }
+    const own = await this.findOwn();
+    if (this.closed) return;
     let socket: UdpSocket;
     try {
       socket = await owner.openSocket({
@@ -191,10 +204,28 @@ export class Link {
     }
     if (this.closed) return socket.close();
     this.socket = socket;
-    this.family = own.family;
     this.reason = undefined;
-    this.book = new AddressBook(own.family, resolveByHost, owner.log, () => owner.changed(this));
+    this.tiedTo = isLinkLocal(own.address) ? numberOf(interfaceOf(own.address)) : undefined;
+    owner.changed(this);
+  }
+
+  /** Resolves this node's name. Its family is that of the link, so the other names can be resolved from then on. */
+  private async findOwn(): Promise<{ address: string; family: Family }> {
+    const own = await this.resolver.own(this.address).catch((cause: Error) => {
+      throw new CoterieError(
+        'COTERIE_E_KNET_ADDRESS',
+        `ring${this.number}_addr "${this.address}" of this node (${this.ownId}) does not resolve to an address for ip_version ${this.totem.ipVersion} (${cause.message})`,
+        { cause },
+      );
+    });
+    this.ownAddress = own.address;
+    if (this.closed || (this.book !== undefined && this.family === own.family)) return own;
+    const { owner } = this;
+    this.family = own.family;
+    this.book?.clear();
+    this.book = new AddressBook(own.family, this.resolver.resolve, owner.log, () => owner.changed(this));
     this.book.set(this.listed);
+    return own;
   }
 
   private onRefused(code: string): void {

@@ -9,7 +9,7 @@ import type { Peers } from './peers.js';
 export function statusOf(link: Link, peers: Peers, now: number): LinkStatus {
   return {
     link: link.number,
-    address: link.address,
+    address: link.addressOf(link.ownId) ?? link.address,
     up: link.isOpen,
     reason: link.reason,
     peers: Array.from(peers.all(), (peer) => peerStatus(link, peer, now)),
@@ -18,7 +18,7 @@ export function statusOf(link: Link, peers: Peers, now: number): LinkStatus {
 
 function peerStatus(link: Link, { nodeId, member, paths }: Peer, now: number): PeerStatus {
   const end = endOn(member, link.number);
-  const address = end?.address ?? '';
+  const address = link.addressOf(nodeId) ?? end?.address ?? '';
   const path = paths.get(link.number);
   if (end === undefined || path === undefined) {
     return { nodeId, address, up: false, reason: `has no address for link ${link.number}` };

@@ -236,7 +236,7 @@ describe('a node of knet', () => {
     );
   });
 
-  it('does not start if a port is taken or if it has none of its addresses', async () => {
+  it('does not start if a port is taken, and waits for addresses that it does not have', async () => {
     const ring = await new FakeRing({ links: 2 }).open();
     await assert.rejects(ring.make(1).open(), { code: 'COTERIE_E_UDP_PORT' });
     for (const node of ring.nodes) await node.transport.close();
@@ -252,7 +252,13 @@ describe('a node of knet', () => {
     assert.ok(ring.time.until(() => a.peer(2, 1).up) < 300);
     await a.transport.close();
     network.absent.add('10.0.0.1').add('10.0.1.1');
-    await assert.rejects(ring.make(1).open(), { code: 'COTERIE_E_UDP_ADDRESS' });
+    const early = await ring.make(1).open();
+    assert.deepEqual([early.link(0).up, early.link(1).up], [false, false]);
+    assert.equal(early.logged.filter((line) => line.includes('is not an address of this machine')).length, 2);
+    network.absent.clear();
+    ring.time.run(20);
+    await new Promise(setImmediate);
+    assert.ok(ring.time.until(() => early.peer(2, 0).up && early.peer(2, 1).up) < 300);
   });
 
   it('has the same statistics as corosync', async () => {

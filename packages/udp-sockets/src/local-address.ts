@@ -18,7 +18,7 @@ export async function isUsable(
   family: Family,
   device: string | undefined,
 ): Promise<boolean> {
-  return (device === undefined || (await isSwitchedOn(device))) && (await canBind(address, family));
+  return (device === undefined || (await isSwitchedOn(device))) && (await canBind(withZone(address), family));
 }
 
 /** Returns true if the state of the interface is unknown. */
@@ -31,7 +31,8 @@ async function isSwitchedOn(device: string): Promise<boolean> {
   }
 }
 
-async function canBind(address: string, family: Family): Promise<boolean> {
+async function canBind(address: string | undefined, family: Family): Promise<boolean> {
+  if (address === undefined) return false;
   const socket = createSocket(family === 4 ? 'udp4' : 'udp6');
   try {
     const listening = once(socket, 'listening');
@@ -51,7 +52,22 @@ export function plain(address: string): string {
   return isIPv6(address) ? new SocketAddress({ address, family: 'ipv6' }).address : address;
 }
 
-/** The name of the running interface that has the address; undefined if there is none or if the system cannot tell. */
+/**
+ * A socket needs the zone of a link-local address. If the address has none, it gets the interface that has it, as in corosync.
+ * Undefined: no interface has it.
+ */
+export function withZone(address: string): string | undefined {
+  if (!isLinkLocal(address)) return address;
+  const device = interfaceOf(address);
+  if (device !== undefined) return `${plain(address)}%${device}`;
+  return /%\d+$/.test(address) ? address : undefined;
+}
+
+export function isLinkLocal(address: string): boolean {
+  return /^fe[89ab][\da-f]:/i.test(address);
+}
+
+/** The name of the interface that has the address; undefined if there is none or if the system cannot tell. */
 export function interfaceOf(address: string): string | undefined {
   const wanted = plain(address);
   // Several interfaces may have the same link-local address.
@@ -64,7 +80,23 @@ export function interfaceOf(address: string): string | undefined {
   } catch {
     // The process has no file descriptors left.
   }
-  return undefined;
+  // Node.js leaves out interfaces without carrier. Only IPv6 sockets need the interface by then.
+  if (!isIPv6(wanted)) return undefined;
+  return ipv6Addresses().find((one) => one.address === wanted && (scope ?? one.device) === one.device)
+    ?.device;
+}
+
+/** The IPv6 addresses of all interfaces, in whatever state. Only Linux tells. */
+function ipv6Addresses(): { address: string; device: string }[] {
+  try {
+    const rows = readFileSync('/proc/net/if_inet6', 'latin1').matchAll(/^([\da-f]{32}) .* (\S+)$/gm);
+    return Array.from(rows, ([, digits = '', device = '']) => ({
+      address: plain(digits.replace(/.{4}(?!$)/g, '$&:')),
+      device,
+    }));
+  } catch {
+    return [];
+  }
 }
 
 /** The system's number of an interface. A new interface of the same name gets another one. Undefined if it is unknown. */

@@ -1,5 +1,6 @@
 import { CoterieError, type Logger } from '@coterie/sdk';
 import { DgramSocket } from './dgram-socket.js';
+import { withZone } from './local-address.js';
 import { type Addon, loadAddon, NativeSocket } from './native-socket.js';
 import type { OpenSocket } from './socket.js';
 
@@ -21,6 +22,15 @@ function addonOrReason(): Addon | Error {
  * `COTERIE_UDP_SOCKETS` (`native` or `dgram`) overrides this.
  */
 export function chooseSockets(wanted: string | undefined, log: Logger): OpenSocket {
+  const open = chooseKind(wanted, log);
+  return async (options) => {
+    const address = withZone(options.bind.address);
+    if (address === undefined) throw Object.assign(new Error('no such address'), { code: 'EADDRNOTAVAIL' });
+    return open({ ...options, bind: { ...options.bind, address } });
+  };
+}
+
+function chooseKind(wanted: string | undefined, log: Logger): OpenSocket {
   if (wanted !== undefined && wanted !== 'native' && wanted !== 'dgram') {
     throw new CoterieError(
       'COTERIE_E_UDP_SOCKETS',

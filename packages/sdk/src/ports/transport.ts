@@ -39,6 +39,8 @@ export interface Member {
    * there is only link 0.
    */
   readonly links?: readonly MemberLink[];
+  /** True: the node is in this node's ring. So the addresses in use work, whatever its names resolve to now. */
+  readonly connected?: boolean;
 }
 
 /** The address of a member on one of the links (`ringN_addr`, `ringN_port`). */
@@ -75,6 +77,8 @@ export interface PeerStatus {
 /** The present state of this node's links. */
 export interface Links {
   status(): readonly LinkStatus[];
+  /** See {@link Transport.addressOf}. */
+  addressOf?(node: NodeId, link: number): string | undefined;
 }
 export const Links = token<Links>('Links');
 
@@ -99,8 +103,8 @@ export const KeyChange = token<KeyChange>('KeyChange');
  */
 export interface Transport {
   /**
-   * Opens the sockets. Rejects with a coded error if the configuration cannot work: the address is not on this
-   * machine, the port is taken.
+   * Opens the sockets. Rejects with a coded error if the configuration cannot work: the port is taken. If this node's
+   * address or name is not there yet, it resolves with the link down, and the transport keeps trying.
    */
   open(events: TransportEvents): Promise<void>;
   /** Queues a packet for every other member. This node may get a copy too, but needs none. */
@@ -127,6 +131,11 @@ export interface Transport {
   /** Absent: the transport does not encrypt. */
   readonly keyChange?: KeyChange;
   links(): readonly LinkStatus[];
+  /**
+   * The IP address in use for a node on a link, for this node too. Undefined: its name is not resolved yet. Without this
+   * method, tools get no address for a node that is listed by name.
+   */
+  addressOf?(node: NodeId, link: number): string | undefined;
   /** Dropped packets by reason, and the traffic, by name. */
   counters(): ReadonlyMap<string, number>;
   /** Further values for the database, by their keys without `stats.`. The executive asks once a second. */

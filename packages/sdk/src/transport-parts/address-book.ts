@@ -4,12 +4,18 @@ import type { NodeId } from '../ring.js';
 import type { Member } from '../ports/transport.js';
 import type { Family, Resolve } from './resolve.js';
 
+/** After so many retries without an answer, a lookup is reported as slow. */
+const SLOW = 2;
+
 interface Entry {
-  readonly member: Member;
+  member: Member;
   /** The last address that was found. */
   address: string | undefined;
   resolving: boolean;
-  complained: boolean;
+  /** The number of retries that found a lookup in flight. */
+  waited: number;
+  /** What the log says about the name. */
+  complained: 'slow' | 'failed' | undefined;
 }
 
 /** A member with its address. */
@@ -33,31 +39,45 @@ export class AddressBook {
     private readonly changed: () => void,
   ) {}
 
-  /** Takes the new nodelist without this node. The entries of unchanged members stay. */
+  /**
+   * Takes the new nodelist without this node, and resolves its names again, except those of connected members. An unchanged member
+   * keeps its address and its lookup in flight.
+   */
   set(members: readonly Member[]): void {
     const entries = new Map<NodeId, Entry>();
     for (const member of members) {
       const old = this.entries.get(member.nodeId);
-      const same = old?.member.address === member.address;
-      entries.set(member.nodeId, {
-        member,
-        address: same ? old.address : this.literal(member),
-        resolving: false,
-        complained: same && old.complained,
-      });
+      const entry: Entry =
+        old?.member.address === member.address
+          ? old
+          : { member, address: this.literal(member), resolving: false, waited: 0, complained: undefined };
+      entry.member = member;
+      entries.set(member.nodeId, entry);
     }
     this.entries = entries;
     this.changed();
     for (const entry of entries.values()) {
-      if (isIP(entry.member.address) === 0) void this.lookUp(entry);
+      const isInUse = entry.member.connected === true && entry.address !== undefined;
+      if (!isInUse && isIP(entry.member.address) === 0) void this.lookUp(entry);
     }
   }
 
-  /** Resolves the names that have no address yet. */
+  /** Resolves the names that have no address yet. Call it about once a second. */
   retry(): void {
     for (const entry of this.entries.values()) {
-      if (entry.address === undefined && isIP(entry.member.address) === 0) void this.lookUp(entry);
+      const { nodeId, address: name } = entry.member;
+      if (entry.address !== undefined || isIP(name) !== 0) continue;
+      if (!entry.resolving) void this.lookUp(entry);
+      else if (++entry.waited === SLOW && entry.complained === undefined) {
+        entry.complained = 'slow';
+        this.log.warn(`Node ${nodeId}: the resolver has not answered for ${name} yet: nothing is sent to it`);
+      }
     }
+  }
+
+  /** The address of a member. Undefined: it is not known. */
+  addressOf(nodeId: NodeId): string | undefined {
+    return this.entries.get(nodeId)?.address;
   }
 
   resolved(): ResolvedMember[] {
@@ -87,18 +107,19 @@ export class AddressBook {
   private async lookUp(entry: Entry): Promise<void> {
     if (entry.resolving) return;
     entry.resolving = true;
+    entry.waited = 0;
     const { nodeId, address: name } = entry.member;
     try {
       const address = await this.resolve(name, this.family);
       if (this.entries.get(nodeId) !== entry) return;
       if (entry.complained) this.log.info(`Node ${nodeId}: ${name} resolves to ${address} now`);
-      entry.complained = false;
+      entry.complained = undefined;
       if (entry.address === address) return;
       entry.address = address;
       this.changed();
     } catch (error) {
-      if (this.entries.get(nodeId) !== entry || entry.complained) return;
-      entry.complained = true;
+      if (this.entries.get(nodeId) !== entry || entry.complained === 'failed') return;
+      entry.complained = 'failed';
       const instead = entry.address === undefined ? 'nothing is sent to it' : `${entry.address} stays in use`;
       this.log.warn(`Node ${nodeId}: ${name} does not resolve to an IPv${this.family} address: ${instead}`, {
         reason: (error as Error).message,

@@ -1,7 +1,8 @@
 import { CoterieError } from '../coterie-error.js';
 import type { ErrorCode } from '../errors.js';
 import type { TransportContext } from '../ports/transport.js';
-import { type Family, resolveByHost, resolveOwn } from './resolve.js';
+import type { Family } from './resolve.js';
+import { Resolver } from './resolver.js';
 
 /** The address of this node on the network. */
 export interface OwnEnd {
@@ -10,15 +11,24 @@ export interface OwnEnd {
   readonly port: number;
 }
 
-/** Finds the address of this node from the nodelist. @throws CoterieError with `code` if its name has no address */
-export async function ownEnd({ nodeId, members, totem }: TransportContext, code: ErrorCode): Promise<OwnEnd> {
+/**
+ * Finds the address of this node from the nodelist. To try again later, pass the same `resolver`.
+ * @throws CoterieError with `code` if its name has no address, or if the resolver takes more than a few seconds
+ */
+export async function ownEnd(
+  { nodeId, members, totem }: TransportContext,
+  code: ErrorCode,
+  resolver: Resolver = new Resolver(totem.ipVersion),
+): Promise<OwnEnd> {
   const own = members.find((member) => member.nodeId === nodeId);
-  const found = own && (await resolveOwn(own.address, totem.ipVersion, resolveByHost));
-  if (!own || !found) {
+  try {
+    if (own === undefined) throw new Error('the nodelist does not have the node');
+    return { ...(await resolver.own(own.address)), port: own.port || totem.interface.mcastport };
+  } catch (cause) {
     throw new CoterieError(
       code,
-      `ring0_addr "${own?.address ?? ''}" of this node (${nodeId}) gives no address for ip_version ${totem.ipVersion}`,
+      `ring0_addr "${own?.address ?? ''}" of this node (${nodeId}) gives no address for ip_version ${totem.ipVersion} (${(cause as Error).message})`,
+      { cause },
     );
   }
-  return { ...found, port: own.port || totem.interface.mcastport };
 }

@@ -1,16 +1,23 @@
-import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { TotemTransportSettings } from '../ports/transport.js';
+import { hostNames } from './host-names.js';
 
 export type Family = 4 | 6;
 
 /** Finds an IP address of the family for a name. Rejects if there is none. */
 export type Resolve = (name: string, family: Family) => Promise<string>;
 
-/** Uses getaddrinfo(3) in a thread of the pool, so that the event loop does not wait. */
-export const resolveByHost: Resolve = async (name, family) => (await lookup(name, { family })).address;
+/** Queries one family only. `Resolver` chooses addresses as corosync does. */
+export const resolveByHost: Resolve = async (name, family) => {
+  const keepAlive = setInterval(() => undefined, 60_000);
+  try {
+    return (await hostNames.lookUp(name, `ipv${family}`).addresses)[0]!;
+  } finally {
+    clearInterval(keepAlive);
+  }
+};
 
-const families: Readonly<Record<TotemTransportSettings['ipVersion'], readonly Family[]>> = {
+export const families: Readonly<Record<TotemTransportSettings['ipVersion'], readonly Family[]>> = {
   ipv4: [4],
   ipv6: [6],
   'ipv4-6': [4, 6],
