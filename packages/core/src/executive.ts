@@ -110,7 +110,7 @@ export class Executive {
 
   /** Joins the cluster. @throws CoterieError if a part cannot be started: those that were started are stopped again */
   async start(): Promise<void> {
-    const { frontEnds, plugins, statistics, stalls, totem } = this.node;
+    const { frontEnds, plugins, statistics, stalls, progress, totem } = this.node;
     const { engines, transport } = plugins;
     try {
       for (const frontEnd of frontEnds) {
@@ -140,6 +140,7 @@ export class Executive {
     this.node.history.started(this.configuration);
     statistics.start();
     stalls.start();
+    progress.start();
     this.silentMembers.start();
     totem.start();
   }
@@ -321,9 +322,10 @@ export class Executive {
     const failed = new Promise<void>((resolve) => (this.stopWaiting = resolve));
     const quiet = ending.kind === 'failure' ? undefined : this.engines.quiesce();
     if (quiet !== undefined) await Promise.race([failed, quiet]);
-    const { statistics, stalls, totem } = this.node;
+    const { statistics, stalls, progress, totem } = this.node;
     statistics.stop();
     stalls.stop();
+    progress.stop();
     this.silentMembers.stop();
     await this.farewell(ending.kind !== 'failure');
     try {

@@ -4,7 +4,7 @@ import type { Deliver, TotemUpcalls } from './evs.js';
 import { ProcessGroups } from './groups/process-groups.js';
 import { Ring } from './ring/ring.js';
 import type { TotemSettings } from './settings.js';
-import type { BrokenConnection, TokenTrail, Totem, TotemPorts } from './totem.js';
+import type { BrokenConnection, Obstacle, TokenTrail, Totem, TotemPorts } from './totem.js';
 import { MCAST_SIZE } from './wire/mcast.js';
 
 /** Bytes of the blocks of memory that packets are built in, and how many free blocks are kept. */
@@ -111,6 +111,18 @@ class ComposedTotem implements Totem {
     all.set('pg.msg_reserved', length);
     all.set('pg.msg_queue_avail', capacity - length);
     return all;
+  }
+
+  get progress(): number {
+    return this.protocol.context.progress.count;
+  }
+
+  obstacle(): Obstacle | undefined {
+    return this.protocol.context.progress.obstacle();
+  }
+
+  withdraw(): number {
+    return this.protocol.withdraw();
   }
 
   tokenTrail(): TokenTrail {

@@ -1,4 +1,14 @@
-import type { Clock, Logger, PacketBatch, Random, RingId, NodeId, Timers, Transport } from '@coterie/sdk';
+import type {
+  Clock,
+  Logger,
+  PacketBatch,
+  Random,
+  RingId,
+  RingStall,
+  NodeId,
+  Timers,
+  Transport,
+} from '@coterie/sdk';
 import type { Deliver, RingState } from './evs.js';
 import type { TotemSettings } from './settings.js';
 import type { PacketType } from './wire/header.js';
@@ -72,6 +82,15 @@ export interface BrokenConnection {
   readonly to: NodeId;
 }
 
+/** What keeps a ring from moving. */
+export interface Obstacle {
+  readonly cause: Exclude<RingStall['cause'], 'synchronisation'>;
+  /** The nodes that the ring waits for; none if that is not known yet. */
+  readonly nodes: readonly NodeId[];
+  /** This node is one of them, and the others have a majority. */
+  readonly self: boolean;
+}
+
 /** The Totem single-ring protocol with its process-group layer. It does no input and output itself: all of that goes through the ports. */
 export interface Totem {
   /** Begins the first membership round. */
@@ -121,6 +140,15 @@ export interface Totem {
   readonly reachable: readonly NodeId[];
   /** The counters under corosync's names (`stats.srp.*`, `stats.pg.*`), and `rx_dropped.<reason>`. */
   counters(): ReadonlyMap<string, number>;
+  /** Grows while the ring works: all members get more messages, or the token passes and none is missing. */
+  readonly progress: number;
+  /** What the ring waits for, to be asked while {@link progress} stands still. */
+  obstacle(): Obstacle | undefined;
+  /**
+   * Forms a ring alone and stays away from the other nodes. Returns for how many milliseconds; 0 if this node stays, because
+   * the others would have no majority.
+   */
+  withdraw(): number;
   /** For the history. */
   tokenTrail(): TokenTrail;
   /**

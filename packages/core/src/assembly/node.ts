@@ -23,6 +23,7 @@ import { Statistics } from '../observe/statistics.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import { LocalClientRouter } from '../routing/client-router.js';
 import { EngineRouter } from '../routing/engine-router.js';
+import { ProgressWatch } from '../sync/progress-watch.js';
 import { StableMessages } from '../sync/stable-messages.js';
 import { Synchronisation } from '../sync/synchronise.js';
 import { compose, type Composition } from './composition.js';
@@ -70,6 +71,7 @@ export interface NodeParts {
   readonly history: HistoryRecorder;
   readonly followers: readonly MembershipFollower[];
   readonly stalls: StallDetector;
+  readonly progress: ProgressWatch;
   readonly statistics: Statistics;
 }
 
@@ -152,6 +154,9 @@ export function buildNode(
     () => events.configuration().totem.token,
     (milliseconds) => history.stalled(milliseconds),
   );
+  const settings = () => events.configuration().totem;
+  const progress = new ProgressWatch({ totem, synchronisation, state, database, timers, log, settings });
+  followers.push(progress);
   const brokenConnections = new BrokenConnections(database, totem, state);
   const nodeOf = (id: NodeId) => events.configuration().nodes.find(({ nodeId }) => nodeId === id);
   followers.push(new MemberKeys(database, nodeOf), brokenConnections);
@@ -184,6 +189,7 @@ export function buildNode(
     history,
     followers,
     stalls,
+    progress,
     statistics,
   };
 }

@@ -4,6 +4,7 @@ import {
   type NodeId,
   type QuorumControl,
   type RingId,
+  type RingStall,
   type View,
 } from '@coterie/sdk';
 
@@ -16,6 +17,8 @@ export class ClusterState implements QuorumControl {
   synchronising = false;
   /** True: clients may connect. That is from the end of the first synchronisation until the node leaves. */
   open = false;
+  /** Undefined while the ring makes progress. */
+  stall: RingStall | undefined;
   /** What the provider has said last; true if there is none. */
   verdict = true;
   provided = false;

@@ -29,10 +29,12 @@ export class BrokenConnections implements MembershipFollower {
   private silent = 0;
   /** Members that no link reached at the last look. */
   private lost: readonly NodeId[] = [];
+  /** The progress of the ring at the last look. */
+  private progress = 0;
 
   constructor(
     database: Database,
-    private readonly totem: Pick<Totem, 'join' | 'multicast' | 'members' | 'brokenConnections'>,
+    private readonly totem: Pick<Totem, 'join' | 'multicast' | 'members' | 'progress' | 'brokenConnections'>,
     private readonly cluster: Pick<ClusterState, 'nodeId' | 'open' | 'synchronising'>,
   ) {
     this.keys = new MirroredKeys(database);
@@ -58,7 +60,10 @@ export class BrokenConnections implements MembershipFollower {
     this.show();
     const found = this.find(links);
     this.silent++;
-    if (!open || synchronising) return;
+    // The links of a dead member are down, too. Only a token that has passed it since shows that it is alive.
+    const moved = this.totem.progress !== this.progress;
+    this.progress = this.totem.progress;
+    if (!open || synchronising || !moved) return;
     const said = this.reports.get(nodeId)?.connections ?? [];
     const isNew = JSON.stringify(found) !== JSON.stringify(said);
     const concerned = found.length > 0 || this.all().some(({ from }) => from === nodeId);

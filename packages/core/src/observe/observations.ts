@@ -1,4 +1,4 @@
-import type { ObservedEngine, Observations, RingWatcher, View } from '@coterie/sdk';
+import type { ObservedEngine, Observations, RingStall, RingWatcher, View } from '@coterie/sdk';
 import type { Totem } from '@coterie/totem';
 import type { ClusterState } from '../engines/cluster-state.js';
 import type { LocalClientRouter } from '../routing/client-router.js';
@@ -34,6 +34,10 @@ export class NodeObservations implements Observations, RingWatcher {
 
   get quorate(): boolean {
     return this.sources().state.verdict;
+  }
+
+  get ringStall(): RingStall | undefined {
+    return this.sources().state.stall;
   }
 
   get engines(): readonly ObservedEngine[] {

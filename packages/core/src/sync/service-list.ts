@@ -30,6 +30,11 @@ export class ServiceList {
     return this.index === this.participants.length;
   }
 
+  /** The place of the present service in the list, and the members whose barriers for it are missing. */
+  get awaited(): { readonly index: number; readonly nodes: readonly NodeId[] } {
+    return { index: this.index, nodes: this.members.filter((member) => !this.arrived.has(member)) };
+  }
+
   /** True: this node has sent its last barrier. */
   get announcedAll(): boolean {
     return this.announced && this.index === this.participants.length - 1;

@@ -50,6 +50,10 @@ class Announcements {
     return members.every((member) => this.services.has(member));
   }
 
+  lacking(members: readonly NodeId[]): NodeId[] {
+    return members.filter((member) => !this.services.has(member));
+  }
+
   /** The members that have named `service`. */
   naming(members: readonly NodeId[], service: number): NodeId[] {
     return members.filter((member) => this.services.get(member)?.includes(service));
@@ -103,6 +107,15 @@ class Round {
     readonly ring: RingId,
     readonly members: readonly NodeId[],
   ) {}
+}
+
+/** Whom a round waits for. */
+export interface Awaited {
+  readonly nodes: readonly NodeId[];
+  /** The name of the present service, if this node has an engine for it. */
+  readonly engine?: string | undefined;
+  /** The service is none of corosync's. */
+  readonly foreign: boolean;
 }
 
 export interface SynchronisationEvents {
@@ -162,6 +175,23 @@ export class Synchronisation {
     } else {
       this.start(configuration);
     }
+  }
+
+  /** Undefined if no round runs. */
+  get awaited(): Awaited | undefined {
+    const { round } = this;
+    if (round === undefined) return undefined;
+    const { members, classic, list, foreignList } = round;
+    if (list === undefined) return { nodes: classic.lacking(members), foreign: false };
+    let { nodes } = list.awaited;
+    let service = classic.union(members)[list.awaited.index];
+    const foreign = service === FOREIGN_GATE && foreignList?.complete === false;
+    if (foreign) {
+      ({ nodes } = foreignList.awaited);
+      service = round.foreign.union(classic.naming(members, FOREIGN_GATE))[foreignList.awaited.index];
+    }
+    const engine = this.synchronised.find(({ identity }) => identity.service === service)?.identity.name;
+    return { nodes, engine, foreign };
   }
 
   /** The engine was disabled: the present round goes on without it. */

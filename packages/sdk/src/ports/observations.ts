@@ -1,4 +1,4 @@
-import type { View } from '../ring.js';
+import type { NodeId, View } from '../ring.js';
 import { token } from './token.js';
 
 /** An engine of this node, as programs meet it. */
@@ -23,6 +23,21 @@ export interface RingWatcher {
   synchronisationEnded(): void;
 }
 
+/** A ring that has made no progress for a token timeout or longer. */
+export interface RingStall {
+  /**
+   * `token`: it does not come round. `membership`: the nodes do not agree on a new ring. `receive`, `send`: the token passes,
+   * but messages do not reach the nodes, or do not leave them. `flow-control`: they may not send. `synchronisation`: an engine
+   * does not finish on them.
+   */
+  readonly cause: 'token' | 'membership' | 'receive' | 'send' | 'flow-control' | 'synchronisation';
+  /** The nodes that the ring waits for; none if that is not known yet. */
+  readonly nodes: readonly NodeId[];
+  readonly milliseconds: number;
+  /** The cause and the nodes in words. */
+  readonly reason: string;
+}
+
 /** What the daemon knows and counts, for plugins that show it. */
 export interface Observations {
   /** `operational`: the ring works. `gather`, `commit`, `recovery`: the steps to a new ring. */
@@ -31,6 +46,8 @@ export interface Observations {
   /** False: programs have to wait, because the engines of the members do not agree yet. */
   readonly synchronised: boolean;
   readonly quorate: boolean;
+  /** Undefined while the ring makes progress. */
+  readonly ringStall?: RingStall | undefined;
   readonly engines: readonly ObservedEngine[];
   /** How often the process has not run for a large part of the token timeout. */
   readonly stalls: number;

@@ -1,4 +1,4 @@
-import type { NodeId, RingId, SlabPool, Timer } from '@coterie/sdk';
+import type { NodeId, RingId, Slab, SlabPool, Timer } from '@coterie/sdk';
 import type { RingState, TotemUpcalls } from '../evs.js';
 import type { GroupLayer } from '../packets/group-layer.js';
 import { PacketArena } from '../packets/packet-arena.js';
@@ -18,10 +18,12 @@ import type { GatherReason } from './gather-reasons.js';
 import { Hearing } from './hearing.js';
 import { LateToken } from './late-token.js';
 import type { NodeSet } from './node-set.js';
+import { Progress } from './progress.js';
 import { RingSequences } from './ring-sequences.js';
 import { Sides } from './sides.js';
 import { Strangers } from './strangers.js';
 import { WayFinder } from './way.js';
+import { Withdrawal } from './withdrawal.js';
 
 /** The changes of state. The ring sets them once, so that the files of the states need not import one another. */
 export interface Transitions {
@@ -221,6 +223,8 @@ export class RingContext {
 
   readonly timers: Readonly<Record<RingTimer, Timer>>;
   readonly lateToken: LateToken;
+  readonly progress = new Progress(this);
+  readonly withdrawal: Withdrawal;
   readonly counters = new RingCounters();
   /** Where the packets of the ring itself are built. */
   readonly arena: PacketArena;
@@ -255,6 +259,7 @@ export class RingContext {
       consensus: timers.timer(expire.consensus),
     };
     this.lateToken = new LateToken(this);
+    this.withdrawal = new Withdrawal(this);
   }
 
   get isRepresentative(): boolean {
@@ -288,10 +293,17 @@ export class RingContext {
 
   /** Sends the packet in the arena to all nodes. */
   broadcast(length: number): void {
-    this.ports.transport.broadcast(this.arena.slab, this.arena.offset, length);
+    this.transmit(this.arena.slab, this.arena.offset, length);
+  }
+
+  /** Sends a packet to all nodes, unless this one stays away from them. */
+  transmit(slab: Slab, offset: number, length: number): void {
+    if (!this.withdrawal.active) this.ports.transport.broadcast(slab, offset, length);
   }
 
   enter(state: RingState, reason: string): void {
+    if (state === 'gather' && this.state !== 'gather') this.progress.ringEnded();
+    if (state === 'recovery') this.progress.beginRing();
     this.state = state;
     this.upcalls.stateChanged(state, reason);
   }

@@ -20,6 +20,7 @@ export const gatherReasons = {
 /** The reasons that totemsrp does not have. */
 const ownReasons = {
   tooManyToRecover: 'too many messages to recover',
+  withdrawal: 'this node holds the ring up',
   apart: 'two nodes do not reach each other',
 } as const;
 

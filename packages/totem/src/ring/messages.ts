@@ -1,4 +1,5 @@
 import type { NodeId, Slab } from '@coterie/sdk';
+import { decodeGapReport } from '../wire/gap-report.js';
 import { MAX_NODES } from '../wire/header.js';
 import { decodeMcastHeader, MCAST_ENCAPSULATED } from '../wire/mcast.js';
 import type { McastHeader } from '../wire/mcast.js';
@@ -89,8 +90,10 @@ export function receiveMergeDetect(r: RingContext, view: DataView, offset: numbe
   const reason = decodeMergeDetect(view, offset, length, packet);
   if (reason !== undefined) return r.counters.drop(reason);
   r.counters.memb_merge_detect_rx++;
-  if (packet.representative === r.ring.representative && packet.ringSequence === r.ring.sequence) return;
-  hearForeignRing(r, packet.systemFrom, packet.ringSequence, 'foreignRing');
+  const ours = packet.representative === r.ring.representative && packet.ringSequence === r.ring.sequence;
+  if (!ours) return hearForeignRing(r, packet.systemFrom, packet.ringSequence, 'foreignRing');
+  const report = decodeGapReport(view, offset, length);
+  if (report !== undefined) r.progress.heard(packet.systemFrom, report);
 }
 
 /** The sender is on another ring: this node looks for a ring with both of them. */

@@ -109,6 +109,7 @@ export class Ring {
     const { view } = slab;
     const type = checkHeader(view, offset, length);
     if (typeof type === 'string') return r.counters.drop(type);
+    if (r.withdrawal.active && headerNodeId(view, offset) !== r.me) return r.counters.drop('withdrawn');
     r.ports.observer?.received?.(r.state, type);
     if (type === PacketType.mcast) return receiveMcast(r, slab, offset, length, sender);
     if (this.handlingToken) return this.defer(type, view, offset, length, sender);
@@ -170,6 +171,12 @@ export class Ring {
     });
   }
 
+  withdraw(): number {
+    let absence = 0;
+    this.run((r) => (absence = r.withdrawal.begin()));
+    return absence;
+  }
+
   linkChanged(): void {
     this.run((r) => r.transitions.gather('interfaceChanged'));
   }
@@ -179,6 +186,7 @@ export class Ring {
     r.left = true;
     this.pause.stop();
     r.lateToken.stop();
+    r.withdrawal.stop();
     for (const timer of Object.values(r.timers)) timer.stop();
   }
 

@@ -41,6 +41,7 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
   const sent = sendMessages(r, token, withinSortQueue(r, token, allowed));
   accountSent(r, token, retransmitted + sent);
   updateTokenAru(r, token);
+  r.progress.visited(token, lastAru);
   if (failedToReceive(r, token, lastAru) || recoveryIsTooLarge(r, token)) return;
 
   r.token.tokenSeq = token.tokenSeq;
@@ -128,7 +129,7 @@ function retransmit(r: RingContext, token: OrfToken, allowed: number): number {
       token.rtrRepresentative[i] === r.ring.representative && token.rtrRingSequence[i] === r.ring.sequence;
     if (!ours) continue;
     if (sent < allowed && queue.get(seq, packet) && (queue.resend(seq, visit) || !othersCanAnswer)) {
-      r.ports.transport.broadcast(packet.slab!, packet.offset, packet.length);
+      r.transmit(packet.slab!, packet.offset, packet.length);
       r.counters.mcast_retx++;
       sent++;
       continue;
@@ -194,7 +195,7 @@ function sendMessages(r: RingContext, token: OrfToken, allowed: number): number 
     encodeMcastHeader(header, slab.view, offset);
     order.queue.add(token.seq, slab, offset, length);
     if (recovery === undefined) r.ports.observer?.originated(r.ring, token.seq, slab.view, offset, length);
-    if (sent < ahead) r.ports.transport.broadcast(slab, offset, length);
+    if (sent < ahead) r.transmit(slab, offset, length);
     else r.token.unsent++;
     r.counters.mcast_tx++;
     sent++;
@@ -215,7 +216,7 @@ function sendBehindToken(r: RingContext, seq: number): void {
   const { token: state, order } = r;
   for (; state.unsent > 0; state.unsent--) {
     if (order.queue.get((seq - state.unsent + 1) >>> 0, packet))
-      r.ports.transport.broadcast(packet.slab!, packet.offset, packet.length);
+      r.transmit(packet.slab!, packet.offset, packet.length);
   }
 }
 

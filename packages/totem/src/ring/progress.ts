@@ -1,0 +1,123 @@
+import type { NodeId } from '@coterie/sdk';
+import type { Obstacle } from '../totem.js';
+import { encodeGapReport, GAP_REPORT_SIZE, type GapReport } from '../wire/gap-report.js';
+import type { OrfToken } from '../wire/orf-token.js';
+import { seqLt } from '../wire/sequence.js';
+import type { RingContext } from './context.js';
+import { nodeSet, union, without } from './node-set.js';
+import { areMajority } from './withdrawal.js';
+
+/** A node that has not answered for so many intervals of joins counts as silent. */
+const SILENT_JOINS = 4;
+
+/**
+ * Notices a ring that does not move, and finds the nodes that it waits for. The token alone cannot tell a member that does not
+ * receive from one whose messages reach nobody, so the members report on which side of a lasting gap they are.
+ */
+export class Progress {
+  /** Visits of the token that were evidence of progress. */
+  count = 0;
+  /** All members have the messages up to this number. */
+  private stable = 0;
+  /** When the ring moved last, and when this node reported a gap last, in milliseconds of the clock. */
+  private movedAt = 0;
+  private reportedAt = -Infinity;
+  /** The member that holds the token's aru down; 0 if no member lacks a message. */
+  private lacking: NodeId = 0;
+  /** For each member that has reported the present gap, whether it has the message. */
+  private readonly reports = new Map<NodeId, boolean>();
+  /** When this node left its last ring, in milliseconds of the clock. */
+  private gatheringSince = 0;
+
+  constructor(private readonly r: RingContext) {}
+
+  ringEnded(): void {
+    this.gatheringSince = this.r.ports.clock.now();
+  }
+
+  beginRing(): void {
+    this.stable = this.r.startSeq;
+    this.lacking = 0;
+    this.movedAt = this.r.ports.clock.now();
+    this.reports.clear();
+  }
+
+  /** @param lastAru the aru of the token at the visit before */
+  visited(token: OrfToken, lastAru: number): void {
+    const { r } = this;
+    const now = r.token.lastAt;
+    const stable = seqLt(token.aru, lastAru) ? token.aru : lastAru;
+    const advanced = seqLt(this.stable, stable) && !seqLt(token.seq, stable);
+    this.lacking = token.aru === token.seq ? 0 : token.aruAddr;
+    if (advanced) this.stable = stable;
+    if (advanced || (this.lacking === 0 && r.recovery === undefined && r.groups.sendQueue.length === 0)) {
+      this.count++;
+      this.movedAt = now;
+      if (this.reports.size > 0) this.reports.clear();
+    } else if (this.lacking !== 0 && now - Math.max(this.movedAt, this.reportedAt) >= r.settings.token / 4) {
+      this.reportedAt = now;
+      this.report();
+    }
+  }
+
+  /** A member of this ring has reported a gap. */
+  heard(from: NodeId, { stable, has }: GapReport): void {
+    if (stable === this.stable && this.r.membership.newMembers.includes(from)) this.reports.set(from, has);
+  }
+
+  /** What the ring waits for now; undefined if it has nothing to wait for. */
+  obstacle(): Obstacle | undefined {
+    const { r } = this;
+    const now = r.ports.clock.now();
+    if (r.state === 'gather') return { cause: 'membership', nodes: this.undecided(now), self: false };
+    if (r.state === 'commit' || now - r.token.lastAt > r.settings.token / 2)
+      return { cause: 'token', nodes: [r.token.sentTo], self: false };
+    if (this.lacking !== 0) return this.gap();
+    if (r.groups.sendQueue.length > 0) return { cause: 'flow-control', nodes: [r.me], self: false };
+    return undefined;
+  }
+
+  /** The nodes that keep a membership round from ending. None as long as sound nodes may not have answered yet. */
+  private undecided(now: number): readonly NodeId[] {
+    const { membership, disturbances, settings, me } = this.r;
+    const patience = SILENT_JOINS * settings.join + settings.sendJoin;
+    if (now - this.gatheringSince < patience) return [];
+    const alive = without(membership.proc, [me, ...membership.failed]);
+    const silent = alive.filter((id) => !disturbances.isHeard(id, now, patience));
+    if (silent.length > 0) return silent;
+    const disagreeing = alive.filter((id) => !membership.consensus.has(id));
+    // If all agree, the commit token of the representative is missing.
+    return disagreeing.length > 0 ? disagreeing : alive.slice(0, 1);
+  }
+
+  private gap(): Obstacle {
+    const { r } = this;
+    const sides = new Map(this.reports).set(r.me, this.hasNext);
+    const side = (has: boolean) => nodeSet([...sides].filter(([, its]) => its === has).map(([id]) => id));
+    const [having, lacking] = [side(true), side(false)];
+    const majority = [having, lacking].find((nodes) => areMajority(r, nodes));
+    const outside = majority === undefined ? [] : without(r.membership.newMembers, majority);
+    if (outside.length === 0) return { cause: 'receive', nodes: union(lacking, [this.lacking]), self: false };
+    return { cause: majority === having ? 'receive' : 'send', nodes: outside, self: outside.includes(r.me) };
+  }
+
+  private get hasNext(): boolean {
+    return seqLt(this.stable, this.r.order.aru);
+  }
+
+  /** By unicast, which carries the token: multicast may be what is broken. */
+  private report(): void {
+    const { me, ring, arena, membership, ports } = this.r;
+    const head = {
+      nodeId: me,
+      systemFrom: me,
+      representative: ring.representative,
+      ringSequence: ring.sequence,
+    };
+    arena.reserve(GAP_REPORT_SIZE);
+    const { slab, offset } = arena;
+    const length = encodeGapReport(head, { stable: this.stable, has: this.hasNext }, slab.view, offset);
+    for (const member of without(membership.newMembers, [me]))
+      ports.transport.unicast(member, slab, offset, length);
+  }
+}
