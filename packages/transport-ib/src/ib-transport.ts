@@ -20,7 +20,7 @@ import {
   isGroup,
   ownEnd,
   QueuedTransport,
-  resolveByHost,
+  Resolver,
 } from '@coterie/sdk/transport';
 import type { Failure } from './addon.js';
 import { Counters } from './counters.js';
@@ -31,6 +31,8 @@ import { portMtu } from './port-mtu.js';
 /** The target number of the group. */
 const GROUP = 0;
 const UNRESOLVED = 'COTERIE_E_IB_RESOLVE';
+/** During boot, the address and the name of this node may come later than the daemon. */
+const TEMPORARY: readonly string[] = ['COTERIE_E_IB_ADDRESS', UNRESOLVED];
 
 interface Site {
   readonly address: string;
@@ -47,6 +49,7 @@ interface Site {
 export class IbTransport extends QueuedTransport<Counters> implements Transport {
   private readonly checkTimer: Timer;
   private readonly complaints: Complaints;
+  private readonly resolver: Resolver;
   private site: Site | undefined;
   private downReason: string | undefined = 'not open';
 
@@ -57,6 +60,7 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
     @inject(Clock) clock: Clock,
   ) {
     super(context, log, new Counters());
+    this.resolver = new Resolver(context.totem.ipVersion);
     this.complaints = new Complaints(log, clock);
     this.checkTimer = timers.timer(() => void this.check());
   }
@@ -68,7 +72,12 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
 
   async open(events: TransportEvents): Promise<void> {
     this.events = events;
-    const site = await this.prepare();
+    const site = await this.prepare().catch((error: CoterieError) => {
+      if (!TEMPORARY.includes(error.code)) throw error;
+      this.keepWaiting(error);
+    });
+    if (this.closed) return;
+    if (site === undefined) return this.checkTimer.start(this.context.totem.downcheck);
     this.site = site;
     await site.link.open();
     if (this.closed) return site.link.close();
@@ -109,6 +118,10 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
     return [{ link: 0, address, up: this.downReason === undefined, reason: this.downReason, peers }];
   }
 
+  addressOf(node: NodeId): string | undefined {
+    return node === this.context.nodeId ? this.site?.address : this.site?.book.addressOf(node);
+  }
+
   async close(): Promise<void> {
     this.closed = true;
     this.downReason = 'closed';
@@ -123,7 +136,7 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
   /** Prepares all that does not change while the node runs. @throws CoterieError if the configuration cannot work */
   private async prepare(): Promise<Site> {
     const { totem, nodeId } = this.context;
-    const { address, family, port } = await ownEnd(this.context, UNRESOLVED);
+    const { address, family, port } = await ownEnd(this.context, UNRESOLVED, this.resolver);
     this.checkMtu(portMtu(address, port, nodeId));
     const options = {
       address,
@@ -142,7 +155,7 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
       pathFailed: (...failure) => paths.failed(...failure),
       requested: (...request) => paths.requested(...request),
     });
-    const book = new AddressBook(family, resolveByHost, this.log, () => this.applyMembers());
+    const book = new AddressBook(family, this.resolver.resolve, this.log, () => this.applyMembers());
     return { address, family, link, paths, book };
   }
 
@@ -213,11 +226,25 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
 
   /** Tries again to resolve names that had no address, and to open the link if it is down. */
   private async check(): Promise<void> {
-    const site = this.site!;
-    if (site.link.up === undefined) await this.bringBack(site);
+    if (this.site === undefined) await this.prepareLate();
+    const { site } = this;
+    if (site !== undefined && site.link.up === undefined) await this.bringBack(site);
     if (this.closed) return;
-    site.book.retry();
+    site?.book.retry();
     this.checkTimer.start(this.context.totem.downcheck);
+  }
+
+  private async prepareLate(): Promise<void> {
+    const site = await this.prepare().catch((error: CoterieError) => this.keepWaiting(error));
+    if (site === undefined || this.closed) return;
+    this.site = site;
+    site.book.set(this.others);
+  }
+
+  private keepWaiting({ code, message }: CoterieError): void {
+    if (this.closed) return;
+    this.downReason = message;
+    this.complaints.warn(`${message}: this node is alone until the link can be opened`, code);
   }
 
   private async bringBack(site: Site): Promise<void> {

@@ -1,5 +1,7 @@
+import { isIP } from 'node:net';
 import {
   type Clock,
+  type CoterieError,
   type LinkStatus,
   type Logger,
   type Member,
@@ -18,7 +20,7 @@ import {
   type OwnEnd,
   ownEnd,
   QueuedTransport,
-  resolveByHost,
+  Resolver,
   type SendQueue,
 } from '@coterie/sdk/transport';
 import {
@@ -26,6 +28,7 @@ import {
   Counters,
   type Endpoint,
   Inbox,
+  isLinkLocal,
   type Machine,
   plain,
   type Source,
@@ -65,6 +68,9 @@ export interface Sockets {
 export abstract class IpTransport extends QueuedTransport<Counters> implements Transport {
   private readonly checkTimer: Timer;
   private readonly complaints: Complaints;
+  private readonly resolver: Resolver;
+  /** True until the sockets have been open once. From then on this node's address stays the same. */
+  private waiting = true;
   private site: Site | undefined;
   private book: AddressBook | undefined;
   private sockets: Sockets | undefined;
@@ -100,30 +106,20 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
   ) {
     super(context, log, new Counters(), (run) => machine.soon(run));
     this.settings = context.totem;
+    this.resolver = new Resolver(context.totem.ipVersion);
     this.complaints = new Complaints(log, clock);
     this.checkTimer = timers.timer(() => void this.checkLink());
   }
 
   async open(events: TransportEvents): Promise<void> {
-    const { totem } = this.context;
-    const own = await ownEnd(this.context, 'COTERIE_E_UDP_RESOLVE');
     this.events = events;
-    this.site = {
-      ...own,
-      totem,
-      machine: this.machine,
-      counters: this.tally,
-      queue: this.queue,
-      inbox: () => new Inbox((batch) => this.reassembler.receive(batch)),
-      refused: (code) => this.onRefused(code),
-    };
-    this.book = new AddressBook(own.family, resolveByHost, this.log, () => this.applyMembers());
-    this.prepareFallback(FRAGMENT_SIZE[own.family]);
-    await this.bringUp(this.site);
-    if (this.closed) return;
-    this.reportSmallBuffers();
-    this.book.set(this.others);
-    this.checkTimer.start(this.settings.downcheck);
+    try {
+      await this.attach();
+    } catch (error) {
+      if (!this.mayPass(error as CoterieError)) throw error;
+      this.keepWaiting(error as CoterieError);
+    }
+    if (!this.closed) this.checkTimer.start(this.settings.downcheck);
   }
 
   broadcast(slab: Slab, offset: number, length: number): void {
@@ -162,8 +158,13 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
   }
 
   links(): readonly LinkStatus[] {
-    const address = this.site?.address ?? '';
+    const address = this.site?.address ?? this.listedAddress;
     return [{ link: 0, address, up: this.downReason === undefined, reason: this.downReason }];
+  }
+
+  addressOf(node: NodeId): string | undefined {
+    const address = node === this.context.nodeId ? this.site?.address : this.book?.addressOf(node);
+    return address && plain(address);
   }
 
   async close(): Promise<void> {
@@ -182,6 +183,61 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
   protected transmit(): boolean {
     this.sockets?.sender.send(this.queue);
     return this.sockets !== undefined;
+  }
+
+  private get listedAddress(): string {
+    const { members, nodeId } = this.context;
+    return members.find((member) => member.nodeId === nodeId)?.address ?? '';
+  }
+
+  /** Resolves this node's name, and opens the sockets for the first time. */
+  private async attach(): Promise<void> {
+    const own = await ownEnd(this.context, 'COTERIE_E_UDP_RESOLVE', this.resolver);
+    if (this.closed) return;
+    const isNewFamily = this.site?.family !== own.family;
+    this.site = {
+      ...own,
+      totem: this.context.totem,
+      machine: this.machine,
+      counters: this.tally,
+      queue: this.queue,
+      inbox: () => new Inbox((batch) => this.reassembler.receive(batch)),
+      refused: (code) => this.onRefused(code),
+    };
+    if (isNewFamily) {
+      this.prepareFallback(FRAGMENT_SIZE[own.family]);
+      this.book?.clear();
+      this.book = new AddressBook(own.family, this.resolver.resolve, this.log, () => this.applyMembers());
+      this.book.set(this.others);
+    }
+    await this.bringUp(this.site);
+    this.waiting = false;
+    this.applyMembers();
+    this.reportSmallBuffers();
+  }
+
+  /** During boot, the address and the name of this node may come later than the daemon. */
+  private mayPass({ code }: CoterieError): boolean {
+    return (
+      code === 'COTERIE_E_UDP_ADDRESS' || (code === 'COTERIE_E_UDP_RESOLVE' && isIP(this.listedAddress) === 0)
+    );
+  }
+
+  private keepWaiting({ code, message }: CoterieError): void {
+    if (this.closed) return;
+    this.downReason = message;
+    this.complaints.warn(`${message}: this node is alone until the link can be opened`, code);
+  }
+
+  private async attachLate(): Promise<void> {
+    try {
+      await this.attach();
+    } catch (error) {
+      return this.keepWaiting(error as CoterieError);
+    }
+    if (this.closed) return;
+    this.log.info(`Link 0 is open at ${this.site!.address}`);
+    this.events!.linkChanged(true);
   }
 
   private prepareFallback(fragmentSize: number): void {
@@ -258,42 +314,45 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     for (const socket of new Set([sockets.sender, ...sockets.receivers])) socket.close();
   }
 
-  /**
-   * This node's address may disappear and return. The node keeps its identity meanwhile: it sends only to itself, and
-   * never takes another address.
-   */
   private async checkLink(): Promise<void> {
-    const { site, book } = this;
-    if (this.checking || this.closed || !site || !book) return;
+    if (this.checking || this.closed) return;
     this.checking = true;
     this.lastCheck = this.clock.now();
-    this.device = this.machine.interfaceOf(site.address) ?? this.device;
-    const usable = await this.machine.isUsable(site.address, site.family, this.device);
-    if (!this.closed) {
-      if (this.sockets && (!usable || this.isDeaf())) {
-        this.log.error(`The address ${site.address} is gone: this node is alone until it is back`);
-        this.bringDown(`${site.address} is not on this machine, or its interface is down`);
-        this.events!.linkChanged(false);
-      }
-      if (usable && !this.sockets) await this.returnTo(site);
-    }
+    await (this.waiting ? this.attachLate() : this.followAddress(this.site!));
     this.checking = false;
     if (this.closed) return;
-    book.retry();
+    this.book?.retry();
     this.checkMtu();
     this.reportStrangers();
     this.checkTimer.start(this.settings.downcheck);
   }
 
   /**
-   * Whether the sockets no longer get packets to the group. A socket joins a group on an interface and not on an address, so this happens
-   * when the interface has been replaced, or the address has moved to another one, since the last check.
+   * This node's address may disappear and return. The node keeps its identity meanwhile: it sends only to itself, and
+   * never takes another address.
    */
-  private isDeaf(): boolean {
+  private async followAddress(site: Site): Promise<void> {
+    this.device = this.machine.interfaceOf(site.address) ?? this.device;
+    const usable = await this.machine.isUsable(site.address, site.family, this.device);
+    if (this.closed) return;
+    if (this.sockets && (!usable || this.isDeaf(site))) {
+      this.log.error(`The address ${site.address} is gone: this node is alone until it is back`);
+      this.bringDown(`${site.address} is not on this machine, or its interface is down`);
+      this.events!.linkChanged(false);
+    }
+    if (usable && !this.sockets) await this.returnTo(site);
+  }
+
+  /**
+   * Whether the sockets no longer get packets. A group or a link-local address ties a socket to an interface, so this happens when the
+   * interface has been replaced, or the address has moved to another one, since the last check.
+   */
+  private isDeaf({ address }: Site): boolean {
     const number = this.machine.numberOf(this.device);
     // The interface is not found until it runs. The sockets may have been opened before that.
     this.joinedOn ??= number;
-    return this.sockets?.group !== undefined && number !== undefined && number !== this.joinedOn;
+    const isTied = this.sockets?.group !== undefined || isLinkLocal(address);
+    return isTied && number !== undefined && number !== this.joinedOn;
   }
 
   private async returnTo(site: Site): Promise<void> {

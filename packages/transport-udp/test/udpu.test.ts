@@ -306,15 +306,24 @@ overBothSockets('udpu', (_path, track) => {
     await rejectsWith(again.open(), 'COTERIE_E_UDP_PORT', new RegExp(`127\\.0\\.0\\.1:${a.member.port}`));
   });
 
-  it('reports that its address is not on this machine', async () => {
+  it('waits for an address that is not on this machine', async () => {
     const node = new TestNode('udpu', 1, [{ nodeId: 1, address: '198.51.100.7', port: 0 }]);
-    await rejectsWith(node.open(), 'COTERIE_E_UDP_ADDRESS', /198\.51\.100\.7/);
+    track(node);
+    await node.open();
+    assert.equal(node.link.up, false);
+    assert.equal(node.link.reason, '198.51.100.7 is not an address of this machine');
+    assert.match(node.logged.join(), /198\.51\.100\.7 .* alone until the link can be opened/);
   });
 
-  it('reports that its name does not resolve', async () => {
-    const name = `${'y'.repeat(64)}.invalid`;
-    const node = new TestNode('udpu', 1, [{ nodeId: 1, address: name, port: 0 }]);
-    await rejectsWith(node.open(), 'COTERIE_E_UDP_RESOLVE', /yyyy/);
+  it('waits for a name that does not resolve', async () => {
+    const node = new TestNode('udpu', 1, [{ nodeId: 1, address: `${'y'.repeat(64)}.invalid`, port: 0 }]);
+    track(node);
+    await node.open();
+    assert.equal(node.link.up, false);
+    assert.match(node.link.reason ?? '', /yyyy.* gives no address/);
+  });
+
+  it('refuses an address of the other IP version', async () => {
     const v6 = new TestNode('udpu', 1, [{ nodeId: 1, address: '127.0.0.1', port: 0 }], {
       ipVersion: 'ipv6',
     });
