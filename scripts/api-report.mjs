@@ -11,6 +11,7 @@ const root = join(import.meta.dirname, '..');
 /** The public entry points of each package; undefined for all. */
 const surface = [
   [/^sdk$/, undefined],
+  [/^member$/, undefined],
   [/^testkit$/, undefined],
   [/^engine-/, /^\.\/(client|objects)$/],
 ];

@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { defaultRunDir } from '@coterie/sdk/client';
+import { SOCKET_NAME, defaultRunDir, membersRunDir } from '@coterie/sdk/client';
 import { CoterieError } from '@coterie/sdk';
 import { runningCluster, type RunningCluster } from './dev/running-cluster.js';
 
@@ -15,14 +15,15 @@ export interface DaemonChoice {
 
 /**
  * Finds the run folder of the daemon that a command talks to. It is the first of: `runDir`; $COTERIE_RUN_DIR; that of the
- * first running node in the development cluster of the project at or above `from`; that of the machine's daemon.
+ * first running node in the development cluster of the project at or above `from`; that of the machine's daemon; that of a
+ * program of this user that is a member.
  * @throws CoterieError COTERIE_E_USAGE
  */
 export function runDirOf({ runDir, node }: DaemonChoice, from: string, skipped?: OnSkipped): string {
   if (runDir !== undefined) return runDir;
-  if (node === undefined && process.env['COTERIE_RUN_DIR']) return process.env['COTERIE_RUN_DIR'];
+  if (node === undefined && process.env['COTERIE_RUN_DIR']) return daemonOrMember();
   const cluster = runningCluster(from);
-  if (node === undefined) return cluster === undefined ? defaultRunDir() : firstRunning(cluster, skipped);
+  if (node === undefined) return cluster === undefined ? daemonOrMember() : firstRunning(cluster, skipped);
   const chosen = cluster?.nodes.find(({ nodeId }) => nodeId === node);
   if (chosen) return chosen.runDir;
   throw new CoterieError(
@@ -31,6 +32,34 @@ export function runDirOf({ runDir, node }: DaemonChoice, from: string, skipped?:
       ? `the development cluster has no node ${node}, only ${cluster.nodes.map(({ nodeId }) => nodeId).join(', ')}`
       : `--node chooses a node of a development cluster, but ${from} has none that runs: start one with "coterie dev"`,
   );
+}
+
+/** @throws CoterieError COTERIE_E_USAGE if there is no daemon, and several members run */
+function daemonOrMember(): string {
+  const daemon = defaultRunDir();
+  if (existsSync(join(daemon, SOCKET_NAME))) return daemon;
+  const members = runningMembers();
+  if (members.length <= 1) return members[0] ?? daemon;
+  const choices = members.map((runDir) => `\n  --run-dir ${runDir}  (process ${pidIn(runDir)})`);
+  throw new CoterieError(
+    'COTERIE_E_USAGE',
+    `several members run on this machine; choose one:${choices.join('')}`,
+  );
+}
+
+function runningMembers(): readonly string[] {
+  const folder = membersRunDir();
+  try {
+    return readdirSync(folder)
+      .map((name) => join(folder, name))
+      .filter(isRunning);
+  } catch {
+    return [];
+  }
+}
+
+function pidIn(runDir: string): number {
+  return Number(readFileSync(join(runDir, 'coteried.pid'), 'utf8'));
 }
 
 /** If no node runs, this is the first node's run folder: the attempt to connect there reports what is wrong. */
@@ -46,7 +75,7 @@ function firstRunning({ nodes }: RunningCluster, skipped: OnSkipped | undefined)
 /** The pid file alone does not tell: a killed daemon leaves it behind, and a starting one has not written it yet. */
 function isRunning(runDir: string): boolean {
   try {
-    const pid = Number(readFileSync(join(runDir, 'coteried.pid'), 'utf8'));
+    const pid = pidIn(runDir);
     return pid > 0 && process.kill(pid, 0);
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'EPERM';

@@ -18,7 +18,7 @@ export { systemRandom } from './adapters/random.js';
 export { ReservedRingIds } from './adapters/reserved-ring-ids.js';
 export { StoredRingId } from './adapters/ring-id-store.js';
 export { SystemTimers } from './adapters/timers.js';
-export { serve } from './adapters/unix-listener.js';
+export { UnixListener, serve } from './adapters/unix-listener.js';
 export * from './config/configuration.js';
 export { loadConfiguration } from './config/load.js';
 export { namesToResolve } from './config/names-to-resolve.js';

@@ -1,27 +1,41 @@
 import { hkdfSync } from 'node:crypto';
-import { CoterieError } from '@coterie/sdk';
-import type { JoinOptions, Place, Settings } from './options.js';
+import { nodelistOf, ownNodes, type Host, type ListedNode } from './nodelist.js';
+import type { JoinOptions, Settings } from './options.js';
+import { refused } from './refused.js';
 
 const SHORTEST_SECRET = 16;
 /** Bytes of the key that is made from a secret. */
 const KEY_SIZE = 256;
+/** Milliseconds. Shorter stalls are normal in any program that collects garbage. */
+const SHORTEST_STALL = 100;
+const LONGEST_TIMER = 2 ** 31 - 1;
 
 /** What a member is built from, in a form that can go to another thread. */
 export interface MemberConfiguration {
+  readonly cluster: string;
+  readonly port: number;
+  readonly nodes: readonly ListedNode[];
   /** As in corosync.conf. */
   readonly text: string;
   readonly key: Uint8Array | undefined;
-  readonly node: string | undefined;
+  /** The node ids that this program may have. Empty: the executive finds it by the host. */
+  readonly candidates: readonly string[];
   readonly engines: readonly string[];
   /** Where the engines are looked for, beside this package. */
   readonly from: string;
   readonly folder: string | undefined;
   readonly history: string | undefined;
+  readonly runDir: string | false | undefined;
+  readonly stallTimeout: number | undefined;
+  /** The settings name an address for the metrics. */
+  readonly listens: boolean;
 }
 
 /** @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
-export function configurationOf(options: JoinOptions, hostname: string, from: string): MemberConfiguration {
-  const { cluster, members, key, port = 5405, settings = {}, engines = [], folder, history } = options;
+export function configurationOf(options: JoinOptions, host: Host, from: string): MemberConfiguration {
+  const { cluster, port = 5405, settings = {}, engines = [], folder, history, runDir } = options;
+  const key = keyOf(options);
+  const nodes = nodelistOf(options);
   const sections: Record<string, Settings> = {
     totem: {
       version: 2,
@@ -33,40 +47,33 @@ export function configurationOf(options: JoinOptions, hostname: string, from: st
       interface: [{ linknumber: 0, mcastport: port }],
     },
     quorum: { provider: 'corosync_votequorum' },
-    nodelist: { node: Object.entries(members).map(([id, place]) => nodeOf(id, place)) },
+    nodelist: { node: nodes },
+    metrics: {},
   };
   for (const [name, more] of Object.entries(settings)) sections[name] = { ...sections[name], ...more };
   const text = Object.entries(sections).map(([name, section]) => sectionText(name, section));
   return {
+    ...{ cluster, port, nodes, key, engines, from, folder, history, runDir },
     text: text.join(''),
-    key: key === undefined ? undefined : keyOf(key, cluster),
-    node: ownNode(options, hostname),
-    engines,
-    from,
-    folder,
-    history,
+    candidates: ownNodes(options, nodes, host),
+    stallTimeout: stallTimeoutOf(options),
+    listens: 'metrics' in settings,
   };
 }
 
-function nodeOf(id: string, place: Place): Settings {
-  const settings = typeof place === 'string' ? { ring0_addr: place } : place;
-  return { nodeid: id, ...settings };
+function stallTimeoutOf({ stallTimeout, thread }: JoinOptions): number | undefined {
+  if (stallTimeout === undefined) return undefined;
+  if (!(stallTimeout >= SHORTEST_STALL && stallTimeout <= LONGEST_TIMER))
+    throw refused(`stallTimeout is ${stallTimeout}: it has to be ${SHORTEST_STALL} to ${LONGEST_TIMER} ms`);
+  if (thread === 'program')
+    throw refused('stallTimeout needs the thread "worker", which watches the program');
+  return stallTimeout;
 }
 
-/** The node id that the options name, or the number at the end of the host's name. Undefined: the host tells otherwise. */
-function ownNode({ node, members }: JoinOptions, hostname: string): string | undefined {
-  if (node !== undefined) return `${node}`;
-  const places = Object.values(members).map((place) =>
-    typeof place === 'string' ? place : place.ring0_addr,
-  );
-  const first = hostname.split('.')[0];
-  if (places.some((place) => place === hostname || place.split('.')[0] === first)) return undefined;
-  const ordinal = /-(\d+)$/.exec(first ?? '')?.[1];
-  return ordinal !== undefined && members[Number(ordinal)] !== undefined ? `${Number(ordinal)}` : undefined;
-}
-
-function keyOf(key: string | Uint8Array, cluster: string): Uint8Array {
-  if (typeof key !== 'string') return key;
+function keyOf({ key, cluster }: JoinOptions): Uint8Array | undefined {
+  if (key === undefined || key === false) return undefined;
+  if (ArrayBuffer.isView(key)) return key;
+  if (typeof key !== 'string') throw refused('the key has to be a string, bytes or false');
   if (key.length < SHORTEST_SECRET)
     throw refused(`the key has ${key.length} characters: it needs ${SHORTEST_SECRET} or more`);
   return new Uint8Array(hkdfSync('sha512', key, cluster, 'coterie member', KEY_SIZE));
@@ -82,8 +89,4 @@ function sectionText(name: string, settings: Settings): string {
     return `${key}: ${text}\n`;
   });
   return `${name} {\n${lines.join('')}}\n`;
-}
-
-export function refused(message: string): CoterieError {
-  return new CoterieError('COTERIE_E_MEMBER_OPTIONS', message);
 }

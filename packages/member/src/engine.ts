@@ -1,5 +1,12 @@
 import {
   Cluster,
+  CsError,
+  HttpListener,
+  Logger,
+  Nodelist,
+  Request,
+  Timers,
+  type Client,
   Database,
   Delivery,
   Outbox,
@@ -12,6 +19,9 @@ import {
   type NodeId,
   type ViewChange,
 } from '@coterie/sdk';
+import type { Monitoring } from './monitoring.js';
+import { QuorumWatch } from './quorum-watch.js';
+import { ASK, Answer, Question, SERVICE } from './wire.js';
 
 /** Milliseconds without a token after which a ring of programs alone looks for lost members. */
 const TOKEN = 400;
@@ -27,18 +37,39 @@ const Hello = struct({ token: u32 });
  * Programs notice the loss of a member sooner than daemons do. But all members of a ring need the same timeout, and daemons have
  * that of their file. So the timeout is short only while every member has said that it is a program.
  */
-@ServiceEngine({ name: 'member', service: 85 })
+@ServiceEngine({ name: 'member', service: SERVICE })
 export class MemberEngine {
   private readonly programs = new Set<NodeId>();
   /** What the configuration says. Undefined: the default. */
   private readonly configured;
+  private readonly monitoring: Monitoring;
+  private readonly quorum: QuorumWatch;
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
     @inject(Database) private readonly database: Database,
     @inject(Outbox) private readonly outbox: Outbox,
+    @inject(HttpListener) listener: HttpListener,
+    @inject(Nodelist) nodelist: Nodelist,
+    @inject(Timers) timers: Timers,
+    @inject(Logger) log: Logger,
   ) {
     this.configured = database.get('totem.token');
+    this.monitoring = listener as Monitoring;
+    this.quorum = new QuorumWatch(cluster, nodelist, timers, log);
+  }
+
+  start(): void {
+    this.quorum.start();
+  }
+
+  /** Asks the metrics plugin, as over HTTP. */
+  @Request(ASK, Question, { readOnly: true })
+  ask({ url }: Infer<typeof Question>, client: Client): void {
+    this.monitoring.ask(url).then(
+      ({ status, body }) => client.respond(ASK, CsError.OK, Answer, { status, body: Buffer.from(body) }),
+      () => client.respond(ASK, CsError.FAILED_OPERATION),
+    );
   }
 
   onView({ left }: ViewChange): void {

@@ -10,6 +10,35 @@ export const errors = declareErrors({
     meaning: 'The options of join are wrong. The message has all problems.',
     remedy: 'Correct the options. docs/configuration.md explains the settings.',
   },
+  COTERIE_E_MEMBER_BUNDLED: {
+    meaning:
+      'A bundler has copied the member into the program. The member needs its installed files: its thread, its engines and their native parts.',
+    remedy: 'Mark the packages of Coterie as external, and ship node_modules with the bundle.',
+  },
+  COTERIE_W_MEMBER_KEY: {
+    meaning:
+      'The member has no key, or one that is easy to guess. Whoever reaches its UDP port can join the cluster.',
+    remedy:
+      'Give all replicas the same random key, such as the output of "openssl rand -hex 32". On a trusted network, "key: false" turns the warning off.',
+  },
+  COTERIE_W_MEMBER_NAME: {
+    meaning:
+      'The name of one member has several addresses. If these are replicas, each takes itself for that member, and each leads.',
+    remedy: 'List each replica by a name of its own.',
+  },
+  COTERIE_W_MEMBER_OPTION: {
+    meaning: 'join does not know an option, and ignores it.',
+    remedy: 'Correct its name. Settings of corosync.conf belong into "settings".',
+  },
+  COTERIE_W_MEMBER_STALL: {
+    meaning:
+      'The event loop of the program was blocked for longer than stallTimeout, so its locks were released.',
+    remedy: 'Move long computations to a worker thread, or raise stallTimeout.',
+  },
+  COTERIE_W_MEMBER_WAITING: {
+    meaning: 'The member has had no quorum for some seconds. The message names the members that are missing.',
+    remedy: 'Start them. If they run, compare their keys and lists, and let the firewall pass the UDP port.',
+  },
 });
 
 type Codes = typeof errors;

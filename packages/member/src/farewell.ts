@@ -1,48 +1,88 @@
-/** Milliseconds that a program which ends at once waits for its goodbye to leave. */
-const PATIENCE = 500;
+import { constants } from 'node:os';
+
+/** Milliseconds that `process.exit` waits for the goodbye to leave. */
+const EXIT_PATIENCE = 500;
+/** The same for a signal, with time for a hand-over. Kubernetes kills after 30 s. */
+const SIGNAL_PATIENCE = 25_000;
 
 export interface Leavable {
   leave(reason: string): void;
   readonly left: Promise<unknown>;
-  /** Becomes 1 when the member has left. */
-  readonly done: Int32Array;
+  /** 1 while the member's thread has a node that has to say goodbye, and 0 otherwise. */
+  readonly running: Int32Array;
 }
 
 const members = new Set<Leavable>();
 const SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
+let dying = false;
 
 /** Lets a member leave in an orderly way when its program ends: by itself, by a signal or by `process.exit`. */
 export function leaveAtTheEnd(member: Leavable): void {
-  if (members.size === 0) watch(true);
   members.add(member);
+  if (members.size === 1) watch('on');
   void member.left.then(() => {
     members.delete(member);
-    if (members.size === 0) watch(false);
+    if (members.size === 0) watch('off');
   });
 }
 
-function watch(on: boolean): void {
-  const change = on ? 'on' : 'off';
-  process[change]('beforeExit', ended);
-  process[change]('exit', exits);
-  for (const signal of SIGNALS) process[change](signal, signalled);
+function watch(change: 'on' | 'off'): void {
+  const events: NodeJS.EventEmitter = process;
+  events[change]('beforeExit', ended);
+  events[change]('exit', exits);
+  events[change]('newListener', listenerComes);
+  events[change]('removeListener', listenerWent);
+  standIn();
+}
+
+/**
+ * Stands in for the default action of each signal, so listens only while the program does not. Handlers such as those of
+ * signal-exit count the listeners, remove themselves and raise the signal again, which then arrives here.
+ */
+function standIn(): void {
+  for (const signal of SIGNALS) {
+    const listeners = process.listeners(signal);
+    const wanted = members.size > 0 && !dying && listeners.every((listener) => listener === signalled);
+    if (wanted && listeners.length === 0) process.on(signal, signalled);
+    else if (!wanted) process.off(signal, signalled);
+  }
+}
+
+function listenerComes(event: string | symbol): void {
+  // It is not added yet, and Node.js stops catching a signal that has no listener for a moment.
+  if (isSignal(event)) process.nextTick(standIn);
+}
+
+function listenerWent(event: string | symbol): void {
+  if (isSignal(event)) standIn();
+}
+
+function isSignal(event: string | symbol): boolean {
+  return SIGNALS.some((signal) => signal === event);
 }
 
 function ended(): void {
   for (const member of members) member.leave('the program has ended');
 }
 
-/** Nothing runs in this thread any more, but the thread of the member still does. */
 function exits(): void {
   ended();
-  const deadline = performance.now() + PATIENCE;
-  for (const { done } of members) Atomics.wait(done, 0, 0, Math.max(0, deadline - performance.now()));
+  awaitGoodbyes(EXIT_PATIENCE);
 }
 
+/** As with the default action, no more code of the program runs. A second signal ends it at once. */
 function signalled(signal: NodeJS.Signals): void {
-  // A program with a handler of its own decides itself when it ends.
-  if (process.listenerCount(signal) > 1) return;
-  const all = [...members];
-  for (const member of all) member.leave(`the program got ${signal}`);
-  void Promise.all(all.map(({ left }) => left)).then(() => process.kill(process.pid, signal));
+  dying = true;
+  standIn();
+  for (const member of members) member.leave(`the program got ${signal}`);
+  awaitGoodbyes(SIGNAL_PATIENCE);
+  process.kill(process.pid, signal);
+  // The kernel drops such a signal for the first process of a container.
+  if (process.pid === 1) process.exit(128 + constants.signals[signal]);
+}
+
+/** Blocks this thread, while those of the members run. */
+function awaitGoodbyes(patience: number): void {
+  const deadline = performance.now() + patience;
+  for (const { running } of members) Atomics.wait(running, 0, 1, Math.max(0, deadline - performance.now()));
 }

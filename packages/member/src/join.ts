@@ -1,11 +1,14 @@
-import { once } from 'node:events';
-import { hostname } from 'node:os';
+import { hostname, networkInterfaces } from 'node:os';
 import { join as path } from 'node:path';
 import { configurationOf } from './configuration.js';
+import { ended } from './ended.js';
 import { LOCALHOST, freePorts } from './free-ports.js';
 import { attention } from './log.js';
 import { Member } from './member.js';
+import { mistakesIn } from './mistakes.js';
+import type { Host } from './nodelist.js';
 import type { JoinOptions } from './options.js';
+import { refuseBundle } from './refuse-bundle.js';
 import { seatInWorker } from './seat-in-worker.js';
 
 /**
@@ -18,20 +21,36 @@ import { seatInWorker } from './seat-in-worker.js';
 export async function join(options: JoinOptions): Promise<Member> {
   const { thread = 'worker', signal, log = attention } = options;
   signal?.throwIfAborted();
-  const configuration = configurationOf(options, hostname(), process.cwd());
+  refuseBundle();
+  const configuration = configurationOf(options, thisHost(), process.cwd());
+  for (const warning of mistakesIn(options)) log('warn', warning);
   // A program with a thread for its member does not load the executive a second time.
-  const joining =
-    thread === 'worker'
-      ? seatInWorker(configuration, log)
-      : import('./seat-here.js').then(({ seatHere }) => seatHere(configuration, log));
-  const member = joining.then((seat) => new Member(seat));
-  if (signal === undefined) return member;
-  const aborted = once(signal, 'abort').then(() => {
-    // Whoever has given up does not get the member, so nobody else would close it.
-    void member.then((late) => late.close()).catch(() => undefined);
-    throw signal.reason;
+  const takeSeat = thread === 'worker' ? seatInWorker : await seatHere();
+  signal?.throwIfAborted();
+  return new Promise((resolve, reject) => {
+    const seat = takeSeat(configuration, log, () => {
+      signal?.removeEventListener('abort', abort);
+      resolve(member);
+    });
+    const member = new Member(seat);
+    const abort = (): void => {
+      seat.leave('the program has given up joining');
+      reject(signal?.reason as Error);
+    };
+    signal?.addEventListener('abort', abort, { once: true });
+    void seat.left.then((reason) => reject(reason ?? ended('it has left before it was on a ring')));
   });
-  return Promise.race([member, aborted]);
+}
+
+/** By a computed name, so that a bundler does not stumble over the executive before `refuseBundle` can explain. */
+async function seatHere(): Promise<typeof seatInWorker> {
+  const file = new URL('seat-here.js', import.meta.url).href;
+  return ((await import(file)) as typeof import('./seat-here.js')).seatHere;
+}
+
+function thisHost(): Host {
+  const interfaces = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
+  return { name: hostname(), addresses: interfaces.map(({ address }) => address) };
 }
 
 /** Several members in one process, for the tests of a program. They are on one ring when this resolves. */
@@ -43,7 +62,16 @@ join.local = async (count: number, options: Partial<JoinOptions> = {}): Promise<
   return Promise.all(
     places.map(([node]) => {
       const own = history === undefined ? {} : { history: path(history, `${node}`) };
-      return join({ cluster: 'local', thread: 'program', ...options, ...own, members, node });
+      return join({
+        cluster: 'local',
+        thread: 'program',
+        key: false,
+        runDir: false,
+        ...options,
+        ...own,
+        members,
+        node,
+      });
     }),
   );
 };

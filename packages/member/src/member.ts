@@ -1,7 +1,13 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import type { CoterieError, NodeId } from '@coterie/sdk';
 import type { StreamSocket } from '@coterie/sdk/client';
+import { ended } from './ended.js';
+import { askMonitor } from './monitor-client.js';
 import { PortStream } from './port-stream.js';
+
+/** Milliseconds. Kubernetes and Prometheus wait as long by default. */
+const PROBE_PATIENCE = 1000;
+const SCRAPE_PATIENCE = 10_000;
 
 /** How a member reaches its node, in another thread or in this one. */
 export interface Seat {
@@ -12,13 +18,21 @@ export interface Seat {
   readonly left: Promise<CoterieError | undefined>;
 }
 
+/** The answer to a readiness probe. */
+export interface Health {
+  readonly ready: boolean;
+  /** `ready`, or what is missing. */
+  readonly reason: string;
+}
+
 /**
  * This program as a member of a cluster. The clients of all engines take it in place of the options of a daemon:
  * `CpgClient.connect(member)`.
  */
 export class Member implements AsyncDisposable {
-  /** For the clients: opens a stream to the node. */
+  /** For the clients: opens a stream to the node. @throws CoterieError COTERIE_E_MEMBER_ENDED */
   readonly open = (): StreamSocket => {
+    if (this.end !== undefined) throw this.end;
     const { port1, port2 } = new MessageChannel();
     this.seat.connect(port2);
     return new PortStream(port1);
@@ -27,12 +41,34 @@ export class Member implements AsyncDisposable {
   /** Resolves when this program is no member any more: with the reason, or with undefined after {@link close}. */
   readonly closed: Promise<CoterieError | undefined>;
 
+  private end: CoterieError | undefined;
+
+  /** Programs get a member from `join`. */
   constructor(private readonly seat: Seat) {
-    this.closed = seat.left;
+    this.closed = seat.left.then((reason) => {
+      this.end =
+        reason?.code === 'COTERIE_E_MEMBER_ENDED' ? reason : ended(reason?.message ?? 'it was closed');
+      return reason;
+    });
   }
 
   get nodeId(): NodeId {
     return this.seat.nodeId;
+  }
+
+  /** What `/readyz?quorate` of a daemon says. It does not reject, and takes a second at most. */
+  async health(): Promise<Health> {
+    try {
+      const { status, body } = await askMonitor(this.open, '/readyz?quorate', PROBE_PATIENCE);
+      return { ready: status === 200, reason: body.trim() };
+    } catch (error) {
+      return { ready: false, reason: `not ready: ${(error as Error).message}` };
+    }
+  }
+
+  /** The metrics of the node, in Prometheus's text format. */
+  async metrics(): Promise<string> {
+    return (await askMonitor(this.open, '/metrics', SCRAPE_PATIENCE)).body;
   }
 
   /** Says goodbye to the other members, and disconnects the clients. Nothing of the member is left then. */

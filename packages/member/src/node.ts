@@ -8,6 +8,7 @@ import {
   RecentLines,
   ReservedRingIds,
   StoredRingId,
+  SystemHttpListener,
   SystemTimers,
   findPackage,
   hostSdk,
@@ -28,10 +29,14 @@ import {
   type StreamListener,
 } from '@coterie/core';
 import type { Logger, NodeId, Storage } from '@coterie/sdk';
-import { refused, type MemberConfiguration } from './configuration.js';
+import type { MemberConfiguration } from './configuration.js';
 import { logsTo, type Log } from './log.js';
+import { MemoryHistory } from './memory-history.js';
+import { Monitoring } from './monitoring.js';
 import { OWN, filesWithOwnPlugin } from './own-plugin.js';
+import { refused } from './refused.js';
 import { ringIdsFromClock } from './ring-ids.js';
+import { watchSharedNames } from './shared-names.js';
 
 /** The engines of every member, besides those that the program names. */
 const ENGINES = [
@@ -41,6 +46,7 @@ const ENGINES = [
   '@coterie/engine-history',
   '@coterie/engine-locks',
   '@coterie/engine-quorum',
+  '@coterie/metrics',
   '@coterie/transport-knet',
 ];
 
@@ -54,16 +60,25 @@ export class MemberNode {
   private constructor(
     readonly nodeId: NodeId,
     private readonly executive: Executive,
-    history: HistoryFiles | undefined,
+    private readonly cleanUp: () => Promise<void>,
   ) {
     this.ready = executive.ready;
-    this.ended = executive.ended.finally(() => history?.close());
+    this.ended = executive.ended.finally(cleanUp);
   }
 
-  /** @throws CoterieError with all problems of the options and of the engines */
-  static async start(options: MemberConfiguration, listener: StreamListener, log: Log): Promise<MemberNode> {
+  /**
+   * Builds the node, and starts nothing.
+   * @param node its id. Undefined: the host tells
+   * @throws CoterieError with all problems of the options and of the engines
+   */
+  static async build(
+    options: MemberConfiguration,
+    node: string | undefined,
+    listener: StreamListener,
+    log: Log,
+  ): Promise<MemberNode> {
     const plan = planOf(options);
-    const configuration = await configurationFrom(options, plan);
+    const configuration = await configurationFrom(options, node, plan, log);
     const { plugins, problems } = await loadPlugins(plan.order, {
       importModule: (path) => import(pathToFileURL(path).href) as Promise<unknown>,
       timers,
@@ -72,11 +87,12 @@ export class MemberNode {
     if (problems.length > 0) throw refused(problems.map(({ message }) => message).join('\n'));
     const recentLog = new RecentLines(systemClock);
     const logs = logsTo((level, message) => {
+      if (!options.listens && message.startsWith('metrics: metrics are at')) return;
       recentLog.add(level === 'warn' ? 'warning' : level, message);
       log(level, message);
     });
     const storage = options.folder === undefined ? memory() : new FileStorage(options.folder);
-    const history =
+    const files =
       options.history === undefined
         ? undefined
         : new HistoryFiles(options.history, systemClock, logs('main'));
@@ -87,21 +103,34 @@ export class MemberNode {
       storage,
       logs,
       processes: systemProcesses,
+      httpListener: new Monitoring(options.listens ? new SystemHttpListener() : undefined),
       ringIds: ringIds(options, configuration.local.nodeId, storage, logs('totem')),
       listener,
       uid: process.getuid?.() ?? -1,
-      history,
+      history: files ?? new MemoryHistory(),
       recentLog,
     });
     const wrong = executive.check().filter(({ severity }) => severity === 'error');
     if (wrong.length > 0) throw refused(wrong.map(({ message }) => message).join('\n'));
-    await executive.start();
-    return new MemberNode(configuration.local.nodeId, executive, history);
+    const stopWatching = watchSharedNames(options.nodes, logs('main'));
+    return new MemberNode(configuration.local.nodeId, executive, async () => {
+      stopWatching();
+      await files?.close();
+    });
   }
 
-  leave(reason: string): Promise<Ending> {
+  /** @throws CoterieError if a part cannot be started */
+  async start(): Promise<void> {
+    try {
+      await this.executive.start();
+    } catch (error) {
+      await this.cleanUp();
+      throw error;
+    }
+  }
+
+  leave(reason: string): void {
     void this.executive.leave(reason);
-    return this.ended;
   }
 }
 
@@ -121,8 +150,10 @@ function planOf({ engines, from }: MemberConfiguration): PluginPlan {
 
 /** @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
 async function configurationFrom(
-  { text, key, node }: MemberConfiguration,
+  { text, key }: MemberConfiguration,
+  node: string | undefined,
   { found }: PluginPlan,
+  log: Log,
 ): Promise<Configuration> {
   const source = { file: 'join', text, ...(node === undefined ? {} : { node }) };
   const pluginSchemas = new Map(
@@ -138,7 +169,10 @@ async function configurationFrom(
       ? {}
       : { key: { file: 'the key', bytes: new Uint8Array(key), readableByOthers: false } }),
   });
-  if (configuration !== undefined) return configuration;
+  if (configuration !== undefined) {
+    for (const { code, message } of problems) log('warn', `${code}: ${message}`);
+    return configuration;
+  }
   const errors = problems.filter(({ severity }) => severity === 'error');
   const host = errors.some(({ code }) => code === 'COTERIE_E_CONFIG_LOCAL_NODE')
     ? ` Name the member that this program is with "node" (this host is ${hostname()}).`

@@ -5,33 +5,46 @@ export interface Settings {
   readonly [key: string]: string | number | boolean | readonly Settings[];
 }
 
-/** Where a member is: a host name or an address, or its settings as in a `node` of corosync.conf. */
+/** Where a member is: `host`, `host:port` or `[IPv6]:port`, or its settings as in a `node` of corosync.conf. */
 export type Place = string | (Settings & { readonly ring0_addr: string });
 
 /** In place of corosync.conf. */
 export interface JoinOptions {
   /** The name of the cluster. Members of another cluster are ignored. */
   readonly cluster: string;
-  /** All members, by their node ids. */
+  /**
+   * All members, by their numbers. The number is the node id. No node has the id 0, so in an array, or any list that has the
+   * number 0, the node id is the number plus 1.
+   */
   readonly members: Readonly<Record<number, Place>>;
   /**
    * Encrypts and authenticates what the members send. A secret of at least 16 characters, or the bytes of a key file that
-   * daemons use.
+   * daemons use. Without a key `join` warns, unless this is `false`.
    */
-  readonly key?: string | Uint8Array;
+  readonly key?: string | Uint8Array | false | undefined;
   /**
-   * The node id of this program. Default: the member whose name or address is that of this host, or else the number at the
-   * end of the host's name (`shop-2`).
+   * The number of this program in `members`. Default: the member whose name or address is that of this host, or else the number
+   * at the end of the host's name (`shop-2`). Of several members on this host, the first one that does not run.
    */
-  readonly node?: number;
+  readonly node?: number | undefined;
   /** The UDP port of the members. Default 5405. */
   readonly port?: number;
   /** Names of npm packages with further engines, as the program itself would import them. */
   readonly engines?: readonly string[];
   /** A folder for the state that outlives the program. Without it, the number of a ring begins with the time of day. */
-  readonly folder?: string;
-  /** A folder of this member alone, for its history: why the membership has changed. `coterie why` reads it. */
-  readonly history?: string;
+  readonly folder?: string | undefined;
+  /** A folder of this member alone, which keeps its history for `coterie why`. Without it, the history is in memory. */
+  readonly history?: string | undefined;
+  /**
+   * The folder for the member's Unix socket, through which the command `coterie` and the other processes of this program reach
+   * it. Default: a private folder, if one can be made. `false`: there is no socket.
+   */
+  readonly runDir?: string | false | undefined;
+  /**
+   * Milliseconds for which the event loop of the program may be blocked. After that its locks are released, so that another
+   * replica leads. Default: no limit.
+   */
+  readonly stallTimeout?: number | undefined;
   /**
    * `worker`, the default: the member keeps its place while the program is busy. `program`: everything runs in the thread of
    * the program, for tests.

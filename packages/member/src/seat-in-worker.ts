@@ -1,5 +1,5 @@
-import { Worker } from 'node:worker_threads';
-import { CoterieError, type ErrorCode, type NodeId } from '@coterie/sdk';
+import { Worker, type MessagePort } from 'node:worker_threads';
+import { CoterieError, type ErrorCode } from '@coterie/sdk';
 import type { MemberConfiguration } from './configuration.js';
 import { ended } from './ended.js';
 import { leaveAtTheEnd } from './farewell.js';
@@ -7,43 +7,46 @@ import type { Log } from './log.js';
 import type { Seat } from './member.js';
 import type { FromThread, ThreadData, ToThread } from './thread.js';
 
-/** Runs the node in a thread of its own, which the program does not wait for when it ends. */
-export function seatInWorker(options: MemberConfiguration, log: Log): Promise<Seat> {
-  const left = new SharedArrayBuffer(4);
+/** Runs the member in a thread of its own, which the program does not wait for when it ends. */
+export function seatInWorker(options: MemberConfiguration, log: Log, joined: () => void): Seat {
+  const running = new SharedArrayBuffer(4);
   const worker = new Worker(new URL('./worker.js', import.meta.url), {
-    workerData: { options, left } satisfies ThreadData,
+    workerData: { options, running } satisfies ThreadData,
     name: 'coterie member',
+    // A thread refuses some flags of its process, such as --input-type.
+    execArgv: process.execArgv.some((flag) => flag.startsWith('--input-type')) ? [] : undefined,
   });
-  const say = (note: ToThread, ...transfer: Parameters<Worker['postMessage']>[1] & object) =>
-    worker.postMessage(note, transfer);
-  return new Promise((resolve, reject) => {
-    let reason: CoterieError | undefined;
-    const exit = new Promise<CoterieError | undefined>((gone) => worker.once('exit', () => gone(reason)));
-    const leave = (why: string) => {
-      worker.ref();
-      say({ leave: why });
-    };
-    worker.once('error', (error) => reject((reason = ended(error.message, error))));
-    worker.on('message', (note: FromThread) => {
-      if ('log' in note) log(...note.log);
-      else if ('failed' in note) reject((reason = failure(note.failed, note.code)));
-      else if ('ended' in note)
-        reject((reason = note.asked ? undefined : ended(note.ended)) ?? ended(note.ended));
-      else {
-        worker.unref();
-        resolve(seat(note.joined, exit));
-      }
-    });
-    leaveAtTheEnd({ leave, left: exit, done: new Int32Array(left) });
-    const seat = (nodeId: NodeId, gone: Seat['left']): Seat => ({
-      nodeId,
-      connect: (port) => say({ connect: port }, port),
-      leave,
-      left: gone,
-    });
+  const say = (note: ToThread, ...transfer: MessagePort[]): void => worker.postMessage(note, transfer);
+  let reason: CoterieError | undefined;
+  let leaving = false;
+  let nodeId = 0;
+  const left = new Promise<CoterieError | undefined>((gone) => worker.once('exit', () => gone(reason)));
+  const leave = (why: string): void => {
+    leaving = true;
+    worker.ref();
+    say({ leave: why });
+  };
+  worker.once('error', (error) => (reason = ended(error.message, error)));
+  worker.on('message', (note: FromThread) => {
+    if ('log' in note) log(...note.log);
+    else if ('ping' in note) say({ pong: true });
+    else if ('failed' in note) reason = new CoterieError(note.code as ErrorCode, note.failed);
+    else {
+      if (!leaving) worker.unref();
+      nodeId = note.joined;
+      joined();
+    }
   });
-}
-
-function failure(message: string, code: string | undefined): CoterieError {
-  return code === undefined ? ended(message) : new CoterieError(code as ErrorCode, message);
+  const flag = new Int32Array(running);
+  // A thread that has crashed has not cleared it.
+  void left.then(() => Atomics.store(flag, 0, 0));
+  leaveAtTheEnd({ leave, left, running: flag });
+  return {
+    get nodeId() {
+      return nodeId;
+    },
+    connect: (port) => say({ connect: port }, port),
+    leave,
+    left,
+  };
 }

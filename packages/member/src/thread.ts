@@ -5,14 +5,17 @@ import type { Log } from './log.js';
 /** What the thread of a member is started with. */
 export interface ThreadData {
   readonly options: MemberConfiguration;
-  /** Becomes 1 when the member has left. The program waits for it when it ends at once. */
-  readonly left: SharedArrayBuffer;
+  /** For `Leavable.running`. */
+  readonly running: SharedArrayBuffer;
 }
 
-export type ToThread = { readonly connect: MessagePort } | { readonly leave: string };
+export type ToThread =
+  | { readonly connect: MessagePort }
+  | { readonly leave: string }
+  | { readonly pong: true };
 
 export type FromThread =
   | { readonly joined: number }
   | { readonly log: Parameters<Log> }
-  | { readonly failed: string; readonly code: string | undefined }
-  | { readonly ended: string; readonly asked: boolean };
+  | { readonly ping: true }
+  | { readonly failed: string; readonly code: string };

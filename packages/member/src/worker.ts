@@ -1,37 +1,37 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import { CoterieError } from '@coterie/sdk';
-import { MemberNode } from './node.js';
-import { PortListener } from './port-listener.js';
+import type { Log } from './log.js';
+import { Resident } from './resident.js';
+import { StallWatch } from './stall-watch.js';
 import type { FromThread, ThreadData, ToThread } from './thread.js';
 
 /** The thread of a member. */
-const { options, left } = workerData as ThreadData;
+const { options, running } = workerData as ThreadData;
 const program = parentPort!;
-const tell = (note: FromThread) => program.postMessage(note);
-const listener = new PortListener();
-let leaving: string | undefined;
-let node: MemberNode | undefined;
+const tell = (note: FromThread): void => program.postMessage(note);
+const log: Log = (...line) => tell({ log: line });
+const flag = new Int32Array(running);
+
+const resident = new Resident(options, log, {
+  joined: (joined) => tell({ joined }),
+  running: (is) => {
+    Atomics.store(flag, 0, is ? 1 : 0);
+    Atomics.notify(flag, 0);
+  },
+});
+const stalls =
+  options.stallTimeout === undefined
+    ? undefined
+    : new StallWatch(options.stallTimeout, () => tell({ ping: true }), log);
 
 program.on('message', (note: ToThread) => {
-  if ('connect' in note) listener.connect(note.connect);
-  else {
-    leaving = note.leave;
-    void node?.leave(note.leave);
-  }
+  if ('connect' in note) {
+    const stream = resident.connect(note.connect);
+    stalls?.watch(note.connect, stream);
+  } else if ('leave' in note) resident.leave(note.leave);
+  else stalls?.answered();
 });
 
-try {
-  node = await MemberNode.start(options, listener, (...log) => tell({ log }));
-  if (leaving !== undefined) void node.leave(leaving);
-  const { nodeId } = node;
-  void node.ready.then(() => tell({ joined: nodeId }));
-  const { kind, reason } = await node.ended;
-  tell({ ended: reason, asked: kind === 'asked' });
-} catch (error) {
-  const code = error instanceof CoterieError ? error.code : undefined;
-  tell({ failed: error instanceof Error ? error.message : String(error), code });
-}
-const done = new Int32Array(left);
-Atomics.store(done, 0, 1);
-Atomics.notify(done, 0);
-program.close();
+const failure = await resident.ended;
+if (failure !== undefined) tell({ failed: failure.message, code: failure.code });
+// Ends this thread only. A look-up or an engine's timer must not keep it.
+process.exit();

@@ -16,6 +16,8 @@ interface NodeGypBuild {
  * @throws Error that says which part does not load, why, and how to build it
  */
 export function loadNative<Exports>(home: URL): Exports {
+  // Bun aborts the process at the first call of libuv, which these parts use.
+  if ('bun' in process.versions) throw new Error('the native parts need Node.js, and do not run in Bun');
   const require = createRequire(new URL('package.json', home));
   const build = require('node-gyp-build') as NodeGypBuild;
   const { name } = require('./package.json') as { name: string };

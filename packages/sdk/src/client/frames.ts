@@ -1,5 +1,5 @@
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { message, struct } from '../codec/struct.js';
 import { u32 } from '../codec/scalars.js';
 
@@ -61,4 +61,12 @@ export function defaultRunDir(): string {
   if (uid === 0) return '/run/coterie';
   if (XDG_RUNTIME_DIR) return join(XDG_RUNTIME_DIR, 'coterie');
   return join(tmpdir(), `coterie-${uid}`);
+}
+
+/**
+ * Has the run folders of this user's programs that are members without a daemon. It is beside the daemon's, which a service
+ * manager removes when the daemon stops.
+ */
+export function membersRunDir(): string {
+  return `${resolve(defaultRunDir())}-members`;
 }

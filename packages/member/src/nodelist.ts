@@ -1,0 +1,53 @@
+import type { JoinOptions, Place, Settings } from './options.js';
+import { refused } from './refused.js';
+
+/** A `node` of corosync.conf. */
+export type ListedNode = Settings & { readonly nodeid: number | string; readonly ring0_addr: string };
+
+/** What the machine says about itself. */
+export interface Host {
+  readonly name: string;
+  readonly addresses: readonly string[];
+}
+
+/** @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
+export function nodelistOf({ members }: JoinOptions): readonly ListedNode[] {
+  if (typeof members !== 'object' || members === null || Object.keys(members).length === 0)
+    throw refused('"members" has to list the members, such as { 1: "shop-1", 2: "shop-2", 3: "shop-3" }');
+  return Object.entries(members).map(([number, place]) => ({
+    nodeid: 0 in members ? Number(number) + 1 : number,
+    ...settingsOf(number, place),
+  }));
+}
+
+function settingsOf(number: string, place: Place): Settings & { readonly ring0_addr: string } {
+  if (typeof place !== 'string') {
+    if (typeof place?.ring0_addr === 'string') return place;
+    throw refused(`member ${number} has no address`);
+  }
+  const [, bracketed, plain, port] = /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(place) ?? [];
+  return { ring0_addr: bracketed ?? plain ?? place, ...(port === undefined ? {} : { ring0_port: port }) };
+}
+
+/** The node ids that this program may have, the preferred one first. Empty: the executive finds it by the host. */
+export function ownNodes(
+  { node, members }: JoinOptions,
+  nodes: readonly ListedNode[],
+  host: Host,
+): readonly string[] {
+  const idOf = (number: number): string => `${0 in members ? Number(number) + 1 : number}`;
+  if (node !== undefined) return [idOf(node)];
+  const [first = ''] = host.name.split('.');
+  const here = nodes.filter(
+    ({ ring0_addr: address }) =>
+      address === host.name ||
+      address.split('.')[0] === first ||
+      address === 'localhost' ||
+      host.addresses.includes(address),
+  );
+  if (here.length > 1 && here.some((each) => 'ring0_port' in each))
+    return here.map(({ nodeid }) => `${nodeid}`);
+  if (here.length > 0) return [];
+  const ordinal = Number(/-(\d+)$/.exec(first)?.[1]);
+  return ordinal in members ? [idOf(ordinal)] : [];
+}

@@ -1,0 +1,14 @@
+import { CoterieError } from '@coterie/sdk';
+
+/** @throws CoterieError COTERIE_E_MEMBER_BUNDLED if this code is not in the file in which it was installed */
+export function refuseBundle(): void {
+  // A bundle in CommonJS has no such URL.
+  const url = import.meta.url as string | undefined;
+  if (url !== undefined && /\/dist\/refuse-bundle\.js(\?.*)?$/.test(url)) return;
+  throw new CoterieError(
+    'COTERIE_E_MEMBER_BUNDLED',
+    'the member cannot run from a bundle: it loads its thread, its engines and their native parts from node_modules. ' +
+      'Mark "coterie" and "@coterie/*" as external, and ship node_modules with the bundle. ' +
+      'esbuild: --external:coterie --external:@coterie/*; webpack: externals; Rollup and Vite: external; Next.js: serverExternalPackages.',
+  );
+}

@@ -1,0 +1,191 @@
+import { once } from 'node:events';
+import { connect as connectSocket } from 'node:net';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import type { MessagePort } from 'node:worker_threads';
+import { CoterieError, type NodeId } from '@coterie/sdk';
+import { SOCKET_NAME, connect } from '@coterie/sdk/client';
+import type { MemberConfiguration } from './configuration.js';
+import { ended } from './ended.js';
+import type { Log } from './log.js';
+import { PortStream } from './port-stream.js';
+import { folderOf, runFolderOf } from './run-folder.js';
+import { occupy, removeIfEmpty, type Guest, type Owner } from './tenancy.js';
+import { SERVICE } from './wire.js';
+
+/** Milliseconds between attempts to reach a node that is starting. */
+const PAUSE = 20;
+/** Milliseconds after which a guest says that it waits. */
+const LONG = 5000;
+
+export interface ResidentEvents {
+  /** Clients can connect. It comes again when another process has taken the node over. */
+  joined(nodeId: NodeId): void;
+  /** This process has a node that has to say goodbye, or has none any more. */
+  running(is: boolean): void;
+}
+
+/** One of the members that this program may be. */
+interface Choice {
+  readonly node: string | undefined;
+  readonly folder: string | undefined;
+  /** Undefined: without a run folder, no other process can share the node. */
+  readonly tenant: Owner | Guest | undefined;
+}
+
+/**
+ * A program's part of its member. Of the processes of a host that are the same member, one runs the node. The others pass their
+ * clients on to it, and one of them takes over when it has gone.
+ */
+export class Resident {
+  /** Resolves with the reason, unless the member was asked to leave. */
+  readonly ended: Promise<CoterieError | undefined>;
+  private readonly leaving = new AbortController();
+  private readonly streams = new Set<PortStream>();
+  /** Hands a client to the node. False: that does not listen now. */
+  private serve: ((stream: PortStream) => boolean | Promise<boolean>) | undefined;
+  private over = false;
+
+  constructor(
+    private readonly options: MemberConfiguration,
+    private readonly log: Log,
+    private readonly events: ResidentEvents,
+  ) {
+    this.ended = this.run()
+      .then(
+        () => undefined,
+        (error: unknown) =>
+          error instanceof CoterieError
+            ? error
+            : ended(error instanceof Error ? error.message : String(error), error),
+      )
+      .finally(() => {
+        this.over = true;
+        for (const stream of this.streams) stream.destroy();
+      });
+  }
+
+  /** While no node listens, the client waits for the next one. */
+  connect(port: MessagePort): PortStream {
+    const stream = new PortStream(port);
+    this.streams.add(stream);
+    stream.once('close', () => this.streams.delete(stream));
+    void (async () => {
+      while (!stream.destroyed && !(await this.serve?.(stream))) {
+        if (this.over) stream.destroy();
+        else await setTimeout(PAUSE);
+      }
+    })();
+    return stream;
+  }
+
+  leave(reason: string): void {
+    this.leaving.abort(reason);
+  }
+
+  private async run(): Promise<void> {
+    let { candidates }: { readonly candidates: readonly (string | undefined)[] } = this.options;
+    if (candidates.length === 0) candidates = [undefined];
+    while (!this.leaving.signal.aborted) {
+      const { node, folder, tenant } = await this.choose(candidates);
+      candidates = [node];
+      try {
+        if (tenant?.role === 'guest') await this.visit(tenant, folder!);
+        else return await this.host(node, folder);
+      } finally {
+        this.serve = undefined;
+        tenant?.release();
+        if (tenant?.role === 'owner' && this.options.runDir === undefined) removeIfEmpty(folder!);
+        this.events.running(false);
+      }
+    }
+  }
+
+  /** The first member that no other process runs, or else the first one. */
+  private async choose(candidates: readonly (string | undefined)[]): Promise<Choice> {
+    for (const node of candidates) {
+      const folder = runFolderOf(this.options, node, this.log);
+      // Nothing tells which of several is free, so the executive asks for the option `node`.
+      if (folder === undefined)
+        return { node: candidates.length === 1 ? node : undefined, folder, tenant: undefined };
+      const tenant = await occupy(folder);
+      if (tenant.role === 'owner' || candidates.length === 1) return { node, folder, tenant };
+      tenant.release();
+    }
+    return this.choose(candidates.slice(0, 1));
+  }
+
+  /** Runs the node until it has left. */
+  private async host(id: string | undefined, runFolder: string | undefined): Promise<void> {
+    // Guests do not load the executive.
+    const [{ MemberNode }, { PortListener }] = await Promise.all([
+      import('./node.js'),
+      import('./port-listener.js'),
+    ]);
+    const { options, leaving } = this;
+    const own = (folder: string | undefined): string | undefined => folder && folderOf(options, folder, id);
+    const listener = new PortListener(runFolder && join(runFolder, SOCKET_NAME));
+    const folders = { folder: own(options.folder), history: own(options.history) };
+    const node = await MemberNode.build({ ...options, ...folders }, id, listener, this.log);
+    this.events.running(true);
+    const starting = node.start();
+    this.onLeave(() => node.leave(leaving.signal.reason as string));
+    void node.ready.then(() => {
+      this.serve = (stream) => listener.connect(stream);
+      this.events.joined(node.nodeId);
+    });
+    await starting;
+    const { kind, reason } = await node.ended;
+    if (kind !== 'asked') throw ended(reason);
+  }
+
+  /** Uses the node of another process until that has gone. */
+  private async visit(guest: Guest, folder: string): Promise<void> {
+    const gone = new AbortController();
+    const { signal } = gone;
+    void guest.vacant.then(() => gone.abort());
+    this.onLeave(() => guest.release(), signal);
+    const path = join(folder, SOCKET_NAME);
+    const late = globalThis.setTimeout(
+      () =>
+        this.log(
+          'warn',
+          `COTERIE_W_MEMBER_WAITING: waits for the process that runs this member at ${folder}`,
+        ),
+      LONG,
+    );
+    try {
+      await using probe = await connect({ path, service: SERVICE, wait: Infinity, signal });
+      this.serve = (stream) => relay(stream, path);
+      this.log('info', `shares member ${probe.nodeId} with the process that runs it at ${folder}`);
+      this.events.joined(probe.nodeId);
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    } finally {
+      clearTimeout(late);
+    }
+    await guest.vacant;
+  }
+
+  /** @param until ends the waiting */
+  private onLeave(leave: () => void, until?: AbortSignal): void {
+    const { signal } = this.leaving;
+    if (signal.aborted) leave();
+    else signal.addEventListener('abort', leave, until && { signal: until });
+  }
+}
+
+/** Joins a client to the socket of the node. False: that does not listen. */
+async function relay(stream: PortStream, path: string): Promise<boolean> {
+  const socket = connectSocket(path);
+  try {
+    await once(socket, 'connect');
+  } catch {
+    return false;
+  }
+  socket.on('error', () => undefined).once('close', () => stream.destroySoon());
+  stream.on('error', () => undefined).once('close', () => socket.destroy());
+  if (stream.destroyed) socket.destroy();
+  else stream.pipe(socket).pipe(stream);
+  return true;
+}

@@ -1,0 +1,73 @@
+import { createHash } from 'node:crypto';
+import { lstatSync, mkdirSync, readlinkSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { join, resolve } from 'node:path';
+import { membersRunDir } from '@coterie/sdk/client';
+import type { MemberConfiguration } from './configuration.js';
+import type { Log } from './log.js';
+import { refused } from './refused.js';
+
+/** The longest path of a run folder that leaves room for the names of its sockets, also on macOS. */
+const LONGEST = 85;
+
+/**
+ * Makes the run folder of a member. All processes that would bind the same UDP port as this member get the same one.
+ * Undefined: there is none.
+ * @throws CoterieError COTERIE_E_MEMBER_OPTIONS if the folder that the options name cannot be used
+ */
+export function runFolderOf(
+  options: MemberConfiguration,
+  node: string | undefined,
+  log: Log,
+): string | undefined {
+  const { runDir } = options;
+  if (runDir === false) return undefined;
+  try {
+    const folder =
+      runDir === undefined
+        ? join(privateFolder(membersRunDir()), nameOf(options, node))
+        : resolve(folderOf(options, runDir, node));
+    if (Buffer.byteLength(folder) > LONGEST) throw new Error(`${folder} is over ${LONGEST} bytes long`);
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    return folder;
+  } catch (error) {
+    const { message } = error as Error;
+    if (runDir !== undefined) throw refused(`runDir cannot be used: ${message}`);
+    // Many containers have no folder that can be written to.
+    log('info', `other processes cannot reach this member, unless "runDir" names a folder: ${message}`);
+    return undefined;
+  }
+}
+
+/** Members that share their options need folders of their own. */
+export function folderOf(
+  { candidates }: MemberConfiguration,
+  folder: string,
+  node: string | undefined,
+): string {
+  return candidates.length > 1 ? join(folder, `${node}`) : folder;
+}
+
+/** It may be in /tmp, where another user could have made it. */
+function privateFolder(folder: string): string {
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  const found = lstatSync(folder);
+  if (!found.isDirectory() || found.uid !== process.getuid?.() || (found.mode & 0o077) !== 0)
+    throw new Error(`${folder} is not a private folder of this user`);
+  return folder;
+}
+
+function nameOf({ cluster, port, nodes }: MemberConfiguration, node: string | undefined): string {
+  const own = nodes.find(({ nodeid }) => `${nodeid}` === node);
+  const identity = [cluster, node, own?.ring0_addr, `${own?.['ring0_port'] ?? port}`, hostname(), network()];
+  return createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 12);
+}
+
+/** Containers may share their files, but not their ports. */
+function network(): string {
+  try {
+    return readlinkSync('/proc/self/ns/net');
+  } catch {
+    return '';
+  }
+}

@@ -1,0 +1,37 @@
+import { isIP } from 'node:net';
+import { readHost } from '@coterie/core';
+import type { Logger } from '@coterie/sdk';
+import type { ListedNode } from './nodelist.js';
+
+/** Milliseconds between two looks, which double: replicas mostly start at about the same time. */
+const FIRST = 1000;
+const LONGEST = 60_000;
+
+/** Warns of a member's name that stands for several hosts, as that of a service does. Returns the function that ends it. */
+export function watchSharedNames(nodes: readonly ListedNode[], log: Logger): () => void {
+  const names = new Set(nodes.map(({ ring0_addr: name }) => name).filter((name) => isIP(name) === 0));
+  let timer: NodeJS.Timeout | undefined;
+  const look = async (pause: number): Promise<void> => {
+    const host = await readHost({ hosts: [...names], users: [], groups: [] });
+    for (const [name, found] of host.resolved ?? []) {
+      const families = [4, 6].map((family) => [...new Set(found)].filter((each) => isIP(each) === family));
+      const several = families.find(
+        (addresses) => addresses.length > 1 && !addresses.every((each) => host.addresses.includes(each)),
+      );
+      if (several === undefined || !names.delete(name)) continue;
+      log.warn(
+        `COTERIE_W_MEMBER_NAME: ${name} is one member, but has the addresses ${several.sort().join(', ')}. ` +
+          'If these are replicas, each takes itself for that member, and each leads.',
+      );
+    }
+    next(Math.min(2 * pause, LONGEST));
+  };
+  const next = (pause: number): void => {
+    if (names.size > 0) timer = setTimeout(() => void look(pause).catch(() => undefined), pause).unref();
+  };
+  next(FIRST);
+  return () => {
+    names.clear();
+    clearTimeout(timer);
+  };
+}
