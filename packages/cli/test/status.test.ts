@@ -119,6 +119,24 @@ describe('The findings of status', () => {
     assert.ok(!found.some((what) => what.includes('192.0.2.3)') && what.startsWith('There is no path')));
   });
 
+  it('warn of a ring without recent progress, and make it an error after a token timeout', () => {
+    const stalled = (overdue: number) =>
+      new Map([
+        ...keys,
+        ['runtime.ring.stall.cause', value.string('receive')],
+        ['runtime.ring.stall.reason', value.string('it waits for node 2')],
+        ['runtime.ring.stall.overdue', value.u8(overdue)],
+      ]);
+    const found = [0, 1].flatMap((overdue) => findings(snapshot(stalled(overdue), ring([1, 2, 3], 4))));
+    assert.deepEqual(
+      found.map(({ severity, what }) => `${severity} ${what}`),
+      [
+        'warning The ring is slow: it waits for node 2.',
+        'error The ring makes no progress: it waits for node 2.',
+      ],
+    );
+  });
+
   it('name a suspended engine and the reason', () => {
     const aside = new Map([...keys, ['runtime.services.board.held', value.string('its start failed')]] as [
       string,

@@ -92,6 +92,20 @@ export const catalogue: readonly Metric[] = [
     '0: programs have to wait, because the members do not agree yet',
     ({ observations }, give) => give(observations.synchronised ? 1 : 0),
   ),
+  gauge(
+    'coterie_ring_stalled_seconds',
+    [],
+    'Time without progress, once it has reached the token timeout; otherwise 0',
+    ({ observations }, give) => give((observations.ringStall?.milliseconds ?? 0) / 1000),
+  ),
+  gauge(
+    'coterie_ring_waiting_for',
+    ['node_id', 'cause'],
+    '1 for each node that a stalled ring waits for',
+    ({ observations: { ringStall } }, give) => {
+      for (const nodeId of ringStall?.nodes ?? []) give(1, `${nodeId}`, ringStall!.cause);
+    },
+  ),
   counter(
     'coterie_membership_changes_total',
     ['reason'],

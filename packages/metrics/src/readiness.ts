@@ -1,8 +1,10 @@
 import type { HttpAnswer, Observations } from '@coterie/sdk';
 
 /** Says whether programs can use this node, and otherwise what is missing. */
-export function readiness({ state, synchronised, quorate }: Observations, needsQuorum: boolean): HttpAnswer {
+export function readiness(observations: Observations, needsQuorum: boolean): HttpAnswer {
+  const { state, ringStall, synchronised, quorate } = observations;
   if (state !== 'operational') return notReady(`the nodes look for a new ring (${state})`);
+  if (ringStall !== undefined) return notReady(`the ring makes no progress: ${ringStall.reason}`);
   if (!synchronised) return notReady('the members do not agree yet');
   if (needsQuorum && !quorate) return notReady('this part of the cluster has no quorum');
   return plain(200, 'ready');

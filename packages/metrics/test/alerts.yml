@@ -8,6 +8,8 @@ tests:
     input_series:
       - series: 'coterie_quorate{job="shop", instance="a"}'
         values: 1x30
+      - series: 'coterie_ring_stalled_seconds{job="shop", instance="a"}'
+        values: 0x10 4 0x19
       - series: 'coterie_nodelist_nodes{job="shop", instance="a"}'
         values: 2x30
       - series: 'coterie_ring_members{job="shop", instance="a"}'
@@ -98,11 +100,14 @@ tests:
         values: 1x30
       - series: 'coterie_broken_connection{job="shop", instance="b", from="1", to="2"}'
         values: 1x30
+      - series: 'coterie_ring_stalled_seconds{job="shop", instance="a"}'
+        values: 4+60x30
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 25m
         exp_samples:
           - { labels: '{alertname="NotQuorate"}', value: 1 }
+          - { labels: '{alertname="RingStalled"}', value: 1 }
           - { labels: '{alertname="NodeMissing"}', value: 1 }
           - { labels: '{alertname="SplitBrain"}', value: 1 }
           - { labels: '{alertname="MembershipFlapping"}', value: 1 }

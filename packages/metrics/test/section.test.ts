@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cluster, type SimulatedCluster } from '@coterie/testkit';
+import { CpgProgram, cluster, type SimulatedCluster } from '@coterie/testkit';
 import { get, metrics, observedCluster, PORT } from './scrape.js';
 
 const nobody = (nodes: SimulatedCluster, port = PORT) =>
@@ -94,6 +94,18 @@ describe('the health checks', () => {
     await nodes.settled();
     const noQuorum = '503 not ready: this part of the cluster has no quorum';
     assert.deepEqual(await checks(nodes), ['200 alive', '200 ready', noQuorum]);
+  });
+
+  it('name the node that a stalled ring waits for, as the metrics do', async () => {
+    const nodes = await observedCluster({ nodes: 2 });
+    assert.match((await get(nodes, 1, '/metrics')).body, /^coterie_ring_stalled_seconds 0$/m);
+    nodes.network.losses.push({ rate: 1, to: 2, kinds: ['message'] });
+    new CpgProgram(nodes, nodes.node(1), 'group', 1000);
+    await nodes.run(3000);
+    assert.match((await checks(nodes))[1]!, /^503 .*no progress: it waits for node 2 to receive/);
+    const { body } = await get(nodes, 1, '/metrics');
+    assert.match(body, /^coterie_ring_stalled_seconds [23]/m);
+    assert.match(body, /^coterie_ring_waiting_for\{node_id="2",cause="receive"\} 1$/m);
   });
 
   it('say that the nodes look for a new ring', async () => {

@@ -1,6 +1,7 @@
 import { connectionFindings, nodesApart } from './connection-findings.js';
 import { linkFindings, nodesWithOtherKey } from './link-findings.js';
 import type { NodeStatus, Snapshot } from './snapshot.js';
+import { stallFindings } from './stall-findings.js';
 
 /** A problem, and what to do about it. */
 export interface Finding {
@@ -12,7 +13,7 @@ export interface Finding {
 /** Finds the problems of a node and its ring, errors first. */
 export function findings(now: Snapshot): Finding[] {
   const absent = now.nodes.filter(({ member }) => !member);
-  const found: Finding[] = [];
+  const found = stallFindings(now);
   if (!now.quorate) found.push(notQuorate(now, absent));
   found.push(...linkFindings(now), ...connectionFindings(now));
   if (

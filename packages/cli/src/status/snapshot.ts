@@ -74,6 +74,17 @@ export interface BrokenConnection {
   readonly to: number;
 }
 
+/** A ring that has made no progress for half a token timeout or longer. */
+export interface Stall {
+  /** As in `RingStall` of the SDK. */
+  readonly cause: string;
+  /** The nodes that the ring waits for. */
+  readonly nodes: readonly number[];
+  readonly reason: string;
+  /** It has lasted for a token timeout. */
+  readonly overdue: boolean;
+}
+
 /** An engine that does not work on this node. */
 export interface SuspendedEngine {
   readonly engine: string;
@@ -113,6 +124,10 @@ export interface Snapshot {
   readonly links: readonly LinkStatus[];
   /** Broken connections between any two nodes, as far as the members of the ring have noticed them. */
   readonly broken: readonly BrokenConnection[];
+  /** Undefined while the ring makes progress. */
+  readonly stall: Stall | undefined;
+  /** Why this node stays away from the others; undefined if it does not. */
+  readonly withdrawn: string | undefined;
   readonly aside: readonly SuspendedEngine[];
   readonly failing: readonly FailingProgram[];
   /** The counters below `stats.srp.`, under the rest of their keys. */
@@ -146,6 +161,8 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     plugins: plugins(keys),
     links: links(keys),
     broken: broken(keys),
+    stall: stall(keys),
+    withdrawn: text(keys, 'runtime.ring.withdrawn'),
     aside: suspendedEngines(keys),
     failing: failingPrograms(keys),
     counters: Object.fromEntries(
@@ -266,6 +283,17 @@ function broken(keys: Keys): BrokenConnection[] {
   return positions(keys, 'runtime.ring.unheard.').flatMap((to) =>
     words(text(keys, `runtime.ring.unheard.${to}`)).map((from) => ({ from: Number(from), to: Number(to) })),
   );
+}
+
+function stall(keys: Keys): Stall | undefined {
+  const cause = text(keys, 'runtime.ring.stall.cause');
+  if (cause === undefined) return undefined;
+  return {
+    cause,
+    nodes: words(text(keys, 'runtime.ring.stall.nodes')).map(Number),
+    reason: text(keys, 'runtime.ring.stall.reason') ?? cause,
+    overdue: number(keys.get('runtime.ring.stall.overdue')) === 1,
+  };
 }
 
 function suspendedEngines(keys: Keys): SuspendedEngine[] {

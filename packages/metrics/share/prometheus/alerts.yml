@@ -11,6 +11,15 @@ groups:
           summary: '{{ $labels.instance }} of cluster {{ $labels.job }} has no quorum: services must not run there.'
           description: 'Type "coterie quorum explain" on the node.'
 
+      - alert: RingStalled
+        expr: coterie_ring_stalled_seconds > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The ring of {{ $labels.instance }} in cluster {{ $labels.job }} makes no progress.'
+          description: 'coterie_ring_waiting_for and "coterie status" name the node that it waits for.'
+
       - alert: NodeMissing
         expr: max by (job) (coterie_nodelist_nodes - coterie_ring_members) > 0
         for: 2m

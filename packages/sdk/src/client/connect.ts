@@ -4,7 +4,7 @@ import { CsError } from '../cs-error.js';
 import { CoterieError } from '../coterie-error.js';
 import { Connection } from './connection.js';
 import { SOCKET_NAME, defaultRunDir } from './frames.js';
-import { shakeHands } from './handshake.js';
+import { shakeHands, type Refusal } from './handshake.js';
 import type { RequestNames } from './request-name.js';
 import { ServiceError } from './service-error.js';
 import type { StreamSocket } from './stream-socket.js';
@@ -82,5 +82,10 @@ function inVain(error: CoterieError, awaited: 'ring' | 'daemon', at: string, pat
   if (awaited === 'daemon')
     return new CoterieError(error.code, `${waited}: ${error.message}`, { cause: error });
   const what = `${waited} for the daemon at ${at} to join its ring, or for a suspended engine there`;
-  return new ServiceError('COTERIE_E_CLIENT_REFUSED', CsError.TRY_AGAIN, what);
+  const { reason } = error as Refusal;
+  return new ServiceError(
+    'COTERIE_E_CLIENT_REFUSED',
+    CsError.TRY_AGAIN,
+    reason ? `${what} (${reason})` : what,
+  );
 }

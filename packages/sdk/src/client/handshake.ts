@@ -16,6 +16,20 @@ const WELCOME_FRAME = RESPONSE_HEADER + Welcome.least;
 /** No daemon needs longer frames. */
 const LARGEST_FRAME = 64 * 1024 * 1024;
 
+/** Bytes of the longest frame with a reason for a refusal. */
+const LONGEST_REASON = 8192;
+
+/** The daemon has refused a connection, perhaps with a reason. */
+export class Refusal extends ServiceError {
+  constructor(
+    csError: number,
+    what: string,
+    readonly reason: string | undefined,
+  ) {
+    super('COTERIE_E_CLIENT_REFUSED', csError, reason === undefined ? what : `${what} (${reason})`);
+  }
+}
+
 /** A connection after the handshake. The socket is paused. */
 export interface Greeted {
   readonly socket: StreamSocket;
@@ -100,7 +114,7 @@ function readWelcome(reader: FrameReader, path: string, service: number): Infer<
   const error = view.getInt32(offset + ERROR_AT, true);
   if (error !== CsError.OK) {
     const what = `the daemon at ${path} refuses connections to service ${service}`;
-    throw new ServiceError('COTERIE_E_CLIENT_REFUSED', error, what);
+    throw new Refusal(error, what, readReason(reader));
   }
   const welcome = Welcome.decode(view, offset + RESPONSE_HEADER, length - RESPONSE_HEADER);
   if (!welcome.ok) throw nonsense(welcome.reason);
@@ -110,6 +124,17 @@ function readWelcome(reader: FrameReader, path: string, service: number): Infer<
     throw nonsense(`it wants frames of up to ${maxMessageSize} bytes`);
   }
   return welcome.value;
+}
+
+/** The frame behind a refusal. The daemon writes both at once; earlier releases send none. */
+function readReason(reader: FrameReader): string | undefined {
+  reader.smallest = RESPONSE_HEADER;
+  reader.largest = LONGEST_REASON;
+  if (!reader.next()) return undefined;
+  const { view, offset, length } = reader;
+  const at = view.byteOffset + offset + RESPONSE_HEADER;
+  const text = Buffer.from(view.buffer, at, length - RESPONSE_HEADER).toString();
+  return text.replace(/\p{Cc}/gu, ' ');
 }
 
 function unreachable(error: NodeJS.ErrnoException, path: string): CoterieError {
