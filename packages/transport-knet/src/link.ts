@@ -22,6 +22,7 @@ import {
 import { CoterieError, type NodeId } from '@coterie/sdk';
 import './errors.js';
 import { endOn } from './member-end.js';
+import { Segmentation } from './segmentation.js';
 
 /** The DSCP with which libknet marks packets over IPv4 by default: IPTOS_LOWDELAY of <netinet/ip.h>. */
 const LOW_DELAY = 0x10 >> 2;
@@ -49,6 +50,7 @@ export class Link {
   members: readonly ResolvedMember[] = [];
   /** The reason why there is no socket; undefined if there is one. */
   reason: string | undefined = 'not open';
+  readonly segmentation: Segmentation;
   private readonly queue = new SendQueue();
   private socket: UdpSocket | undefined;
   private readonly resolver: Resolver;
@@ -74,6 +76,7 @@ export class Link {
     private readonly owner: LinkOwner,
   ) {
     this.number = settings.link;
+    this.segmentation = new Segmentation(this.number, () => this.socket, owner.log);
     this.resolver = new Resolver(totem.ipVersion);
   }
 
@@ -90,6 +93,10 @@ export class Link {
     } finally {
       this.opening = false;
     }
+  }
+
+  get log(): Logger {
+    return this.owner.log;
   }
 
   get isOpen(): boolean {
@@ -136,6 +143,7 @@ export class Link {
     const { socket, book } = this;
     if (socket === undefined || book === undefined) return;
     this.members = book.resolved();
+    this.segmentation.setMembers(this.members);
     socket.setPeers(this.members.map(({ address, port }) => ({ address, port: port || this.settings.port })));
     socket.setSources(this.totem.blockUnlistedIps ? sourcesOf(this.members) : undefined);
   }

@@ -5,8 +5,8 @@ export const LARGEST_MTU = 65_535;
 /** The usual sizes: the minimum of IPv6, tunnels (WireGuard, VXLAN), PPPoE, Ethernet, jumbo frames, the loopback interface. */
 const USUAL = [1280, 1420, 1450, 1492, 1500, 9000, LARGEST_MTU];
 
-/** The largest probe that is repeated regularly. Only the loopback interface and InfiniBand carry more. */
-const LARGEST_CHECK = 9000;
+/** The largest probe that is repeated on an idle path. Only the loopback interface and InfiniBand carry more. */
+export const LARGEST_IDLE_CHECK = 16_384;
 /** The shortest time in milliseconds to wait for a reply. */
 const PATIENCE = 100;
 /** The block size of a cipher: the size of sealed packets grows in these steps. */
@@ -29,6 +29,8 @@ interface Probe {
 export class MtuSearch {
   /** The size in bytes of the largest IP packets that may be sent now. */
   size: number;
+  /** The largest size that may be used. */
+  private most = LARGEST_MTU;
   /** The smallest size that is known to be too long. */
   private tooLong = LARGEST_MTU + 1;
   /** The probe that verifies the size in use. */
@@ -51,24 +53,25 @@ export class MtuSearch {
     this.size = least;
   }
 
-  /** Uses the size that the administrator has set, without a search. */
-  fix(size: number): void {
+  /**
+   * @param configured `knet_mtu`. Unless it is 0, it is used at once, and a search only begins if the path carries less
+   * @param latency the mean round trip in milliseconds
+   */
+  begin(configured: number, now: number, latency: number): void {
+    this.most = Math.min(LARGEST_MTU, Math.max(this.least, configured || LARGEST_MTU));
+    if (configured === 0) return this.start(now, latency);
     this.stop();
-    this.use(Math.min(LARGEST_MTU, Math.max(this.least, size)));
+    this.use(this.most);
+    this.verify(now, latency, true);
   }
 
-  /** Starts the search from the smallest size. @param latency the mean round trip in milliseconds */
-  start(now: number, latency: number): void {
-    this.stop();
-    this.use(this.least);
-    this.tooLong = LARGEST_MTU + 1;
-    for (const usual of USUAL) {
-      const size = this.largestWithin(usual);
-      if (size <= this.size || this.probe(size)) continue;
-      this.tooLong = size;
-      break;
-    }
-    this.search = this.asked(0, now, latency);
+  get isSearching(): boolean {
+    return this.search !== undefined;
+  }
+
+  /** Whether the path carries less than may be used. */
+  get isLimited(): boolean {
+    return this.size < this.largestWithin(this.most);
   }
 
   stop(): void {
@@ -76,20 +79,20 @@ export class MtuSearch {
     this.nextSearch = Infinity;
   }
 
-  /** Sends a probe of the size in use, to verify that the path still carries it. */
-  verify(now: number, latency: number): void {
+  /** Sends a probe of the size in use, to verify that the path still carries it. @param busy whether packets of any size may be in use */
+  verify(now: number, latency: number, busy: boolean): void {
     if (this.check !== undefined || this.size <= this.least) return;
-    const size = this.largestWithin(Math.min(this.size, LARGEST_CHECK));
+    const size = this.largestWithin(busy ? this.size : Math.min(this.size, LARGEST_IDLE_CHECK));
     if (this.probe(size)) this.check = this.asked(size, now, latency);
     else this.start(now, latency);
   }
 
   replied(size: number, now: number, latency: number): void {
-    if (size > LARGEST_MTU) return;
+    if (size > this.most) return;
     if (this.check !== undefined && size >= this.check.size) this.check = undefined;
     if (size <= this.size) return;
     this.use(size);
-    if (size >= this.tooLong) this.tooLong = LARGEST_MTU + 1;
+    if (size >= this.tooLong) this.tooLong = this.most + 1;
     // Replies to larger ones of the usual sizes may still arrive.
     if (this.search?.size !== 0) this.narrow(now, latency);
   }
@@ -129,6 +132,20 @@ export class MtuSearch {
     if (this.search) this.search.deadline += milliseconds;
   }
 
+  /** Starts the search from the smallest size. */
+  private start(now: number, latency: number): void {
+    this.stop();
+    this.use(this.least);
+    this.tooLong = this.most + 1;
+    for (const usual of [...USUAL.filter((one) => one < this.most), this.most]) {
+      const size = this.largestWithin(usual);
+      if (size <= this.size || this.probe(size)) continue;
+      this.tooLong = size;
+      break;
+    }
+    this.search = this.asked(0, now, latency);
+  }
+
   /** Probes the next size between the one in use and the smallest that is too long. */
   private narrow(now: number, latency: number): void {
     this.search = undefined;
@@ -148,8 +165,8 @@ export class MtuSearch {
   private repeat(next: number): void {
     this.nextSearch = next;
     for (const more of [this.size + STEP, ...USUAL]) {
-      const size = this.largestWithin(Math.min(more, LARGEST_MTU));
-      if (size > this.size && !this.probe(size)) return;
+      const size = this.largestWithin(Math.min(more, this.most));
+      if (size > this.size) this.probe(size);
     }
   }
 

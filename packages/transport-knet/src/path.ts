@@ -1,12 +1,17 @@
 import type { KnetSettings, NodeId } from '@coterie/sdk';
 import type { Candidate } from './choice.js';
 import type { Link } from './link.js';
-import { LEAST_MTU, MtuSearch } from './mtu-search.js';
-import { DATA_HEADER, LARGEST_FRAME, MOST_FRAGMENTS, PING_SIZE } from './packet.js';
+import { MtuReport } from './mtu-report.js';
+import { LARGEST_IDLE_CHECK, LEAST_MTU, MtuSearch } from './mtu-search.js';
+import { DATA_HEADER, LARGEST_FRAME, MOST_FRAGMENTS, PacketKind, PING_SIZE } from './packet.js';
 import { Pings } from './pings.js';
 import { Route } from './route.js';
+import { ProbeTag, SegmentationCheck } from './segmentation.js';
 import type { Signals } from './signals.js';
 import { Traffic } from './traffic.js';
+
+/** The largest probe of the segmentation check, in bytes. Two of them exceed the usual MTU, which some faults need. */
+const SEGMENT = 1280;
 
 /** The transport, as its paths see it. */
 export interface PathOwner {
@@ -37,6 +42,10 @@ export class Path implements Candidate {
   private mtu: MtuSearch;
   /** True if the system has refused a packet as too long for the interface. The size in use may then be too large. */
   private mtuDoubted = false;
+  /** The number of data bytes that had been sent when the MTU was verified last. */
+  private sentAtVerify = 0;
+  private readonly mtuReport: MtuReport;
+  private readonly segmentation: SegmentationCheck;
 
   constructor(
     readonly nodeId: NodeId,
@@ -48,6 +57,10 @@ export class Path implements Candidate {
     this.pings = new Pings(link.settings);
     this.route = new Route([this], 0);
     this.mtu = this.newSearch();
+    this.mtuReport = new MtuReport(`Link ${link.number} to node ${nodeId}`, link.log);
+    this.segmentation = new SegmentationCheck(nodeId, link.segmentation, () =>
+      owner.signals.probeSegmentation(this, Math.min(this.mtu.size, SEGMENT)),
+    );
   }
 
   get up(): boolean {
@@ -113,10 +126,13 @@ export class Path implements Candidate {
     const pinging = now >= pings.due(alone);
     if (pinging) this.ping(now, true);
     const next = Math.min(pings.due(alone), pings.judgement);
-    if (!this.up || this.isFixed) return next;
-    if (pinging || this.mtuDoubted) mtu.verify(now, pings.latency.mean);
-    this.mtuDoubted = false;
-    mtu.beat(now, pings.latency.mean, pings.answered, owner.settings().mtuInterval);
+    if (!this.up) return next;
+    if (pinging || this.mtuDoubted) this.verifyMtu(now);
+    const { mtu: configured, mtuInterval } = owner.settings();
+    mtu.beat(now, pings.latency.mean, pings.answered, mtuInterval);
+    if (pinging && !mtu.isSearching)
+      this.mtuReport.settled(mtu.size, configured !== 0 && mtu.isLimited ? configured : undefined, now);
+    this.segmentation.beat(pinging);
     return Math.min(next, mtu.due);
   }
 
@@ -136,7 +152,9 @@ export class Path implements Candidate {
   }
 
   probeAnswered(now: number, size: number): void {
-    if (this.up && !this.isFixed) this.mtu.replied(size, now, this.pings.latency.mean);
+    if (!this.up) return;
+    if (size === ProbeTag.segmented || size === ProbeTag.control) this.segmentation.replied(size);
+    else this.mtu.replied(size, now, this.pings.latency.mean);
   }
 
   /** Takes note of a ping from the member. */
@@ -167,23 +185,29 @@ export class Path implements Candidate {
     this.pings.clearStatistics();
   }
 
-  /** Whether the administrator has set the MTU, so that no search is needed. */
-  private get isFixed(): boolean {
-    return this.owner.settings().mtu !== 0;
+  private verifyMtu(now: number): void {
+    const sent = this.traffic.sent.bytes[PacketKind.data]!;
+    const busy = this.mtuDoubted || sent - this.sentAtVerify > LARGEST_IDLE_CHECK;
+    this.sentAtVerify = sent;
+    this.mtuDoubted = false;
+    this.mtu.verify(now, this.pings.latency.mean, busy);
   }
 
   private goUp(now: number): void {
     this.findMtu(now);
+    this.segmentation.beat(true);
     this.announceState();
   }
 
   private findMtu(now: number): void {
-    if (this.isFixed) this.mtu.fix(this.owner.settings().mtu);
-    else this.mtu.start(now, this.pings.latency.mean);
+    this.mtu.begin(this.owner.settings().mtu, now, this.pings.latency.mean);
   }
 
   private announceState(): void {
-    if (!this.up) this.mtu.stop();
+    if (!this.up) {
+      this.mtu.stop();
+      this.segmentation.reset();
+    }
     this.owner.changed();
     this.owner.wentUpOrDown(this);
   }

@@ -3,6 +3,7 @@ import type { Keys } from './keys.js';
 import type { Outbox } from './outbox.js';
 import { PING_SIZE, PROBE_SIZE, writeAnswer, writePing, writeProbe } from './packet.js';
 import type { Path } from './path.js';
+import { ProbeTag } from './segmentation.js';
 
 const IP_HEADER = { 4: 20, 6: 40 } as const;
 const UDP_HEADER = 8;
@@ -25,12 +26,15 @@ export class Signals {
 
   /** Sends a probe that fills an IP packet of `size` bytes. Returns false if the system says that it is too long for the interface. */
   probe(path: Path, size: number): boolean {
-    const { outbox } = this;
-    const length = this.contentOf(path, size);
-    outbox.flush();
-    const offset = outbox.add(path.route, length);
-    writeProbe(outbox.bytes, offset, this.ownId, path.link.number, size, length);
-    return path.link.probe(() => outbox.flush());
+    this.outbox.flush();
+    return this.sendProbes(path, size, size, 1);
+  }
+
+  /** Sends a round of the segmentation check, in IP packets of `size` bytes. */
+  probeSegmentation(path: Path, size: number): void {
+    this.outbox.flush();
+    path.link.segmentation.force(() => this.sendProbes(path, size, ProbeTag.segmented, 2));
+    this.sendProbes(path, size, ProbeTag.control, 1);
   }
 
   answerPing(path: Path, bytes: Uint8Array, offset: number): void {
@@ -38,7 +42,10 @@ export class Signals {
   }
 
   answerProbe(path: Path, bytes: Uint8Array, offset: number): void {
+    // The reply leaves alone. If this node's segmented sends are lost, pongs must still arrive, and the member must not blame its own.
+    this.outbox.flush();
     this.answer(path, bytes, offset, PROBE_SIZE);
+    this.outbox.flush();
   }
 
   /** The largest size in bytes of a packet that fits, when sealed, into an IP packet of `size` bytes. */
@@ -49,6 +56,17 @@ export class Signals {
   /** The size in bytes of the largest IP packet within `size` that a sealed packet can fill. */
   largestWithin(path: Path, size: number): number {
     return this.keys.largestWithin(size - headers(path)) + headers(path);
+  }
+
+  /** @param echo the number that the replies return */
+  private sendProbes(path: Path, size: number, echo: number, count: number): boolean {
+    const { outbox } = this;
+    const length = this.contentOf(path, size);
+    for (let i = 0; i < count; i++) {
+      const offset = outbox.add(path.route, length);
+      writeProbe(outbox.bytes, offset, this.ownId, path.link.number, echo, length);
+    }
+    return path.link.probe(() => outbox.flush());
   }
 
   private answer(path: Path, bytes: Uint8Array, offset: number, length: number): void {

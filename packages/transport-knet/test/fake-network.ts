@@ -12,6 +12,8 @@ export interface Passing {
   /** The size in bytes with the headers of IP and UDP. */
   readonly size: number;
   readonly bytes: Uint8Array;
+  /** Whether it has left with others in one send, as with UDP_SEGMENT. */
+  readonly segmented: boolean;
 }
 
 /** A network of sockets with a delay of half a millisecond, in the time of a test. */
@@ -57,6 +59,7 @@ export class FakeNetwork {
 class FakeSocket implements UdpSocket {
   readonly buffers = { receive: 1 << 23, send: 1 << 23 };
   private peers: Parameters<UdpSocket['setPeers']>[0] = [];
+  private segmentation = true;
   private sources: ReadonlyMap<string, number> | undefined;
 
   constructor(
@@ -79,18 +82,25 @@ class FakeSocket implements UdpSocket {
     this.sources = sources && new Map(sources.map(({ address, nodeId }) => [address, nodeId]));
   }
 
+  setSegmentation(on: boolean): void {
+    this.segmentation = on;
+  }
+
   setOwn(): void {}
   setLoopback(): void {}
   drain(): void {}
 
   send({ count, memory, buffers, offsets, lengths, targets }: SocketOptions['queue']): void {
+    const joinsNext = (i: number): boolean =>
+      i >= 0 && i + 1 < count && targets[i] === targets[i + 1] && lengths[i]! >= lengths[i + 1]!;
     for (let i = 0; i < count; i++) {
+      const segmented = this.segmentation && (joinsNext(i - 1) || joinsNext(i));
       const bytes = memory[buffers[i]!]!.slice(offsets[i]!, offsets[i]! + lengths[i]!);
       const size = bytes.length + HEADERS;
       const peers = targets[i] === EVERY_PEER ? this.peers : [this.peers[targets[i]!]!];
       for (const { address: to, port } of peers) {
         if (size <= this.network.mtu) {
-          this.network.carry({ from: this.options.bind.address, to, port, size, bytes });
+          this.network.carry({ from: this.options.bind.address, to, port, size, bytes, segmented });
           continue;
         }
         this.options.counters.add('tx_dropped.too_long');

@@ -67,6 +67,50 @@ describe('the MTU of a link of knet', () => {
     assert.equal(a.peer(2).mtu, content(1500));
   });
 
+  for (const [before, after] of [
+    [9216, 9000],
+    [9000, 8999],
+    [65_535, 20_000],
+    [1500, 576],
+  ] as const) {
+    for (const where of ['the interface', 'a switch'] as const) {
+      it(`falls from ${before} to ${after} at ${where}, and rises again`, async () => {
+        const ring = new FakeRing();
+        ring.network.mtu = before;
+        const [a, b] = (await ring.settle()).nodes as [KnetNode, KnetNode];
+        assert.equal(a.peer(2).mtu, content(before));
+        const limit = (mtu: number): void => {
+          if (where === 'the interface') ring.network.mtu = mtu;
+          else ring.network.passes = ({ size }) => size <= mtu;
+        };
+        limit(after);
+        for (let number = 1; number <= 15; number++) {
+          a.broadcast(frame(number, 40_000));
+          ring.time.run(100);
+        }
+        assert.equal(b.numbers.at(-1), 15);
+        ring.time.run(10_000);
+        assert.equal(a.peer(2).mtu, content(after));
+        assert.ok(a.logged.some((line) => line.endsWith(`up to ${after} bytes instead of ${before}`)));
+        limit(before);
+        ring.time.run(35_000);
+        assert.equal(a.peer(2).mtu, content(before));
+      });
+    }
+  }
+
+  it('is smaller than the one that the administrator has set while the path carries less', async () => {
+    const ring = new FakeRing({ settings: { mtu: 1400 } });
+    ring.network.passes = ({ size }) => size <= 1300;
+    const [a] = (await ring.settle()).nodes as [KnetNode];
+    ring.time.run(3000);
+    assert.equal(a.peer(2).mtu, content(1300));
+    assert.match(a.logged.join('\n'), /smaller MTU than totem.knet_mtu \(1400\): packets have up to 1300/);
+    ring.network.passes = () => true;
+    ring.time.run(35_000);
+    assert.equal(a.peer(2).mtu, content(1400));
+  });
+
   it('does not shrink when a link is cut', async () => {
     const ring = await new FakeRing({ links: 2 }).settle();
     const [a] = ring.nodes as [KnetNode];

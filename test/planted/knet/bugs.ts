@@ -41,6 +41,21 @@ function settled(change: (knet: KnetSettings) => Partial<KnetSettings>): Plant {
   };
 }
 
+/** MTU probes lose their padding, so each size is confirmed. */
+const withShortProbes: Plant = ({ parts }) => {
+  const openSealer: typeof parts.openSealer = (settings, key) => {
+    const sealer = parts.openSealer(settings, key);
+    const seal = sealer.seal.bind(sealer);
+    sealer.seal = (from, packets, ...rest) => {
+      for (let i = 0; i < packets.count; i++)
+        if (from[packets.offsets[i]! + 1] === 0x83) packets.lengths[i] = 9;
+      return seal(from, packets, ...rest);
+    };
+    return sealer;
+  };
+  return { parts: { ...parts, openSealer } };
+};
+
 export const knetBugs: readonly KnetBug[] = [
   {
     name: 'doubles-delivered',
@@ -216,7 +231,7 @@ export const knetBugs: readonly KnetBug[] = [
   {
     name: 'mtu-taken-for-granted',
     what: 'packets are as long as the interface allows, whatever the way carries',
-    double: knetWith(settled(() => ({ mtu: 1500 }))),
+    double: knetWith((made) => ({ ...settled(() => ({ mtu: 1500 }))(made), ...withShortProbes(made) })),
   },
   {
     name: 'last-packet-forgotten',

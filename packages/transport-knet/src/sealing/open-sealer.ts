@@ -3,6 +3,7 @@ import { cipherKeyLengths, type SealingSettings } from './algorithms.js';
 import { type Addon, loadAddon, NativeSealer } from './native-sealer.js';
 import { NodeSealer } from './node-sealer.js';
 import type { Sealer } from './sealer.js';
+import { selfTest } from './self-test.js';
 
 /** The kind of sealer in use. If it is not the addon, `reason` says why. */
 export interface SealerKind {
@@ -15,12 +16,19 @@ let addon: Addon | Error | undefined;
 function addonOrReason(): Addon | Error {
   if (addon === undefined) {
     try {
-      addon = loadAddon();
+      addon = tested(loadAddon());
     } catch (error) {
       addon = error as Error;
     }
   }
   return addon;
+}
+
+/** @throws Error if the addon computes wrong results with the OpenSSL of this Node.js */
+function tested(loaded: Addon): Addon {
+  const defect = selfTest((settings, key) => new NativeSealer(loaded, settings, key));
+  if (defect === undefined) return loaded;
+  throw new Error(`the native part fails its self-test with OpenSSL ${process.versions.openssl}: ${defect}`);
 }
 
 /** The addon if it is to be used, else the reason why not. */
@@ -52,7 +60,7 @@ export function sealerKind(): SealerKind {
 }
 
 /**
- * Creates a sealer: with the addon if it loads, else with node:crypto. The environment variable `COTERIE_KNET_SEALING` (`native` or
+ * Creates a sealer: with the addon if it loads and passes its self-test, else with node:crypto. The environment variable `COTERIE_KNET_SEALING` (`native` or
  * `node`) overrides this. The caller may overwrite the key afterwards.
  */
 export function openSealer(settings: SealingSettings, key: Uint8Array): Sealer {
