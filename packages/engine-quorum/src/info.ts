@@ -10,13 +10,14 @@ export function infoOf(
   fixed: FixedRules,
   node: VotingNode,
   deviceName: string,
+  quorate: boolean,
 ): Infer<typeof Info> {
   const { totalVotes, highestExpected } = votes.tally(node);
   const { rules } = votes;
   const has = (flag: number) => (node.flags & flag) !== 0;
   const bits: [boolean, number][] = [
     [rules.twoNode, InfoFlag.twoNode],
-    [votes.quorate, InfoFlag.quorate],
+    [quorate, InfoFlag.quorate],
     [rules.waitForAll, InfoFlag.waitForAll],
     [votes.lastManStanding, InfoFlag.lastManStanding],
     [rules.tieBreaker !== 'none', InfoFlag.autoTieBreaker],

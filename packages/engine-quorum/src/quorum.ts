@@ -9,6 +9,7 @@ import {
   ServiceEngine,
   empty,
   inject,
+  sameRing,
   type Client,
   type ConfigurationFault,
   type Engine,
@@ -49,7 +50,9 @@ export class QuorumEngine implements Engine {
   /** The last ring that was installed, even if its synchronisation did not finish. */
   private ring: RingId;
   private members: readonly NodeId[] = [];
-  /** The members at the end of the last synchronisation. */
+  /** Clients have not got the node list of {@link ring} yet. */
+  private untold = false;
+  /** The members in the last node list that clients got. */
   private settled: readonly NodeId[] = [];
   private joined: readonly NodeId[] = [];
   private left: readonly NodeId[] = [];
@@ -139,7 +142,7 @@ export class QuorumEngine implements Engine {
     const reason = this.hasProvider
       ? this.control.reason
       : 'there is no quorum provider: every part is quorate';
-    const explanation = this.primary.explain?.() ?? { quorate, reason, changes: [] };
+    const explanation = this.primary.explanation() ?? { quorate, reason, changes: [] };
     client.respond(QuorumResponse.explain, CsError.OK, ExplanationText, explanation);
   }
 
@@ -162,6 +165,7 @@ export class QuorumEngine implements Engine {
   private install(view: SyncView): void {
     this.ring = view.ring;
     this.members = view.members;
+    this.untold = true;
     const stayed = (nodeId: NodeId) =>
       view.transitional.includes(nodeId) && view.members.includes(nodeId) && this.settled.includes(nodeId);
     // A node that left and came back between two rings is in both lists.
@@ -171,17 +175,25 @@ export class QuorumEngine implements Engine {
 
   /** Runs before `activate` of the provider, whose service number is higher. So clients get the node list before the verdict. */
   private activate(): void {
-    this.settled = this.members;
-    for (const client of this.clients) {
-      const { tracking, model } = trackerOf(client);
-      if (tracking && model === 1) this.sendNodelist(client, this.joined, this.left);
-    }
+    this.tellNodelist();
     if (!this.hasProvider) {
       this.primary.announce({ quorate: true, ring: this.ring, members: this.members });
     }
   }
 
+  private tellNodelist(): void {
+    if (!this.untold) return;
+    this.untold = false;
+    this.settled = this.members;
+    for (const client of this.clients) {
+      const { tracking, model } = trackerOf(client);
+      if (tracking && model === 1) this.sendNodelist(client, this.joined, this.left);
+    }
+  }
+
   private tellVerdict(): void {
+    // A loss of quorum does not wait for the synchronisation, and its node list comes first all the same.
+    if (sameRing(this.primary.verdict.ring, this.ring)) this.tellNodelist();
     for (const client of this.clients) {
       if (trackerOf(client).tracking) this.sendVerdict(client);
     }

@@ -1,4 +1,5 @@
-import type { Client, Clients } from '@coterie/sdk';
+import type { Client, Clients, RingId } from '@coterie/sdk';
+import type { PrimaryComponent } from './primary.js';
 import type { Votes } from './votes.js';
 import { ExpectedVotesChange, NodelistChange, QuorumChange, VoteEvent } from './votequorum-wire.js';
 
@@ -13,9 +14,14 @@ const DEVICE = { nodeId: 0, state: 0 };
 
 /** Sends changes to the clients of votequorum that track them. */
 export class VoteTrackers {
+  /** The ring of the last node list, and the states of the nodes in the last event about quorum. */
+  private toldRing: RingId | undefined;
+  private toldStates = '';
+
   constructor(
     private readonly clients: Clients,
     private readonly votes: Votes,
+    private readonly primary: Pick<PrimaryComponent, 'verdict'>,
     private readonly deviceRegistered: () => boolean,
   ) {}
 
@@ -37,12 +43,21 @@ export class VoteTrackers {
     this.sendQuorum(client, context);
   }
 
+  /** Clients get the node list of each ring once. */
   nodelistChanged(): void {
+    if (this.toldRing === this.votes.ring) return;
+    this.toldRing = this.votes.ring;
     for (const [client, context] of this.trackers()) this.sendNodelist(client, context);
   }
 
   quorumChanged(): void {
+    this.toldStates = this.states();
     for (const [client, context] of this.trackers()) this.sendQuorum(client, context);
+  }
+
+  /** Clients know the verdict, but may have got it before all members had reported. */
+  statesMayHaveChanged(): void {
+    if (this.toldStates !== this.states()) this.quorumChanged();
   }
 
   expectedVotesChanged(): void {
@@ -52,13 +67,17 @@ export class VoteTrackers {
     }
   }
 
+  private states(): string {
+    return Array.from(this.votes.nodes, ({ nodeId, state }) => `${nodeId}:${state}`).join();
+  }
+
   private sendQuorum(client: Client, context: bigint): void {
     const nodes = Array.from(this.votes.nodes, ({ nodeId, state }): { nodeId: number; state: number } => ({
       nodeId,
       state,
     }));
     if (this.deviceRegistered()) nodes.push(DEVICE);
-    const quorate = this.votes.quorate ? 1 : 0;
+    const quorate = this.primary.verdict.quorate ? 1 : 0;
     client.dispatch(VoteEvent.quorum, QuorumChange, { quorate, context, nodes });
   }
 

@@ -28,6 +28,7 @@ import { loadBarrier, saveBarrier } from './barrier.js';
 import { QuorumDevice } from './device.js';
 import { explain } from './explain.js';
 import type { Explanation } from './explanation.js';
+import { mayBeQuorate } from './forecast.js';
 import { infoOf, noInfo } from './info.js';
 import { Introduction } from './introduction.js';
 import { NodeFlag } from './nodes.js';
@@ -93,11 +94,17 @@ export class VotequorumEngine implements Engine {
     this.outbox = new Outbox(cluster, timers);
     this.introduction = new Introduction(this.votes, this.outbox);
     this.device = new QuorumDevice(this.votes, this.outbox, this.introduction, logger, timers);
-    this.trackers = new VoteTrackers(clients, this.votes, () => this.device.registered);
+    this.trackers = new VoteTrackers(clients, this.votes, primary, () => this.device.registered);
     this.window = timers.timer(() => this.change(() => this.votes.shrink()));
     if (this.active) {
       primary.explain = () => this.explain();
       primary.countVotes = () => countVotes(this.votes);
+      control.forecast?.({
+        possible: (nodes) => this.possible(nodes),
+        resign: (nodes) => {
+          if (primary.cutOff(this.votes.ring, nodes)) this.trackers.quorumChanged();
+        },
+      });
     }
     for (const key of fixedSettings) database.protect(`quorum.${key}`, false);
   }
@@ -196,7 +203,7 @@ export class VotequorumEngine implements Engine {
   info({ nodeId }: Infer<typeof lib.InfoOf>, client: Client): void {
     const node = nodeId === 0 ? this.votes.self : this.votes.nodes.get(nodeId);
     if (!node) return client.respond(VoteResponse.info, CsError.NOT_EXIST, lib.Info, noInfo);
-    const info = infoOf(this.votes, this.fixed, node, this.device.name);
+    const info = infoOf(this.votes, this.fixed, node, this.device.name, this.primary.verdict.quorate);
     client.respond(VoteResponse.info, CsError.OK, lib.Info, info);
   }
 
@@ -264,8 +271,17 @@ export class VotequorumEngine implements Engine {
 
   private install(view: SyncView): void {
     this.introduced = false;
+    const lost = this.primary.verdict.quorate && !this.possible(view.members);
     if (this.votes.install(view)) this.window.start(this.fixed.lastManStandingWindow);
     this.device.install();
+    if (!lost) return;
+    this.trackers.nodelistChanged();
+    this.primary.tooSmall(view);
+    this.trackers.quorumChanged();
+  }
+
+  private possible(nodes: readonly NodeId[]): boolean {
+    return mayBeQuorate(this.votes, nodes, this.nodelist.nodes);
   }
 
   private introduce(): 'done' | 'again' {
@@ -303,8 +319,8 @@ export class VotequorumEngine implements Engine {
 
   private tellVerdict(): void {
     const { quorate, ring, members } = this.votes;
-    this.primary.announce({ quorate, ring, members });
-    this.trackers.quorumChanged();
+    if (this.primary.announce({ quorate, ring, members })) this.trackers.quorumChanged();
+    else this.trackers.statesMayHaveChanged();
   }
 
   private storeBarrier(): void {

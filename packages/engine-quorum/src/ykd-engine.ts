@@ -21,7 +21,7 @@ import type { Explanation } from './explanation.js';
 import { Outbox } from './outbox.js';
 import { Primary, type PrimaryComponent } from './primary.js';
 import { Attempt, MAX_AMBIGUOUS, StateOf, StateText, YkdMessage } from './ykd-wire.js';
-import { nextSession, type Session, type YkdState } from './ykd.js';
+import { mayBePrimary, nextSession, type Session, type YkdState } from './ykd.js';
 
 const FILE = 'ykd.json';
 
@@ -69,6 +69,10 @@ export class YkdEngine implements Engine {
     // The first write reserves the space on disk for all later ones.
     if (known !== undefined) void this.save((this.state = known));
     primary.explain = () => this.explain();
+    control.forecast?.({
+      possible: (nodes) => mayBePrimary(this.state, nodes),
+      resign: (nodes) => void primary.cutOff(cluster.view.ring, nodes),
+    });
   }
 
   start(): void {
@@ -99,6 +103,7 @@ export class YkdEngine implements Engine {
 
   private install(view: SyncView): void {
     this.view = view;
+    if (!mayBePrimary(this.state, view.members)) this.primary.tooSmall(view);
     this.states.clear();
     this.attempts.clear();
     this.session = undefined;

@@ -29,6 +29,11 @@ export function nextSession(states: readonly YkdState[], members: readonly NodeI
   return { id: Math.max(...states.map(({ id }) => id)) + 1, members };
 }
 
+/** Could these members become primary? It is not known yet which of this node's sessions was formed last. */
+export function mayBePrimary({ lastPrimary, ambiguous }: YkdState, members: readonly NodeId[]): boolean {
+  return [lastPrimary, ...ambiguous].some((session) => holds(members, session));
+}
+
 /**
  * Whether these members have more than half of the session, or half of it with its lowest node. In corosync any half is enough, so both
  * halves of an even split become primary.

@@ -94,8 +94,24 @@ export interface QuorumControl {
   readonly reason: string;
   /** Calls `listener` after each {@link set}. */
   onSet(listener: () => void): void;
+  /**
+   * For the active provider: lets a node that is cut off lose quorum before it has a new ring. Without a forecast, a node
+   * forms its new ring early if it has lost more than half of the members, and the provider decides as usual.
+   */
+  forecast?(forecast: QuorumForecast): void;
 }
 export const QuorumControl = token<QuorumControl>('QuorumControl');
+
+/** What the executive asks a quorum provider while a new ring is being formed. */
+export interface QuorumForecast {
+  /** Could a ring of these nodes be quorate? True in case of doubt. It must have no side effects. */
+  possible(nodes: readonly NodeId[]): boolean;
+  /**
+   * Only these nodes are left, {@link possible} is false for them, and the others may go on at any moment. The provider sets
+   * its verdict to false, and keeps it so until it has judged another ring.
+   */
+  resign(nodes: readonly NodeId[]): void;
+}
 
 /** The new ring, and the members that come from this node's previous ring. */
 export interface SyncView extends View {
