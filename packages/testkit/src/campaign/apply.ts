@@ -27,6 +27,10 @@ function perform(fault: Fault, target: FaultTarget): void {
       return network.cutOneWay(fault.from, fault.to);
     case 'mesh':
       return network.cut(fault.from, fault.to);
+    case 'mute':
+      return network.mute(fault.node);
+    case 'deafen':
+      return network.deafen(fault.node);
     case 'heal':
       return network.heal();
     case 'loss':

@@ -26,6 +26,8 @@ const draws = {
     from: random.pick(ids),
     to: random.pick(ids),
   }),
+  mute: onNode((node) => ({ kind: 'mute', node })),
+  deafen: onNode((node) => ({ kind: 'deafen', node })),
   heal: () => ({ kind: 'heal' }),
   loss: ({ world: { ids } }, random) => ({ kind: 'loss', loss: drawLoss(ids, random) }),
   duplication: (_, random) => ({

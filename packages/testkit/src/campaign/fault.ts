@@ -20,6 +20,8 @@ export type Fault =
       readonly kind:
         | 'crash'
         | 'crashBehindToken'
+        | 'mute'
+        | 'deafen'
         | 'leave'
         | 'restart'
         | 'start'
@@ -92,6 +94,8 @@ export function describeFault(fault: Fault): string {
     case 'nothing':
       return fault.kind;
     case 'crash':
+    case 'mute':
+    case 'deafen':
     case 'leave':
     case 'start':
       return `${fault.kind} ${fault.node}`;

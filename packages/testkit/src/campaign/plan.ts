@@ -15,7 +15,7 @@ export interface Plan extends Setting {
   readonly gap: number;
 }
 
-const drawnApart: readonly FaultName[] = ['damage', 'crashBehindToken'];
+const drawnApart: readonly FaultName[] = ['damage', 'crashBehindToken', 'mute', 'deafen'];
 /** Mostly three nodes: few bugs need more, and the time of a run grows faster than the number of nodes. */
 const sizes = [1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4, 4, 4, 5, 5, 7];
 const largeSizes = [16, 32, 64];
@@ -29,6 +29,8 @@ const LARGEST = 5;
 const NEAR_WRAP = 2 ** 32 - 5000;
 /** Mixed into the seed, for what belongs to the accelerated windows. */
 const WINDOWS = 0xacce1;
+/** The same for nodes that only receive or only send. */
+const ONE_WAY = 0xdeaf;
 /** A first sequence number from which 32-bit numbers wrap soon. */
 const NEAR_LAST_SEQ = 0xfffffe00;
 
@@ -57,6 +59,9 @@ export function plan(seed: number, random: Prng): Plan {
   const own = new Prng(seed ^ WINDOWS);
   const each = Array.from({ length: nodes }, (_, i) => [i + 1, own.pick([0, 0, 3, 50])] as const);
   if (own.chance(0.3)) faults.push('crashBehindToken');
+  const oneWay = new Prng(seed ^ ONE_WAY);
+  if (oneWay.chance(0.3)) faults.push('mute');
+  if (oneWay.chance(0.15)) faults.push('deafen');
   return {
     ...(own.chance(0.5) ? { windows: Object.fromEntries(each) } : {}),
     ...(own.chance(0.3) ? { safe: own.pick([0.05, 0.5]) } : {}),

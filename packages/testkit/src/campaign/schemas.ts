@@ -49,6 +49,8 @@ const faults: Readonly<Record<Fault['kind'], Record<string, object>>> = {
   partition: { groups: { type: 'array', items: nodes } },
   oneWay: { from: node, to: node },
   mesh: { from: node, to: node },
+  mute: { node },
+  deafen: { node },
   heal: {},
   loss: { loss },
   duplication: { rate: share },

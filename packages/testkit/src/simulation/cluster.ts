@@ -70,9 +70,12 @@ export class SimulatedCluster {
   /** Checks the packets of transports with sockets. */
   readonly frames = new Frames((what) => this.trace.violate('T1', what));
   private readonly transport: SocketTransport | undefined;
-  private readonly links: number;
+  /** Number of links of each node. */
+  readonly links: number;
   private readonly plugins: (node: NodeId) => readonly SimulatedPlugin[];
   private readonly settings = new Map<NodeId, SectionSettings>();
+  /** The nodelists of the nodes that do not list all. */
+  private readonly nodelists = new Map<NodeId, readonly NodeId[]>();
   private readonly configurations = new Map<NodeId, Configuration>();
   private unsettled = false;
   private settledAt = 0;
@@ -184,6 +187,14 @@ export class SimulatedCluster {
       for (const [name, section] of [...Object.entries(this.settings.get(id)!), ...Object.entries(settings)])
         merged[name] = { ...merged[name], ...section };
       this.settings.set(id, merged);
+      this.configurations.delete(id);
+    }
+  }
+
+  /** Changes the nodelist in corosync.conf of these nodes, or of all, without a reload. */
+  list(listed: readonly NodeId[], ...ids: readonly NodeId[]): void {
+    for (const id of ids.length > 0 ? ids : this.ids) {
+      this.nodelists.set(id, listed);
       this.configurations.delete(id);
     }
   }
@@ -300,7 +311,8 @@ export class SimulatedCluster {
   private configuration(id: NodeId): Configuration {
     let configuration = this.configurations.get(id);
     if (configuration === undefined) {
-      configuration = configure(id, this.ids, this.settings.get(id)!, this.pluginsOf(id), {
+      const listed = this.nodelists.get(id) ?? this.ids;
+      configuration = configure(id, listed, this.settings.get(id)!, this.pluginsOf(id), {
         transport: this.transport?.name ?? 'sim',
         totem: this.transport?.totem,
         links: this.links,

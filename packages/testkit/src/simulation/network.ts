@@ -95,6 +95,16 @@ export class SimulatedNetwork {
     else this.line(from, to, link).cut = true;
   }
 
+  /** The node still receives, but none of its packets reaches another node. */
+  mute(node: NodeId): void {
+    for (const to of this.nodes) this.cutOneWay(node, to);
+  }
+
+  /** The node still sends, but no packet of another node reaches it. */
+  deafen(node: NodeId): void {
+    for (const from of this.nodes) this.cutOneWay(from, node);
+  }
+
   /** One direction of a link, for transports with sockets. */
   line(from: NodeId, to: NodeId, link: number): Line {
     return made(this.lines, link * this.cuts.length + this.pair(from, to), () => new Line());
@@ -126,6 +136,13 @@ export class SimulatedNetwork {
   /** Can packets pass in this direction, unless single links are cut? */
   connected(from: NodeId, to: NodeId): boolean {
     return this.cuts[this.pair(from, to)] !== 1;
+  }
+
+  /** Can packets pass in this direction on at least one of so many links? */
+  passes(from: NodeId, to: NodeId, links: number): boolean {
+    if (!this.connected(from, to)) return false;
+    for (let link = 0; link < links; link++) if (!this.isCut(from, to, link)) return true;
+    return false;
   }
 
   /** Do the two nodes hear each other on at least one of so many links? */

@@ -12,7 +12,8 @@ export class SimulatedProcess implements Clock, Timers {
   runs = 0;
   /** Error of the wall clock in milliseconds. */
   wallOffset = 0;
-  private pausedUntil = 0;
+  /** When the last pause or stall ended, or will end, in virtual milliseconds. */
+  pausedUntil = -Infinity;
   /** Callbacks that wait for the end of a pause; timers run first, then input, as in an event loop. */
   private readonly held: Record<'timers' | 'input', (() => void)[]> = { timers: [], input: [] };
   private heldBytes = 0;

@@ -7,6 +7,7 @@ import type { MembershipState, RingContext } from './context.js';
 import { describeReason, type GatherReason } from './gather-reasons.js';
 import type { NodeSet } from './node-set.js';
 import { isSubset, nodeSet, sameSet, union, without } from './node-set.js';
+import { isUnlisted } from './nodelists.js';
 import { abandonRecovery } from './recovery.js';
 import { chooseSide, isDoubtful } from './sides.js';
 
@@ -23,6 +24,9 @@ export function enterGather(r: RingContext, reason: GatherReason): void {
   r.token.discarded = true;
   r.contradicted = false;
   membership.proc = union(membership.proc, [r.me]);
+  // Other members have heard of these. To wait for their joins would stop the ring for the consensus timeout.
+  const unlisted = without(membership.proc, membership.members).filter((id) => isUnlisted(r.settings, id));
+  membership.failed = union(membership.failed, unlisted);
   timers.tokenLoss.stop();
   r.lateToken.stop();
   timers.tokenRetransmit.stop();
@@ -49,13 +53,14 @@ export function broadcastJoin(r: RingContext): void {
   r.joins.ownDue = true;
 }
 
-function ownJoin({ me, membership, ring }: RingContext): Join {
+function ownJoin({ me, membership, ring, settings }: RingContext): Join {
   return {
     nodeId: me,
     systemFrom: me,
     proc: [...membership.proc],
     failed: [...membership.failed],
     ringSequence: ring.sequence,
+    unlisted: membership.failed.filter((id) => isUnlisted(settings, id)),
   };
 }
 
@@ -72,7 +77,7 @@ export function broadcastLeave(r: RingContext): void {
 }
 
 function sendJoin(r: RingContext, join: Join): void {
-  r.arena.reserve(joinSize(join.proc.length, join.failed.length));
+  r.arena.reserve(joinSize(join.proc.length, join.failed.length, join.unlisted?.length));
   r.broadcast(encodeJoin(join, r.arena.slab.view, r.arena.offset));
   r.counters.memb_join_tx++;
 }
@@ -89,6 +94,7 @@ export function processJoin(r: RingContext, join: Join): void {
   const from = join.systemFrom;
   const proc = nodeSet(join.proc);
   const failed = nodeSet(join.failed);
+  r.sides.refusals.heard(from, join.unlisted);
   if (r.state === 'gather' && join.nodeId !== 0 && from !== r.me) chooseSide(r, join);
 
   if (sameSet(proc, membership.proc) && sameSet(failed, membership.failed)) {

@@ -7,6 +7,7 @@ import { commitTokenFits, RING_SEQUENCE_STEP } from './commit.js';
 import type { RingContext } from './context.js';
 import { processJoin } from './gather.js';
 import { isSubset, nodeSet, sameSet } from './node-set.js';
+import { isUnlisted } from './nodelists.js';
 import { originateToken } from './recovery.js';
 import { resendToken } from './token-hold.js';
 
@@ -28,6 +29,7 @@ export function receiveJoin(
   if (join === undefined) return r.counters.drop(reason);
   if (sender !== 0 && join.systemFrom !== sender) return refuseImpostor(r, join.systemFrom, sender);
   if (join.systemFrom === r.me) return;
+  if (join.nodeId !== 0 && isUnlisted(r.settings, join.systemFrom)) return r.counters.drop('join_unlisted');
   r.upcalls.joinHeard?.(join.systemFrom, join.nodeId === 0);
   const now = r.ports.clock.now();
   if (!r.sequences.believes(join.ringSequence, now, r.settings.token))

@@ -7,6 +7,7 @@ import { decodeMergeDetect, encodeMergeDetect, MERGE_DETECT_SIZE } from '../wire
 import { seqLt } from '../wire/sequence.js';
 import type { RingContext } from './context.js';
 import { union } from './node-set.js';
+import { isUnlisted } from './nodelists.js';
 import { deliver } from './operational.js';
 import { noteRecovered } from './recovery.js';
 import { advanceAru } from './token.js';
@@ -104,6 +105,7 @@ function hearForeignRing(
   reason: 'foreignMessage' | 'foreignRing',
 ): void {
   const { membership } = r;
+  if (isUnlisted(r.settings, from)) return r.counters.drop('foreign_unlisted');
   r.strangers.heard(from, r.ports.clock.now());
   if (r.state === 'operational') {
     // Ring sequences only grow, so a member's packet from a lower ring is an old one that was delayed.

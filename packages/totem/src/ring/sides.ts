@@ -4,6 +4,7 @@ import type { Join } from '../wire/join.js';
 import type { RingContext } from './context.js';
 import type { NodeSet } from './node-set.js';
 import { union, without } from './node-set.js';
+import { Refusals } from './nodelists.js';
 import { Preference } from './preference.js';
 
 /** A node to go on without, and one that stays although the two do not reach each other. */
@@ -14,6 +15,8 @@ export type Choice = readonly [out: NodeId, stays: NodeId];
  * never agree. All nodes apply the same rule to the same joins.
  */
 export class Sides {
+  readonly refusals = new Refusals();
+
   /** Whom each node has given up, by its last join in this round. */
   private readonly given = new Map<NodeId, ReadonlySet<NodeId>>();
 
@@ -41,11 +44,15 @@ export class Sides {
   choose(alive: NodeSet, preference: Preference): Choice[] {
     this.since = undefined;
     const broken = new Map(alive.map((id) => [id, alive.filter((other) => this.apart(id, other))]));
+    const unlisted = (id: NodeId, others: NodeSet): number =>
+      Number(others.some((by) => this.refusals.has(id, by)));
     const chosen: Choice[] = [];
     for (;;) {
       const [worst] = [...broken]
         .filter(([, others]) => others.length > 0)
-        .sort(([a, ofA], [b, ofB]) => preference.compare(a, b, ofB.length - ofA.length));
+        .sort(([a, ofA], [b, ofB]) =>
+          preference.compare(a, b, ofB.length - ofA.length || unlisted(b, ofB) - unlisted(a, ofA)),
+        );
       if (worst === undefined) return chosen;
       const [out, others] = worst;
       chosen.push([out, others[0]!]);
@@ -58,10 +65,11 @@ export class Sides {
     }
   }
 
-  /** Have the two given each other up? If only one has, the other may have crashed. */
+  /** Have the two given each other up? If only one has, the other may have crashed, unless it is not in the nodelist there. */
   private apart(one: NodeId, other: NodeId): boolean {
     // A node that hears nobody says that all have failed, and itself, too.
     if (one === other) return false;
+    if (this.refusals.has(one, other) || this.refusals.has(other, one)) return true;
     return this.given.get(one)?.has(other) === true && this.given.get(other)?.has(one) === true;
   }
 }

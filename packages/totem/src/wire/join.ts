@@ -4,6 +4,9 @@ import { MAX_NODES, PacketType, headerNodeId, writeHeader } from './header.js';
 import { readRingSequence, writeRingSequence } from './ring-id.js';
 
 const FIXED_SIZE = 33;
+/** Begins the list of unlisted nodes behind corosync's join: "nlst". corosync ignores bytes behind its lists. */
+const UNLISTED = 0x74736c6e;
+const UNLISTED_HEADER = 8;
 
 /** The membership that a node proposes, or the goodbye of a node that leaves (memb_join). */
 export interface Join {
@@ -16,6 +19,8 @@ export interface Join {
   readonly failed: readonly NodeId[];
   /** Sequence of the sender's current ring. */
   readonly ringSequence: number;
+  /** Those of {@link failed} that are not in the sender's nodelist. Absent if there are none. */
+  readonly unlisted?: readonly NodeId[];
 }
 
 export type DecodedJoin =
@@ -23,8 +28,9 @@ export type DecodedJoin =
   | { readonly join?: never; readonly reason: DropReason };
 
 /** The size in bytes of a join with lists of these lengths. */
-export function joinSize(procCount: number, failedCount: number): number {
-  return FIXED_SIZE + 4 * (procCount + failedCount);
+export function joinSize(procCount: number, failedCount: number, unlistedCount = 0): number {
+  const addition = unlistedCount === 0 ? 0 : UNLISTED_HEADER + 4 * unlistedCount;
+  return FIXED_SIZE + 4 * (procCount + failedCount) + addition;
 }
 
 /**
@@ -47,7 +53,19 @@ export function decodeJoin(view: DataView, offset: number, length: number): Deco
     ringSequence: readRingSequence(view, offset + 25),
   };
   const reason = checkJoin(join);
-  return reason === undefined ? { join } : { reason };
+  if (reason !== undefined) return { reason };
+  const end = joinSize(procCount, failedCount);
+  const unlisted = readUnlisted(view, offset + end, length - end, join);
+  return { join: unlisted.length === 0 ? join : { ...join, unlisted } };
+}
+
+/** Other bytes behind a join mean nothing, as in corosync. */
+function readUnlisted(view: DataView, offset: number, length: number, join: Join): NodeId[] {
+  if (length < UNLISTED_HEADER || view.getUint32(offset, true) !== UNLISTED) return [];
+  const count = view.getUint32(offset + 4, true);
+  if (count > join.failed.length || length < UNLISTED_HEADER + 4 * count) return [];
+  const named = new Set(readNodeIds(view, offset + UNLISTED_HEADER, count));
+  return join.failed.filter((id) => named.has(id) && id !== join.systemFrom);
 }
 
 function readNodeIds(view: DataView, offset: number, count: number): NodeId[] {
@@ -73,7 +91,7 @@ function hasDuplicates(ids: readonly NodeId[]): boolean {
 
 /** Writes the packet and returns its size. */
 export function encodeJoin(join: Join, view: DataView, offset: number): number {
-  const { proc, failed } = join;
+  const { proc, failed, unlisted = [] } = join;
   writeHeader(view, offset, PacketType.join, 0, join.nodeId);
   view.setUint32(offset + 13, join.systemFrom, true);
   view.setUint32(offset + 17, proc.length, true);
@@ -81,7 +99,13 @@ export function encodeJoin(join: Join, view: DataView, offset: number): number {
   writeRingSequence(view, offset + 25, join.ringSequence);
   writeNodeIds(view, offset + FIXED_SIZE, proc);
   writeNodeIds(view, offset + FIXED_SIZE + 4 * proc.length, failed);
-  return joinSize(proc.length, failed.length);
+  if (unlisted.length > 0) {
+    const end = offset + joinSize(proc.length, failed.length);
+    view.setUint32(end, UNLISTED, true);
+    view.setUint32(end + 4, unlisted.length, true);
+    writeNodeIds(view, end + UNLISTED_HEADER, unlisted);
+  }
+  return joinSize(proc.length, failed.length, unlisted.length);
 }
 
 function writeNodeIds(view: DataView, offset: number, ids: readonly NodeId[]): void {
