@@ -19,7 +19,7 @@ const arrows = {
     'transport-knet',
   ],
   'udp-sockets': ['sdk'],
-  '{engine,ipc}-*': ['sdk'],
+  '{engine,ipc,store}-*': ['sdk'],
   'transport-*': ['sdk', 'udp-sockets'],
   metrics: ['sdk'],
   'create-coterie': ['sdk'],
@@ -27,7 +27,7 @@ const arrows = {
 };
 
 /** Those of the arrows whose packages are plugins. */
-const plugins = /^(\{engine,ipc\}-\*|transport-\*|metrics)$/;
+const plugins = /^(\{engine,ipc,store\}-\*|transport-\*|metrics)$/;
 
 const outsideOwnPackage = {
   regex: '^\\.\\./.*/(src|dist|test)/',

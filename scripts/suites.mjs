@@ -3,7 +3,7 @@ const schedules =
   'broken-connections|campaign|damaged-files|exhaustive|large-rings|link-campaign|long-messages|pool|replicate-entries|results|schedules|sim|simulated-ring|wrap-around';
 /** Test files that start daemons and other processes of packages, and wait for them. */
 const processes =
-  'class-of-service|coteried|development-cluster|full-disk|lifetime|member|netns|processes|register|renamed|slow-disk|supervise|unusable-paths';
+  'class-of-service|coteried|development-cluster|full-disk|level-store|lifetime|member|netns|processes|register|renamed|slow-disk|supervise|unusable-paths';
 
 /** The suites of `npm run test:NAME`, and of `npm test`: patterns of test files, with a mocha process for each. */
 export const suites = {

@@ -51,6 +51,10 @@ function keepNativePartsFor(platform, project) {
     if (readdirSync(prebuilds).length === 0)
       console.error(`@coterie/${name} has no native part for ${platform}: the daemon will run without it.`);
   }
+  const level = join(project, 'node_modules/classic-level');
+  for (const other of readdirSync(join(level, 'prebuilds')))
+    if (other !== platform) rmSync(join(level, 'prebuilds', other), { recursive: true });
+  rmSync(join(level, 'prebuilds', platform, 'classic-level.musl.node'), { force: true });
 }
 
 function place(file, target) {

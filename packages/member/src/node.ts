@@ -47,6 +47,7 @@ const ENGINES = [
   '@coterie/engine-locks',
   '@coterie/engine-quorum',
   '@coterie/metrics',
+  '@coterie/store-leveldb',
   '@coterie/transport-knet',
 ];
 

@@ -10,6 +10,7 @@ export * from './ports/clients.js';
 export * from './ports/cluster.js';
 export * from './ports/config.js';
 export * from './ports/database.js';
+export * from './ports/durable-stores.js';
 export * from './ports/front-end.js';
 export * from './ports/http-listener.js';
 export * from './ports/kept-lines.js';

@@ -22,7 +22,7 @@ export class FileStorage implements Storage {
   private readonly kept = new Map<string, KeptFile>();
 
   /** Makes the folder if it does not exist. @throws CoterieError COTERIE_E_STATE_WRITE */
-  constructor(private readonly folder: string) {
+  constructor(readonly folder: string) {
     try {
       makeFolderSync(folder, 0o700);
     } catch (cause) {

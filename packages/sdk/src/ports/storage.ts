@@ -5,6 +5,8 @@ import { token } from './token.js';
  * All plugins share the folder: begin your file names with the name of your plugin.
  */
 export interface Storage {
+  /** Its path, for a plugin with files of its own. Undefined: this node has no folder, and the files end with its process. */
+  readonly folder?: string;
   /** The bytes of the file. Undefined: there is no such file. @throws CoterieError COTERIE_E_STATE_READ */
   read(name: string): Uint8Array | undefined;
   /** Replaces the file and returns when it is on the disk. @throws CoterieError COTERIE_E_STATE_WRITE */

@@ -1,5 +1,6 @@
 import { CoterieError, type NodeId, type Storage } from '@coterie/sdk';
 import type { Prng } from './prng.js';
+import { SimulatedStore } from './stores.js';
 
 /** Damage to the file with the ring sequence while a node is down. */
 export type RingIdDamage = 'missing' | 'short' | 'older';
@@ -13,13 +14,14 @@ export class SimulatedDisk implements Storage {
   full = false;
   /** Every sync fails: the bytes may have been written or not. */
   syncFails = false;
-  /** Milliseconds that the ring waits until the disk has its next id. */
+  /** Milliseconds that the ring waits until the disk has its next id, and that a commit of durable state takes. */
   latency = 0;
   /** The lines of the node's history, oldest first. */
   readonly history: string[] = [];
   /** Damages the file with the ring sequence. Ring ids may repeat afterwards. */
   damaged = false;
   private readonly files = new Map<string, Uint8Array>();
+  private readonly stores = new Map<string, SimulatedStore>();
   private readonly earlier = new Map<string, Uint8Array>();
 
   constructor(
@@ -44,6 +46,13 @@ export class SimulatedDisk implements Storage {
 
   async save(name: string, bytes: Uint8Array): Promise<void> {
     this.write(name, bytes);
+  }
+
+  /** The durable state of the engine with this name. */
+  store(name: string): SimulatedStore {
+    let store = this.stores.get(name);
+    if (store === undefined) this.stores.set(name, (store = new SimulatedStore(this, this.random)));
+    return store;
   }
 
   /** Adds a line to {@link history}, as a daemon does. @internal */

@@ -19,6 +19,7 @@ import type { SimulatedPrograms } from './programs.js';
 import { SimulatedConfigurationFile } from './configuration-file.js';
 import { SimulatedHttp } from './http.js';
 import { SimulatedClient } from './client.js';
+import { storesPlugin } from './stores.js';
 import { simulatedPlugin, type Socket } from './transport.js';
 
 /** The parts of a node. */
@@ -89,7 +90,8 @@ export class SimulatedNode {
       numbers: () => Promise.resolve([1]),
       content: () => Promise.resolve(Buffer.from(`${disk.history.join('\n')}\n`)),
     });
-    const own = loaded({ name: 'simulation', plugin: simulatedPlugin(socket, transports) });
+    const { provides } = storesPlugin((name) => disk.store(name), process);
+    const own = loaded({ name: 'simulation', plugin: { ...simulatedPlugin(socket, transports), provides } });
     this.executive = new Executive(inForce, [own, ...plugins.map(loaded)], {
       clock: process,
       timers: process,

@@ -1,0 +1,56 @@
+import { struct, u32, type StoreRecord } from '@coterie/sdk';
+import { decode, encode, keyBytes, keyText } from './format.js';
+
+/** A backup is this line, frames, and the SHA-256 of both. */
+const MAGIC = Buffer.from('coterie backup 1\n');
+export const HASH = 'sha256';
+
+/** The key of a frame `store` is the name of an engine, whose records follow. */
+const Kind = { end: 0, store: 1, record: 2 } as const;
+const Frame = struct({ kind: u32, keySize: u32, valueSize: u32 });
+const FRAME_SIZE = 12;
+const NOTHING = new Uint8Array();
+
+/** The bytes of a backup without its hash. Stores without records are left out. */
+export function* backupParts(
+  stores: ReadonlyMap<string, Iterable<StoreRecord>>,
+): Generator<Uint8Array, void> {
+  yield MAGIC;
+  for (const [name, records] of stores) {
+    let named = false;
+    for (const [key, value] of records) {
+      if (!named) yield* frame(Kind.store, name, NOTHING);
+      named = true;
+      yield* frame(Kind.record, key, value);
+    }
+  }
+  yield* frame(Kind.end, '', NOTHING);
+}
+
+/** The size of a backup without any store, and without its hash. */
+export const EMPTY_BACKUP = MAGIC.length + FRAME_SIZE;
+
+function frame(kind: number, key: string, value: Uint8Array): Uint8Array[] {
+  const bytes = keyBytes(key);
+  return [encode(Frame, { kind, keySize: bytes.length, valueSize: value.length }), bytes, value];
+}
+
+/**
+ * Reads a backup up to its hash.
+ * @param take returns so many bytes, or throws
+ * @throws Error with what is wrong
+ */
+export function parseBackup(take: (size: number) => Uint8Array): Map<string, StoreRecord[]> {
+  if (!MAGIC.equals(take(MAGIC.length))) throw new Error('it does not begin as a backup');
+  const stores = new Map<string, StoreRecord[]>();
+  for (let records: StoreRecord[] | undefined; ;) {
+    const { kind, keySize, valueSize } = decode(Frame, take(FRAME_SIZE))!;
+    if (kind === Kind.end) return stores;
+    if (keySize % 2 !== 0) throw new Error('it is damaged');
+    const [key, value] = [keyText(take(keySize)), take(valueSize)];
+    // The name becomes that of a file.
+    if (kind === Kind.store && /^[a-z][a-z0-9-]{1,39}$/.test(key)) stores.set(key, (records = []));
+    else if (kind === Kind.record && records !== undefined) records.push([key, value]);
+    else throw new Error('it is damaged');
+  }
+}

@@ -1,0 +1,2 @@
+export { plugin } from './plugin.js';
+export { restore, type Restored } from './restore.js';

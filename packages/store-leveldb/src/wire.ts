@@ -1,0 +1,8 @@
+export const SERVICE = 82;
+
+export const StoreRequest = {
+  /** Takes a snapshot of all durable state. TRY_AGAIN: this node cannot know that it has the latest state. */
+  backup: 0,
+  /** The next bytes of the backup. None: that was all. BAD_HANDLE: no backup has begun. */
+  next: 1,
+} as const;
