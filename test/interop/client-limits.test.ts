@@ -267,6 +267,12 @@ describeWith(needs, 'coteried and untrusted programs', function () {
         const bulk = Buffer.alloc(1_000_000);
         for (let n = 0; n < 100 && members === 2; n++) await group.send(bulk);
         await until('the end of the deaf', PATIENCE, () => (members === 1 ? undefined : `${members}`));
+        const warning = new RegExp(
+          `warning .*client disconnected: it does not read: 6\\d MiB .*cpg.*${deaf.pid}`,
+        );
+        await until('the warning', PATIENCE, () =>
+          warning.test(cluster.node(node).log()) ? undefined : 'none',
+        );
         await cluster.exchange(500, 20);
       } finally {
         deaf.kill('SIGKILL');

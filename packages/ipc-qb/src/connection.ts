@@ -25,6 +25,7 @@ export interface ConnectionHost {
 
 /** The connection of a libqb client. */
 export class QbConnection implements Connection {
+  readonly blocking = true;
   handle = 0;
   private open = true;
   /** Requests for which there was no room. */
@@ -60,8 +61,12 @@ export class QbConnection implements Connection {
     if (others) this.host.router.queued(this.handle, view, offset);
   }
 
-  reserve(kind: 'response' | 'event', size: number): { view: DataView; offset: number } | undefined {
-    if (!this.open || this.unread + size > EVENT_QUEUE_LIMIT) return undefined;
+  reserve(
+    kind: 'response' | 'event',
+    size: number,
+    limit = EVENT_QUEUE_LIMIT,
+  ): { view: DataView; offset: number } | undefined {
+    if (!this.open || this.unread + size > limit) return undefined;
     return this.host.reserve(this.slot, kind, size);
   }
 

@@ -92,8 +92,8 @@ export class QbServer implements ConnectionHost {
     this.native.hold(slot, hold);
   }
 
-  close(connection: QbConnection, reason: string): void {
-    this.log.info(`client disconnected: ${reason}`, { pid: connection.peer.pid });
+  /** The router has logged the reason. */
+  close(connection: QbConnection): void {
     this.outbox.flush();
     this.ended(connection);
   }
@@ -132,8 +132,9 @@ export class QbServer implements ConnectionHost {
         return this.router.caughtUp(connection.handle);
       case CLOSED: {
         const reason = endings[this.inbox.getUint32(at + 12, true)];
-        if (reason !== undefined) connection.close(reason);
-        else this.ended(connection);
+        const { pid, uid } = connection.peer;
+        if (reason !== undefined) this.log.warn(`client disconnected: ${reason}`, { pid, uid });
+        this.ended(connection);
       }
     }
   }

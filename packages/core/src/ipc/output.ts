@@ -39,8 +39,8 @@ export class Output {
   }
 
   /** Returns room for a frame. Undefined: the peer has left too much unread. */
-  reserve(size: number): { view: DataView; offset: number } | undefined {
-    if (this.waitingBytes + size > EVENT_QUEUE_LIMIT) return undefined;
+  reserve(size: number, limit = EVENT_QUEUE_LIMIT): { view: DataView; offset: number } | undefined {
+    if (this.waitingBytes + size > limit) return undefined;
     if (this.filled + size > this.block.length) this.renew(size);
     this.reserved = size;
     this.place.view = this.view;

@@ -81,10 +81,14 @@ export class StreamConnection implements Connection, ByteStreamEvents {
     this.end();
   }
 
-  reserve(kind: 'response' | 'event', size: number): { view: DataView; offset: number } | undefined {
+  reserve(
+    kind: 'response' | 'event',
+    size: number,
+    limit?: number,
+  ): { view: DataView; offset: number } | undefined {
     if (!this.open) return undefined;
     this.kind = kind === 'event' ? EVENT : RESPONSE;
-    this.place = this.output.reserve(size);
+    this.place = this.output.reserve(size, limit);
     return this.place;
   }
 
@@ -108,10 +112,16 @@ export class StreamConnection implements Connection, ByteStreamEvents {
 
   close(reason: string): void {
     if (!this.open) return;
-    // Any program can open the socket. Only an accepted one is worth a line in the log.
-    const level = this.handle === undefined ? 'debug' : 'info';
-    this.host.log[level](`client disconnected: ${reason}`, { pid: this.peer.pid });
+    // The router logs what it ends. Before the handshake any user can get here, as often as they like.
+    if (this.handle === undefined)
+      this.host.log.debug(`client disconnected: ${reason}`, { pid: this.peer.pid });
     this.shut(true);
+  }
+
+  private malformed(fault: string): void {
+    const { pid, uid } = this.peer;
+    if (this.handle !== undefined) this.host.log.warn(`client disconnected: ${fault}`, { pid, uid });
+    this.close(fault);
   }
 
   flush(): void {
@@ -121,7 +131,7 @@ export class StreamConnection implements Connection, ByteStreamEvents {
   private read(): void {
     while (this.open && !this.paused && this.reader.next()) this.take();
     if (!this.open) return;
-    if (this.reader.fault !== undefined) return this.close(this.reader.fault);
+    if (this.reader.fault !== undefined) return this.malformed(this.reader.fault);
     if (this.flowing === this.paused) {
       this.flowing = !this.paused;
       this.stream.flow(this.flowing);

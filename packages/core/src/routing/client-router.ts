@@ -16,6 +16,7 @@ import {
 import type { ConnectionKeys } from '../observe/connections.js';
 import type { HandlerWatch } from '../engines/handler-watch.js';
 import type { ClusterState } from '../engines/cluster-state.js';
+import { Reserve } from './backlog.js';
 import { EngineClients, LocalClient } from './clients.js';
 import { method, type Handler, type RunningEngine } from '../engines/running-engine.js';
 import { Refusals } from './refusals.js';
@@ -75,6 +76,9 @@ export class LocalClientRouter implements ClientRouter {
   private readonly ofUser = new Map<number, number>();
   /** Connections whose request had no room. The one that has waited longest comes first. */
   private readonly waiting = new Set<LocalClient>();
+  private readonly reserve = new Reserve();
+  /** True: the daemon is leaving, so a disconnect is no cause for a warning. */
+  private leaving = false;
   private nextHandle = 1;
   /** Refused connections and requests, by reason. */
   readonly refused = { access: 0, limit: 0, early: 0, held: 0, service: 0, request: 0 };
@@ -141,7 +145,12 @@ export class LocalClientRouter implements ClientRouter {
     const refusal = this.refusal(connection, service.running);
     if (refusal !== undefined) return refusal;
     const handle = this.nextHandle++;
-    const client = new LocalClient(handle, connection, (closed) => this.closed(closed.id));
+    const client = new LocalClient(handle, connection, this.reserve, ({ pid, uid }, reason) => {
+      const fields = { engine: service.running.identity.name, pid, uid };
+      this.ports.log[this.leaving ? 'info' : 'warn'](`client disconnected: ${reason}`, fields);
+      connection.close(reason);
+      this.closed(handle);
+    });
     const reader = !this.mayChange(client.uid, client.gid);
     this.connected.set(handle, { client, service, reader });
     this.ofUser.set(client.uid, (this.ofUser.get(client.uid) ?? 0) + 1);
@@ -174,7 +183,18 @@ export class LocalClientRouter implements ClientRouter {
     if (flowControl && !this.admits(length)) return this.busy(client);
     const decoded = route.handler.codec.decode(bytes, offset + HEADER, length - HEADER);
     if (!decoded.ok) return this.invalid(client, decoded.reason, oneWay);
-    if (flowControl && this.mustWait(client) && paced(decoded.value)) return this.busy(client);
+    if (flowControl) {
+      if (this.mustWait(client) && paced(decoded.value)) {
+        // To hold the request would keep a blocking program from reading, while others go on sending to it.
+        if (oneWay || !client.blocking) return this.busy(client);
+        if (!client.readsBetweenMessages()) {
+          client.prompt();
+          return 'taken';
+        }
+        client.forgive();
+      }
+      client.sends(route.handler.paced?.(decoded.value) === false);
+    }
     if (!oneWay) client.answered = false;
     client.counts.requests++;
     client.asks();
@@ -245,8 +265,9 @@ export class LocalClientRouter implements ClientRouter {
       if (service.running.identity.service === number && !client.stranger) client.close(reason);
   }
 
-  /** Disconnects all clients. */
+  /** Disconnects all clients, because the daemon is leaving. */
   closeAll(reason: string): void {
+    this.leaving = true;
     for (const { client } of [...this.connected.values()]) client.close(reason);
   }
 

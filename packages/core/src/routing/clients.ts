@@ -1,19 +1,24 @@
 import {
   CsError,
+  EVENT_QUEUE_LIMIT,
   type Client,
   type Clients,
   type Codec,
   type Connection,
   type Observations,
 } from '@coterie/sdk';
+import { Backlog, RESERVE, type Borrower, type Reserve } from './backlog.js';
 import { Pace } from './pace.js';
 import { ConnectionCounts, type CountedConnection } from '../observe/connections.js';
 
 /** Header of a response or event: i32 id at 0, i32 size at 8, i32 error at 16. */
 const HEADER = 24;
+/** No front-end takes a longer frame. */
+const LONGEST_FRAME = 1024 * 1024 + 64 * 1024;
+const MIB = 1024 * 1024;
 
 /** One connection, as its engine uses it. */
-export class LocalClient implements Client, CountedConnection {
+export class LocalClient implements Client, CountedConnection, Borrower {
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
@@ -29,6 +34,9 @@ export class LocalClient implements Client, CountedConnection {
   private dealings = 0;
   private open = true;
   private readonly pace = new Pace();
+  private readonly backlog = new Backlog();
+  /** True: its latest message was answered with TRY_AGAIN, to make it read. */
+  private prompted = false;
   /** Bytes that were written to the connection, and those of them that the client had read when it last spent. */
   private written = 0;
   private read = 0;
@@ -38,7 +46,9 @@ export class LocalClient implements Client, CountedConnection {
   constructor(
     readonly id: number,
     private readonly connection: Connection,
-    private readonly disconnected: (client: LocalClient) => void,
+    private readonly reserve: Reserve,
+    /** Called when the daemon has ended the connection. */
+    private readonly disconnected: (client: LocalClient, reason: string) => void,
   ) {
     ({ pid: this.pid, uid: this.uid, gid: this.gid } = connection.peer);
   }
@@ -69,15 +79,62 @@ export class LocalClient implements Client, CountedConnection {
     this.end(reason, 'closed');
   }
 
+  evict(): void {
+    const shared = `all programs together have used up the reserve of ${RESERVE / MIB} MiB`;
+    this.end(`it reads too slowly: ${this.waiting()} for it, and ${shared}`, 'behind');
+  }
+
+  private waiting(): string {
+    return `${Math.round((this.connection.unread ?? EVENT_QUEUE_LIMIT) / MIB)} MiB are waiting`;
+  }
+
   private end(reason: string, ending: 'behind' | 'closed'): void {
     if (!this.open) return;
     this.ending = ending;
-    this.connection.close(reason);
-    this.disconnected(this);
+    this.open = false;
+    this.disconnected(this, reason);
   }
 
   get behind(): boolean {
     return this.connection.behind;
+  }
+
+  get unread(): number {
+    return this.connection.unread ?? 0;
+  }
+
+  /** It reads nothing while it waits for an answer. */
+  get blocking(): boolean {
+    return this.connection.blocking ?? false;
+  }
+
+  /** True: it has read since it began its last message, and without being told to. */
+  readsBetweenMessages(): boolean {
+    this.backlog.update(this.unread);
+    return this.backlog.reading && !this.prompted;
+  }
+
+  /** Its turn to send has come, whatever it has sent before. */
+  forgive(): void {
+    this.pace.reset();
+  }
+
+  /** Refuses a message, so that the program gets out of its call and can read. */
+  prompt(): void {
+    this.prompted = true;
+    this.counts.overload++;
+    this.asks();
+    this.respond(0, CsError.TRY_AGAIN);
+  }
+
+  /** It sends a message, or with `continued` a further part of one. */
+  sends(continued: boolean): void {
+    this.prompted = false;
+    if (!this.behind) return;
+    const { backlog, unread } = this;
+    backlog.update(unread);
+    if (!continued) backlog.begins();
+    backlog.sending(unread);
   }
 
   /** Milliseconds until it may add to the traffic again. */
@@ -104,6 +161,7 @@ export class LocalClient implements Client, CountedConnection {
   /** The connection has ended. */
   gone(): void {
     this.open = false;
+    this.reserve.release(this);
   }
 
   private send<T>(
@@ -117,11 +175,8 @@ export class LocalClient implements Client, CountedConnection {
     if (!this.open) return false;
     const head = HEADER + (codec === undefined ? 0 : codec.size(value as T));
     const size = head + (tail?.length ?? 0);
-    const room = this.connection.reserve(kind, size);
-    if (room === undefined) {
-      this.end('it does not read: too much is waiting for it', 'behind');
-      return false;
-    }
+    const room = this.room(kind, size);
+    if (room === undefined) return false;
     const { view, offset } = room;
     view.setInt32(offset, id, true);
     view.setInt32(offset + 4, 0, true);
@@ -133,9 +188,26 @@ export class LocalClient implements Client, CountedConnection {
     if (tail !== undefined) this.bytesOf(view).set(tail, view.byteOffset + offset + head);
     this.connection.commit();
     this.written += size;
-    if (kind === 'event') this.counts.dispatched++;
-    else this.counts.responses++;
+    if (kind === 'event') {
+      this.backlog.added(size);
+      this.counts.dispatched++;
+    } else this.counts.responses++;
     return true;
+  }
+
+  /** Returns room for a frame. Undefined: there was none, and the program is disconnected. */
+  private room(kind: 'response' | 'event', size: number): { view: DataView; offset: number } | undefined {
+    const { backlog, unread } = this;
+    backlog.update(unread);
+    if (this.counts.paused) backlog.sending(unread);
+    const wanted = unread + size;
+    if (wanted > EVENT_QUEUE_LIMIT && wanted <= backlog.limit) this.reserve.claim(this, wanted);
+    if (!this.open) return undefined;
+    const room = this.connection.reserve(kind, size, backlog.limit);
+    if (room !== undefined) return room;
+    if (size > LONGEST_FRAME) this.close(`its engine has a frame of ${size} bytes for it, which is too long`);
+    else this.end(`it does not read: ${this.waiting()} for it`, 'behind');
+    return undefined;
   }
 
   private bytesOf({ buffer }: DataView): Uint8Array {

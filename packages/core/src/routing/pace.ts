@@ -16,6 +16,10 @@ export class Pace {
     return Math.max(0, this.due - now);
   }
 
+  reset(): void {
+    this.due = -Infinity;
+  }
+
   /** The program has added so many bytes to the traffic. */
   spend(bytes: number, now: number): void {
     this.due = Math.max(this.due, now - CREDIT) + bytes / RATE;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { CsError, engineIdentity, value, type DatabaseValue, type Peer } from '@coterie/sdk';
+import { BEHIND, CsError, engineIdentity, value, type DatabaseValue, type Peer } from '@coterie/sdk';
 import { MemoryDatabase } from '../../dist/database/database.js';
 import { ConnectionKeys } from '../../dist/observe/connections.js';
 import { LocalClientRouter } from '../../dist/routing/client-router.js';
@@ -12,6 +12,8 @@ import { ManualTime } from '../manual-time.js';
 import { RecordedLog } from '../recorded-logs.js';
 import { CounterEngine, Number32 } from './counter-engine.js';
 import { FakeConnection } from './fake-connection.js';
+
+const MIB = 1024 * 1024;
 
 class Setup {
   readonly state = new ClusterState(1, undefined, (error) => assert.fail(String(error)));
@@ -449,6 +451,123 @@ describe('client router', () => {
     assert.equal(setup.clients.size, 1);
     setup.router.closed(slow.handle);
     assert.equal(setup.engine.gone.length, 1);
+  });
+
+  it('warns of every connection that it ends, with the reason, unless the daemon is leaving', () => {
+    const setup = new Setup();
+    const [left, deaf, , oversized] = [setup.connect(), setup.connect(), setup.connect(), setup.connect()];
+    setup.connect();
+    const [, toDeaf, unwanted, toOversized] = setup.engine.connected;
+    setup.router.closed(left.handle);
+    deaf.connection.unread = 64 * MIB;
+    toDeaf!.dispatch(9, Number32, { value: 7 });
+    unwanted!.close('the engine says so');
+    oversized.connection.space = 0;
+    toOversized!.dispatch(9, Number32, { value: 7 }, new Uint8Array(2 * MIB));
+    setup.router.closeAll('the daemon is leaving');
+    assert.deepEqual(
+      setup.log.lines.map(({ level, message }) => `${level} ${message}`),
+      [
+        'warn client disconnected: it does not read: 64 MiB are waiting for it',
+        'warn client disconnected: the engine says so',
+        'warn client disconnected: its engine has a frame of 2097180 bytes for it, which is too long',
+        'info client disconnected: the daemon is leaving',
+      ],
+    );
+  });
+
+  describe('with a blocking program that is behind', () => {
+    const [first, continued] = [frame(30, 1_000_000), frame(30, 100)];
+    let setup: Setup;
+    beforeEach(() => (setup = new Setup()));
+
+    /** A program whose events are counted and not kept. */
+    function program() {
+      const { connection, handle } = setup.connect();
+      const client = setup.engine.connected.at(-1)!;
+      connection.blocking = true;
+      const change = (bytes: number): void => {
+        connection.unread += bytes;
+        connection.behind = connection.unread >= BEHIND;
+      };
+      return {
+        connection,
+        gets(mebibytes: number): void {
+          const tail = new Uint8Array(MIB - 28);
+          for (let i = 0; i < mebibytes && client.dispatch(9, Number32, { value: 7 }, tail); i++) change(MIB);
+          connection.frames.length = 0;
+        },
+        reads: (mebibytes: number): void => change(-mebibytes * MIB),
+        sends(bytes: Buffer): number | undefined {
+          assert.equal(setup.request(handle, bytes), 'taken');
+          return connection.frames.pop()?.error;
+        },
+      };
+    }
+
+    it('answers TRY_AGAIN instead of holding its call, until it has caught up or its turn has come', () => {
+      const one = program();
+      one.gets(10);
+      assert.deepEqual([first, continued, first].map(one.sends), [CsError.OK, CsError.OK, CsError.TRY_AGAIN]);
+      one.reads(1);
+      assert.equal(one.sends(first), CsError.TRY_AGAIN);
+      setup.time.advance(200);
+      // The second message is as much as it has read.
+      assert.deepEqual([first, first, first].map(one.sends), [CsError.OK, CsError.OK, CsError.TRY_AGAIN]);
+      one.reads(9);
+      assert.equal(one.sends(first), CsError.OK);
+    });
+
+    it('does not slow it down if it reads between its messages, however little', () => {
+      const one = program();
+      for (let i = 0; i < 30; i++) {
+        one.gets(5);
+        one.reads(1);
+        assert.deepEqual([first, continued].map(one.sends), [CsError.OK, CsError.OK]);
+      }
+      assert.equal(one.connection.closedFor, undefined);
+    });
+
+    it('keeps what arrives while it sends one message, and then 64 MiB more', () => {
+      const one = program();
+      one.sends(first);
+      for (let i = 0; i < 20; i++) {
+        one.gets(5);
+        one.sends(continued);
+      }
+      one.gets(63);
+      assert.equal(one.connection.closedFor, undefined);
+      one.gets(2);
+      assert.equal(one.connection.closedFor, 'it does not read: 164 MiB are waiting for it');
+    });
+
+    it('disconnects it if it sends message after message and never reads', () => {
+      const one = program();
+      for (let i = 0; i < 100 && one.connection.closedFor === undefined; i++) {
+        one.sends(first);
+        one.gets(1);
+        setup.time.advance(200);
+      }
+      assert.match(one.connection.closedFor ?? '', /^it does not read: 8\d MiB/);
+    });
+
+    it('evicts the largest backlog when all together exceed the reserve', () => {
+      const [large, small, recovered] = [program(), program(), program()];
+      const grow = (one: typeof large, mebibytes: number): void => {
+        for (let i = 0; i < mebibytes; i += 50) {
+          one.gets(51);
+          one.reads(1);
+        }
+      };
+      grow(recovered, 200);
+      recovered.reads(200);
+      grow(large, 900);
+      grow(small, 250);
+      assert.deepEqual(setup.log.lines, []);
+      grow(small, 50);
+      assert.match(large.connection.closedFor ?? '', /^it reads too slowly: 900 MiB .* reserve of 1024 MiB$/);
+      assert.deepEqual([small.connection.closedFor, recovered.connection.closedFor], [undefined, undefined]);
+    }).timeout(30_000);
   });
 
   it('sends nothing to a client that is gone', () => {

@@ -14,6 +14,7 @@ export class FakeConnection implements Connection {
   readonly pauses: boolean[] = [];
   behind = false;
   unread = 0;
+  blocking = false;
   closedFor: string | undefined;
   /** Frames that there is still room for. */
   space = Infinity;
@@ -21,8 +22,12 @@ export class FakeConnection implements Connection {
 
   constructor(readonly peer: Peer = { pid: 1, uid: 0, gid: 0 }) {}
 
-  reserve(kind: 'response' | 'event', size: number): { view: DataView; offset: number } | undefined {
-    if (this.frames.length >= this.space) return undefined;
+  reserve(
+    kind: 'response' | 'event',
+    size: number,
+    limit = Infinity,
+  ): { view: DataView; offset: number } | undefined {
+    if (this.frames.length >= this.space || this.unread + size > limit) return undefined;
     const bytes = Buffer.alloc(size + 5, 0xee);
     this.pending = { kind, bytes };
     return { view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length), offset: 5 };

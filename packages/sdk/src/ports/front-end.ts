@@ -37,17 +37,29 @@ export interface Connection {
   /** Bytes that the peer has not read yet. If this is known, a peer that reads as much as it adds to the traffic never waits. */
   readonly unread?: number;
   /**
+   * True: the peer reads no events while it waits for a response. A paced request that has a response then gets
+   * TRY_AGAIN instead of waiting for its turn.
+   */
+  readonly blocking?: boolean;
+  /**
    * Returns room for a response or event frame of exactly `size` bytes. The router fills it in and calls {@link
    * commit} at once. The frames wait in the connection until the peer reads them. Undefined: the connection is
-   * closed, or has reached {@link EVENT_QUEUE_LIMIT}; the router then closes it.
+   * closed, or would have more than `limit` bytes unread; the router then closes it.
+   * @param limit default: {@link EVENT_QUEUE_LIMIT}. The router allows more to a peer that still reads or is in a call,
+   * if {@link unread} is known.
    */
-  reserve(kind: 'response' | 'event', size: number): { view: DataView; offset: number } | undefined;
+  reserve(
+    kind: 'response' | 'event',
+    size: number,
+    limit?: number,
+  ): { view: DataView; offset: number } | undefined;
   commit(): void;
   /**
    * True: the router has answered `busy`. The front-end keeps that request and those that follow it. False: the
    * front-end offers them again, perhaps before this call returns.
    */
   pause(paused: boolean): void;
+  /** The router logs the reason. A front-end logs only the connections that it ends by itself. */
   close(reason: string): void;
 }
 

@@ -1,0 +1,89 @@
+import { EVENT_QUEUE_LIMIT } from '@coterie/sdk';
+
+/** Bytes that all programs together may leave unread beyond {@link EVENT_QUEUE_LIMIT} each. */
+export const RESERVE = 1024 * 1024 * 1024;
+/** A program that is behind, and begins more messages than these without reading in between, is not going to read. */
+const MESSAGES_BETWEEN_READS = 16;
+
+/**
+ * Decides how much a program may leave unread. A single-threaded program cannot read while it sends, and one call can bring
+ * it more than {@link EVENT_QUEUE_LIMIT}: its own message and those of all other senders. So the limit counts from its last
+ * sign of life.
+ */
+export class Backlog {
+  /** Bytes of all events for the program, and of those that it is known to have read. */
+  private written = 0;
+  private read = 0;
+  /** Bytes that were unread at its last sign of life. */
+  private excused = 0;
+  /** Messages that it has begun since it last read. */
+  private begun = 0;
+
+  get limit(): number {
+    return EVENT_QUEUE_LIMIT + this.excused;
+  }
+
+  /** True: it has read since it began its last message. */
+  get reading(): boolean {
+    return this.begun === 0;
+  }
+
+  /** Only events count: responses may have a channel of their own, which the program reads all the time. */
+  added(eventBytes: number): void {
+    this.written += eventBytes;
+  }
+
+  /** Takes note of what the program has read. */
+  update(unread: number): void {
+    if (this.written - unread <= this.read) return;
+    this.read = this.written - unread;
+    this.excused = unread;
+    this.begun = 0;
+  }
+
+  /** The program begins a message. */
+  begins(): void {
+    this.begun++;
+  }
+
+  /** The program is in a call that sends. */
+  sending(unread: number): void {
+    if (this.begun <= MESSAGES_BETWEEN_READS) this.excused = unread;
+  }
+}
+
+export interface Borrower {
+  readonly unread: number;
+  /** Disconnects the program, which releases its share. */
+  evict(): void;
+}
+
+/** Shares {@link RESERVE} among the programs of a node. */
+export class Reserve {
+  /** The share of each when it last got a frame. It may have read since. */
+  private readonly shares = new Map<Borrower, number>();
+  private used = 0;
+
+  /** Makes room for a backlog of `bytes`. If there is none, it evicts the largest backlogs, perhaps that of `borrower`. */
+  claim(borrower: Borrower, bytes: number): void {
+    this.set(borrower, bytes);
+    if (this.used <= RESERVE) return;
+    for (const other of [...this.shares.keys()]) if (other !== borrower) this.set(other, other.unread);
+    while (this.used > RESERVE) {
+      const [largest] = [...this.shares].reduce((a, b) => (b[1] > a[1] ? b : a));
+      this.release(largest);
+      largest.evict();
+    }
+  }
+
+  release(borrower: Borrower): void {
+    this.set(borrower, 0);
+  }
+
+  private set(borrower: Borrower, bytes: number): void {
+    const share = Math.max(0, bytes - EVENT_QUEUE_LIMIT);
+    this.used += share - (this.shares.get(borrower) ?? 0);
+    if (share === 0) this.shares.delete(borrower);
+    else this.shares.set(borrower, share);
+  }
+}
