@@ -51,6 +51,17 @@ export const errors = declareErrors({
     remedy:
       'If all nodes run Coterie, do nothing. Nodes that run corosync refuse this change: there, remove the address with one reload and add the new one with the next.',
   },
+  COTERIE_W_CONFIG_LOOPBACK: {
+    meaning:
+      "A host name in the nodelist resolves to a loopback address, which other machines cannot reach. Debian and Ubuntu write the host's own name into /etc/hosts as 127.0.1.1.",
+    remedy:
+      'Give the name its address on the cluster network in /etc/hosts, or write that address into the nodelist. Then restart the daemon.',
+  },
+  COTERIE_W_CONFIG_OWN_ADDRESS: {
+    meaning:
+      'This host has none of the addresses of its node now. A daemon would start, and be alone until one appears.',
+    remedy: 'Bring the interface up and give it the address, or correct the nodelist.',
+  },
   COTERIE_W_CONFIG_PLAINTEXT: {
     meaning:
       'The nodes send their packets unencrypted, and the configuration does not say that this is intended.',

@@ -77,7 +77,7 @@ export class Executive {
       timers,
       () => this.configuration.nodes,
       () => state.view.members,
-      () => built.transport.setMembers(members(this.configuration)),
+      () => built.transport.setMembers(members(this.configuration, state.view.members)),
     );
     this.engines = new EngineSet(built.engines, database, clientRouter, timers, this.log);
     this.failures = new EngineFailures({
@@ -180,7 +180,7 @@ export class Executive {
       showInProgress(1);
       for (const key of deleted) database.delete(key);
       for (const [key, fresh] of set) database.set(key, fresh);
-      plugins.transport.setMembers(members(configuration));
+      plugins.transport.setMembers(members(configuration, this.node.state.view.members));
       this.adopt(configuration);
       plugins.reload(configuration);
       database.set('config.reload_status', value.i32(CsError.OK));
@@ -227,7 +227,7 @@ export class Executive {
     totem.reconfigure(configuration.totem);
     const same = isDeepStrictEqual(transportContext(old), transportContext(configuration));
     if (!same || !sameKey(old.key, configuration.key)) {
-      plugins.transport.reconfigure?.(sealedContext(configuration));
+      plugins.transport.reconfigure?.(sealedContext(configuration, state.view.members));
     }
     if (old.key !== configuration.key) old.key?.wipe();
   }

@@ -63,7 +63,7 @@ export class CfgEngine implements Engine {
     this.report =
       links !== undefined && nodelist.local.links !== undefined
         ? new SeveralLinks(nodelist, links)
-        : new SingleLink(cluster, nodelist, (address) => this.mtu(address));
+        : new SingleLink(cluster, nodelist, links, (address) => this.mtu(address));
     this.keys = keyChange && new KeyRollover(keyChange, this.ring(), timers, log);
     const patience = () => this.number('cfg.shutdown_timeout') ?? SHUTDOWN_TIMEOUT;
     this.goodbye = timers.timer(() => this.shutDown());

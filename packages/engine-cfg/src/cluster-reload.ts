@@ -119,6 +119,8 @@ export class ClusterReload {
     this.compare(own);
     if (own.nodes.some(({ errors }) => errors.length > 0)) return this.end(CsError.INVALID_PARAM);
     own.applying = true;
+    // All nodes will apply their files, however long that takes. A timeout would say that nothing has changed.
+    this.timer.stop();
     this.send(this.announce);
   }
 

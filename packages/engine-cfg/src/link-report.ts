@@ -17,11 +17,12 @@ export class SingleLink implements LinkReport {
   constructor(
     private readonly cluster: Pick<Cluster, 'view'>,
     private readonly nodelist: Nodelist,
+    private readonly links: Links | undefined,
     private readonly mtu: (address: string) => number,
   ) {}
 
   rings(): readonly Ring[] {
-    return [{ link: 0, address: this.nodelist.local.address, status: 'OK' }];
+    return [{ link: 0, address: this.addressOf(this.nodelist.local), status: 'OK' }];
   }
 
   to(node: NodeId): NodeLinks {
@@ -29,13 +30,19 @@ export class SingleLink implements LinkReport {
     if (found === undefined) return { reachable: false, links: [] };
     const reachable = this.cluster.view.members.includes(node);
     // The address of the node is in the field where knet has this node's address, as in corosync.
-    const link = { link: 0, connected: reachable, mtu: this.mtu(found.address), source: found.address };
+    const source = this.addressOf(found);
+    const link = { link: 0, connected: reachable, mtu: this.mtu(source), source };
     return { reachable, links: [{ ...link, destination: '' }] };
   }
 
   addresses(node: NodeId): readonly string[] {
     const found = find(this.nodelist, node);
-    return found === undefined ? [] : [found.address];
+    return found === undefined ? [] : [this.addressOf(found)];
+  }
+
+  /** The nodelist may have a name, for which the transport knows the address. */
+  private addressOf({ nodeId, address }: ConfiguredNode): string {
+    return this.links?.addressOf?.(nodeId, 0) ?? address;
   }
 }
 

@@ -17,7 +17,7 @@ export const knownTransportBugs: readonly PlantedBug[] = [
     what: 'a reload counts as a change of the interface',
     row: 'D3',
     file: 'core/dist/executive.js',
-    find: 'setMembers(members(configuration))',
+    find: 'setMembers(members(configuration, this.node.state.view.members))',
     replace: 'setMembers(members(configuration)), this.node.totem.linkChanged(true)',
   },
 ];

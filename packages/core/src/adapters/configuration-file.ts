@@ -83,7 +83,10 @@ export class DaemonConfigurationFile implements ConfigurationFile {
 
   /** Reads the file and plans the reload. If the file has errors, there is no plan. */
   private async read(): Promise<{ reload: Reload | undefined; report: ReloadReport }> {
-    const { configuration, problems } = await readConfiguration(this.line, this.plan);
+    const { configuration, problems } = await readConfiguration(this.line, this.plan, false, {
+      purpose: 'reload',
+      running: this.configuration.local.nodeId,
+    });
     const database = this.executive?.database;
     const reload = configuration && database && planReload(this.configuration, configuration, database);
     const all = [...problems, ...(reload?.problems ?? [])];

@@ -83,7 +83,12 @@ function refuse(problems: readonly Problem[]): void {
 /** Makes all checks that need no code of plugins. @throws Refused, CoterieError */
 async function check(line: CommandLine): Promise<{ configuration: Configuration; plan: PluginPlan }> {
   const plan = readPlugins(line);
-  const { configuration, problems } = await readConfiguration(line, plan, line.action === 'test');
+  const isTest = line.action === 'test';
+  const { configuration, problems } = await readConfiguration(line, plan, isTest, {
+    purpose: isTest ? 'check' : 'start',
+    slow: (names) =>
+      void complain(`${line.config}: waiting for the resolver to answer for ${names.join(', ')}`, line),
+  });
   const lines = [...plan.problems.map(formatPluginProblem), ...problems.map(formatProblem)];
   const broken = plan.problems.some(({ severity }) => severity === 'error');
   if (broken) throw new Refused(ExitCode.PLUGINS, lines);

@@ -10,7 +10,7 @@ import { namesToResolve } from '../config/names-to-resolve.js';
 import type { HostSdk } from '../plugins/compatibility.js';
 import { addedProject, findProject } from '../plugins/discover.js';
 import { planPlugins, type PluginPlan } from '../plugins/plan.js';
-import { readHost } from './host.js';
+import { type HostOptions, readHost } from './host.js';
 import { readKeyFile } from './key-file.js';
 import { packageFiles } from './package-files.js';
 
@@ -54,11 +54,18 @@ export function readPlugins({ project }: Pick<Place, 'project'>): PluginPlan {
 /**
  * Reads the configuration file and makes all checks.
  * @param strict no daemon starts with it now: problems with which one would start are errors too
+ * @param running at a reload, the id of this daemon's node
  * @throws CoterieError COTERIE_E_CONFIG_READ
  */
-export async function readConfiguration(place: Place, plan: PluginPlan, strict = false): Promise<Loaded> {
+export async function readConfiguration(
+  place: Place,
+  plan: PluginPlan,
+  strict = false,
+  { running, ...options }: HostOptions & { readonly running?: number } = {},
+): Promise<Loaded> {
   const sources = {
     ...readSource(place.config),
+    running,
     uidgidFiles: readFolder(join(dirname(place.config), 'uidgid.d')),
     ...(place.node === undefined ? {} : { node: place.node }),
   };
@@ -71,7 +78,7 @@ export async function readConfiguration(place: Place, plan: PluginPlan, strict =
     ...sources,
     pluginSchemas,
     strict,
-    host: await readHost(namesToResolve({ ...sources, pluginSchemas })),
+    host: await readHost(namesToResolve({ ...sources, pluginSchemas }), options),
     // Read it last, so that the key is not in memory while names are resolved.
     ...(keyFile === undefined ? {} : { key: readKeyFile(keyFile) }),
     transports: manifests.flatMap(({ manifest }) => manifest.transports),

@@ -14,6 +14,7 @@ import { BrokenConnections } from '../observe/broken-connections.js';
 import { ConnectionKeys } from '../observe/connections.js';
 import { CounterRegistry } from '../observe/counters.js';
 import { FlightRecorder } from '../observe/flight-recorder.js';
+import { LoopbackWarning } from '../observe/loopback-warning.js';
 import { MemberKeys } from '../observe/members.js';
 import { NodeObservations } from '../observe/observations.js';
 import { RingKeys } from '../observe/ring-keys.js';
@@ -159,7 +160,11 @@ export function buildNode(
   followers.push(progress);
   const brokenConnections = new BrokenConnections(database, totem, state);
   const nodeOf = (id: NodeId) => events.configuration().nodes.find(({ nodeId }) => nodeId === id);
-  followers.push(new MemberKeys(database, nodeOf), brokenConnections);
+  followers.push(
+    new MemberKeys(database, nodeOf, transport),
+    new LoopbackWarning(() => events.configuration().nodes, transport, log),
+    brokenConnections,
+  );
   const statistics = new Statistics(timers, {
     database,
     totem,

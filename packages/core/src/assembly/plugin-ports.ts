@@ -70,7 +70,13 @@ export function servicePorts(
   return new Map<symbol, unknown>([
     [ClientRouter, clientRouter],
     [Observations, observations],
-    [Links, { status: () => transport.links() } satisfies Links],
+    [
+      Links,
+      {
+        status: () => transport.links(),
+        addressOf: (node, link) => transport.addressOf?.(node, link),
+      } satisfies Links,
+    ],
     ...ifGiven(KeyChange, transport.keyChange),
   ]);
 }

@@ -12,7 +12,7 @@ const INTERVAL = 1000;
 export class SilentMembers {
   private readonly timer: Timer;
 
-  /** @param resolve has the transport look up the names of all nodes */
+  /** @param resolve has the transport look up the names of the nodes that are not members */
   constructor(
     timers: Timers,
     private readonly nodes: () => readonly NodeSettings[],

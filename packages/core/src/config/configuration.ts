@@ -85,6 +85,8 @@ export interface Host {
   readonly addresses: readonly string[];
   /** Addresses of the `hosts` in {@link NamesToResolve}, as far as they could be resolved. */
   readonly resolved?: ReadonlyMap<string, readonly string[]>;
+  /** Those for which the resolver has not answered yet. */
+  readonly unanswered?: ReadonlySet<string>;
   /** Numbers of its `users` and `groups`, likewise. */
   readonly users?: ReadonlyMap<string, number>;
   readonly groups?: ReadonlyMap<string, number>;
@@ -93,6 +95,11 @@ export interface Host {
 /** Names in a configuration that {@link Host} has to resolve before it is loaded. */
 export interface NamesToResolve {
   readonly hosts: readonly string[];
+  /** The `name`s of nodes, which are only resolved to find this host's node. */
+  readonly aliases?: readonly string[];
+  readonly ipVersion?: TotemTransportSettings['ipVersion'];
+  /** Whether so much of the host tells which node this is, and the id of every node. */
+  readonly suffices?: (host: Host) => boolean;
   readonly users: readonly string[];
   readonly groups: readonly string[];
 }
@@ -125,6 +132,8 @@ export interface LoadInput extends SourceFile {
   readonly uidgidFiles?: readonly SourceFile[];
   /** Which node of the nodelist this daemon is, by id or name, where the host does not tell (`--node`). */
   readonly node?: string;
+  /** At a reload, the id of this daemon's node. It stays that node while its address is gone. */
+  readonly running?: number | undefined;
   readonly host: Host;
   /** The file that {@link keyFileOf} names. */
   readonly key?: KeyFile;

@@ -12,7 +12,9 @@ export type CryptoEntries = Pick<TotemSection, 'secauth' | 'crypto_cipher' | 'cr
  */
 export function cryptoOf({ secauth, crypto_cipher: cipher, crypto_hash: hash }: CryptoEntries): Crypto {
   const on = secauth === 'on';
-  return { cipher: cipher ?? (on ? 'aes256' : 'none'), hash: hash ?? (on ? 'sha256' : 'none') };
+  // libknet has two names for each cipher.
+  const short = cipher?.replace(/^aes-(\d+)-cbc$/, 'aes$1') as Crypto['cipher'] | undefined;
+  return { cipher: short ?? (on ? 'aes256' : 'none'), hash: hash ?? (on ? 'sha256' : 'none') };
 }
 
 /** True: packets are encrypted or authenticated. */

@@ -12,14 +12,14 @@ import { parseCorosyncConf, sectionsOf, type Section } from './corosync-conf.js'
 import { cryptoOf, needsKey } from './crypto.js';
 import { accessKeys, databaseKeys } from './database-keys.js';
 import { didYouMean } from './did-you-mean.js';
+import { checkHostNames, ipVersionOf } from './host-names.js';
 import { interpret, type Interpreted } from './interpret.js';
 import { joinNodelists } from './joined-nodelist.js';
 import { sharedKey } from './key.js';
 import { knetLinks, linkPort } from './knet-links.js';
 import { checkOwnAddress, findLocalNode } from './local-node.js';
 import { loggingSettings } from './logging.js';
-import { checkOwnNames } from './node-links.js';
-import { readNodes, reportUnresolved, reportWithoutAddress, type ListedNode } from './nodes.js';
+import { readNodes, reportWithoutAddress, type ListedNode } from './nodes.js';
 import { niceValue } from './priority.js';
 import { Problems } from './problems.js';
 import { coreSchemas } from './schema-sections.js';
@@ -84,9 +84,9 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   const settings =
     transport === undefined
       ? undefined
-      : transportSettings(totem, transport, nodes, local?.node, timing, problems);
-  if (local !== undefined && settings !== undefined)
-    checkOwnNames(local, input.host, settings.ipVersion, problems);
+      : transportSettings(totem, transport, nodes, local?.node, input.host, timing, problems);
+  const ipVersion = ipVersionOf((totem.value as TotemSection).ip_version, transport);
+  checkHostNames(nodes, local, input.host, ipVersion, problems);
   const isSealed = transport === 'knet' && needsKey(cryptoOf(totem.value as TotemSection));
   const key = isSealed ? sharedKey(totem, input, problems) : undefined;
   // Plugins can ask for sections.
@@ -178,7 +178,8 @@ function checkUsers(named: Interpreted['users'], { host, strict }: LoadInput, pr
 
 /** A network device whose packets travel with those of the ring: part of kronosnet. */
 function checkNozzle(root: Section, transport: string | undefined, problems: Problems): void {
-  const [section] = sectionsOf(root, NOZZLE);
+  // corosync does not know of a section with nothing in it.
+  const section = sectionsOf(root, NOZZLE).find(({ items }) => items.length > 0);
   if (section === undefined) return;
   if (transport === 'knet') {
     problems.error(
@@ -219,7 +220,6 @@ function checkNodelist(
     clearHighBit: totem.value.clear_node_high_bit === 'yes',
   };
   const nodes = readNodes(nodelist, context, problems);
-  reportUnresolved(nodes, host, problems);
   if (!Array.isArray(nodelist.value.node)) {
     problems.error(
       'COTERIE_E_CONFIG_NODELIST',
@@ -233,17 +233,17 @@ function checkNodelist(
 function localNode(
   nodes: readonly ListedNode[],
   nodelist: Interpreted,
-  { host, node, strict }: LoadInput,
+  input: LoadInput,
   problems: Problems,
 ): ListedNode | undefined {
   const mistyped = nodes.some(({ links }) => !links.every(({ address }) => isHost(address)));
   const uncertain = mistyped || problems.list.some(({ code }) => code === 'COTERIE_E_CONFIG_DUPLICATE_NODE');
   if (nodes.length === 0 || uncertain) return undefined;
-  const local = findLocalNode(nodes, host, node, problems, nodelist.lines.get('') ?? 0);
+  const local = findLocalNode(nodes, input, problems, nodelist.lines.get('') ?? 0);
   reportWithoutAddress(nodes, local, problems);
   if (local === undefined || local.links.length === 0) return undefined;
   // With --node the file may be that of another host.
-  if (strict && node === undefined) checkOwnAddress(local, host, problems);
+  if (input.strict && input.node === undefined) checkOwnAddress(local, input.host, problems);
   return local;
 }
 

@@ -1,8 +1,15 @@
 import { canonicalAddress } from './address.js';
-import type { Host, NodeSettings } from './configuration.js';
+import type { Host, LoadInput } from './configuration.js';
 import type { ListedNode } from './nodes.js';
 import type { Problems } from './problems.js';
 import { shown } from './text.js';
+
+/** What tells whether a node is on this host. */
+interface Entry {
+  readonly name: string | undefined;
+  readonly address: string;
+  readonly links?: readonly { readonly address: string }[];
+}
 
 /**
  * The node this daemon is: the one asked for (`--node`, id or name), else by the rules of find_local_node in
@@ -11,8 +18,7 @@ import { shown } from './text.js';
  */
 export function findLocalNode(
   nodes: readonly ListedNode[],
-  host: Host,
-  asked: string | undefined,
+  { host, node: asked, running }: Pick<LoadInput, 'host' | 'node' | 'running'>,
   problems: Problems,
   line: number,
 ): ListedNode | undefined {
@@ -48,6 +54,8 @@ export function findLocalNode(
     );
     return undefined;
   }
+  const same = nodes.find(({ node }) => node.nodeId === running);
+  if (same !== undefined) return same;
   problems.error(
     'COTERIE_E_CONFIG_LOCAL_NODE',
     line,
@@ -56,7 +64,12 @@ export function findLocalNode(
   return undefined;
 }
 
-/** Reports a node that was found by its name, if this host has none of its addresses: no socket can be opened. */
+/** Whether {@link findLocalNode} would find a node. */
+export function isListed(nodes: readonly Entry[], host: Host): boolean {
+  return [...localRules(host)].some((matches) => nodes.some(matches));
+}
+
+/** Reports a node that was found by its name, if this host has none of its addresses. */
 export function checkOwnAddress({ node, links, line }: ListedNode, host: Host, problems: Problems): void {
   const own = new Set(host.addresses.map(canonicalAddress));
   const isHere = (address: string): boolean =>
@@ -64,18 +77,18 @@ export function checkOwnAddress({ node, links, line }: ListedNode, host: Host, p
   const addresses = links.map(({ address }) => address);
   const known = addresses.flatMap((address) => [address, ...(host.resolved?.get(address) ?? [])]);
   if (host.resolved === undefined || known.some(isHere)) return;
-  problems.error(
-    'COTERIE_E_CONFIG_LOCAL_NODE',
+  problems.warning(
+    'COTERIE_W_CONFIG_OWN_ADDRESS',
     line,
-    `node ${node.nodeId} has the name of this host, but this host does not have the address ${addresses.map(shown).join(', ')}.`,
+    `no running interface of this host has the address of its node ${node.nodeId}, ${addresses.map(shown).join(', ')}. The daemon would wait for it.`,
   );
 }
 
 /** From the surest to the least sure; the first that any node satisfies decides. */
-function* localRules(host: Host): Generator<(node: NodeSettings) => boolean> {
+function* localRules(host: Host): Generator<(node: Entry) => boolean> {
   const named =
     (wanted: string, strip = (text: string) => text) =>
-    ({ name, address }: NodeSettings): boolean =>
+    ({ name, address }: Entry): boolean =>
       [name, address].some((text) => text !== undefined && strip(text) === wanted);
   let shortened = host.hostname;
   yield named(shortened);
@@ -85,11 +98,11 @@ function* localRules(host: Host): Generator<(node: NodeSettings) => boolean> {
   }
   yield named(shortened, (text) => text.split('.')[0] as string);
   const own = new Set(host.addresses.map(canonicalAddress));
-  yield ({ address }) => own.has(canonicalAddress(address));
-  yield ({ name, address }) =>
-    [name, address].some((text) =>
-      text === undefined
-        ? false
-        : host.resolved?.get(text)?.some((found) => own.has(canonicalAddress(found))),
-    );
+  const isOwn = (address: string): boolean => own.has(canonicalAddress(address));
+  const leadsHere = (text: string | undefined): boolean =>
+    text !== undefined && (host.resolved?.get(text)?.some(isOwn) ?? false);
+  yield ({ address }) => isOwn(address);
+  yield ({ name, address }) => [name, address].some(leadsHere);
+  // corosync looks at the first link only, which may be late.
+  yield ({ links = [] }) => links.some(({ address }) => isOwn(address) || leadsHere(address));
 }

@@ -7,14 +7,15 @@ import type { Problems } from './problems.js';
 import { shown } from './text.js';
 import { linkSection, type TotemSection } from './totem-section.js';
 
-/** The settings of the only link of udp and udpu. Only udp uses the group. */
+/** The settings of the only link of udp and udpu. Only udp uses the group. Without a known `family`, the transport derives it. */
 export function linkInterface(
   section: TotemSection,
   local: NodeSettings,
+  family: 4 | 6 | undefined,
 ): TotemTransportSettings['interface'] {
   const link = linkSection(section, 0);
   const broadcast = link.broadcast === 'yes';
-  const mcastaddr = link.mcastaddr ?? automaticGroup(section.cluster_name ?? '', local.address);
+  const mcastaddr = link.mcastaddr ?? automaticGroup(section.cluster_name ?? '', family);
   return {
     bindnetaddr: local.address,
     mcastaddr: broadcast ? '255.255.255.255' : mcastaddr,
@@ -25,7 +26,12 @@ export function linkInterface(
 }
 
 /** Checks the group of transport udp for errors that totem_config_validate refuses. */
-export function checkGroup(totem: Interpreted, local: NodeSettings, problems: Problems): void {
+export function checkGroup(
+  totem: Interpreted,
+  local: NodeSettings,
+  family: 4 | 6 | undefined,
+  problems: Problems,
+): void {
   const section = totem.value as TotemSection;
   const { broadcast, mcastaddr: configured } = linkSection(section, 0);
   if (broadcast === 'yes') return;
@@ -42,7 +48,7 @@ export function checkGroup(totem: Interpreted, local: NodeSettings, problems: Pr
   const group = parseAddress(configured);
   if (group === undefined || !isMulticast(group)) {
     problems.error('COTERIE_E_CONFIG_ADDRESS', line, `${shown(configured)} is not a multicast address.`);
-  } else if (group.family !== (parseAddress(local.address)?.family ?? group.family)) {
+  } else if (group.family !== (family ?? group.family)) {
     problems.error(
       'COTERIE_E_CONFIG_ADDRESS',
       line,
@@ -56,10 +62,10 @@ function isMulticast({ number, text }: { number: number | undefined; text: strin
 }
 
 /** The same as get_cluster_mcast_addr of totemconfig.c, with its remainder by 255. */
-function automaticGroup(clusterName: string, localAddress: string): string | undefined {
-  if (clusterName === '') return undefined;
+function automaticGroup(clusterName: string, family: 4 | 6 | undefined): string | undefined {
+  if (clusterName === '' || family === undefined) return undefined;
   let id = 0;
   for (const byte of Buffer.from(clusterName)) id = (id * 2 + ((byte << 24) >> 24)) & 0xffff;
-  if (parseAddress(localAddress)?.family === 6) return `ff15::${id.toString(16)}`;
+  if (family === 6) return `ff15::${id.toString(16)}`;
   return `239.192.${id >> 8}.${id % 0xff}`;
 }

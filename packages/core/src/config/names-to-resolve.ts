@@ -1,17 +1,22 @@
 import { isHostName } from './address.js';
-import type { LoadInput, NamesToResolve } from './configuration.js';
-import { parseCorosyncConf, sectionsOf, type Section } from './corosync-conf.js';
+import type { Host, LoadInput, NamesToResolve } from './configuration.js';
+import { parseCorosyncConf, sectionsOf, valueOf, type Section } from './corosync-conf.js';
 import { accountNumber } from './database-keys.js';
+import { ipVersionOf } from './host-names.js';
 import { interpret } from './interpret.js';
+import { isListed } from './local-node.js';
 import { Problems } from './problems.js';
 
-type Sources = Pick<LoadInput, 'file' | 'text' | 'uidgidFiles' | 'node'> &
+const ADDRESSES = Array.from({ length: 8 }, (_, link) => `ring${link}_addr`);
+
+type Sources = Pick<LoadInput, 'file' | 'text' | 'uidgidFiles' | 'node' | 'running'> &
   Partial<Pick<LoadInput, 'pluginSchemas'>>;
 
 /** The names in a configuration and its `uidgid.d`, for {@link LoadInput.host}. A file with errors has none. */
 export function namesToResolve({
   uidgidFiles = [],
   node,
+  running,
   pluginSchemas = new Map(),
   ...source
 }: Sources): NamesToResolve {
@@ -26,10 +31,24 @@ export function namesToResolve({
     ['uidgid', 'readers'].flatMap((name) => sectionsOf(root, name)),
   );
   const programs = own.flatMap((root) => usersOf(root, pluginSchemas));
-  const addresses = Array.from({ length: 8 }, (_, link) => `ring${link}_addr`);
+  const totem = own.flatMap((root) => sectionsOf(root, 'totem'));
+  const transport = valueOf(totem, 'transport') ?? 'knet';
+  const hosts = valuesOf(nodes, ...ADDRESSES).filter(isHostName);
+  const entries = nodes.map((section) => {
+    const links = ADDRESSES.flatMap((key) => valueOf([section], key) ?? []).map((address) => ({ address }));
+    return { name: valueOf([section], 'name'), address: links[0]?.address ?? '', links };
+  });
+  const withoutId = nodes.filter((section) => transport !== 'knet' && !Number(valueOf([section], 'nodeid')));
+  const sourcesOfIds = valuesOf(withoutId, 'ring0_addr').filter(isHostName);
+  const isKnown = node !== undefined || running !== undefined || nodes.length === 0;
   return {
-    // With `--node` the daemon knows which node it is, and need not find itself by the names.
-    hosts: valuesOf(nodes, ...addresses, ...(node === undefined ? ['name'] : [])).filter(isHostName),
+    hosts,
+    aliases: isKnown
+      ? []
+      : valuesOf(nodes, 'name').filter((name) => isHostName(name) && !hosts.includes(name)),
+    ipVersion: ipVersionOf(valueOf(totem, 'ip_version'), transport),
+    suffices: (host: Host) =>
+      (isKnown || isListed(entries, host)) && sourcesOfIds.every((name) => host.resolved?.has(name)),
     users: [
       ...new Set([
         ...valuesOf(grants, 'uid').filter((name) => accountNumber(name) === undefined),

@@ -1,9 +1,7 @@
 import type { TotemTransportSettings } from '@coterie/sdk';
 import { parseAddress } from './address.js';
-import type { Host } from './configuration.js';
 import type { ListedNode } from './nodes.js';
 import type { Problems } from './problems.js';
-import { shown } from './text.js';
 
 type IpVersion = TotemTransportSettings['ipVersion'];
 
@@ -57,26 +55,6 @@ function checkSeveral(nodes: readonly ListedNode[], links: readonly number[], pr
         `node ${node.nodeId} has no "name", which is required if there are several links.`,
       );
     }
-  }
-}
-
-/** The names with which this node is listed have to give it an address of the family that `ip_version` demands. */
-export function checkOwnNames(
-  { links, lineOf }: ListedNode,
-  { resolved }: Host,
-  ipVersion: IpVersion,
-  problems: Problems,
-): void {
-  if (ipVersion !== 'ipv4' && ipVersion !== 'ipv6') return;
-  for (const { link, address: name } of links) {
-    const known = resolved?.get(name);
-    if (known === undefined || known.some((address) => `ipv${parseAddress(address)?.family}` === ipVersion))
-      continue;
-    problems.error(
-      'COTERIE_E_CONFIG_ADDRESS',
-      lineOf(`ring${link}_addr`),
-      `${shown(name)} has only the address ${known.join(', ')}, but totem.ip_version is ${ipVersion}.`,
-    );
   }
 }
 

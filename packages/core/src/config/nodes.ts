@@ -1,5 +1,5 @@
 import type { MemberLink } from '@coterie/sdk';
-import { canonicalAddress, isHostName, parseAddress } from './address.js';
+import { canonicalAddress, parseAddress } from './address.js';
 import type { Host, NodeSettings } from './configuration.js';
 import type { Interpreted } from './interpret.js';
 import type { Problems } from './problems.js';
@@ -195,20 +195,6 @@ export function reportWithoutAddress(
       const message =
         'the node has no "ring0_addr", so it cannot join. Its votes still count as votes of the cluster.';
       problems.warning('COTERIE_W_CONFIG_UNRESOLVED', line, message);
-    }
-  }
-}
-
-/** Names without an address: their nodes cannot be reached, and start all the same. */
-export function reportUnresolved(nodes: readonly ListedNode[], host: Host, problems: Problems): void {
-  for (const { node, links, lineOf } of nodes) {
-    for (const { link, address } of links) {
-      if (host.resolved === undefined || !isHostName(address) || host.resolved.has(address)) continue;
-      problems.warning(
-        'COTERIE_W_CONFIG_UNRESOLVED',
-        lineOf(`ring${link}_addr`),
-        `the host name ${shown(address)} has no known address, so this node cannot reach node ${node.nodeId} on link ${link}.`,
-      );
     }
   }
 }

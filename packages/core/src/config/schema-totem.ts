@@ -239,9 +239,9 @@ export const totemSchema: SectionSchema = section(
       'Coterie encrypts with the OpenSSL of Node.js, which the others understand',
     ),
     crypto_cipher: choice(
-      ['none', 'aes128', 'aes192', 'aes256'],
+      ['none', 'aes128', 'aes192', 'aes256', 'aes-128-cbc', 'aes-192-cbc', 'aes-256-cbc'],
       undefined,
-      'The cipher that encrypts packets; only knet has it. Default none: any machine on the network can read them.',
+      'The cipher that encrypts packets; only knet has it. aes-256-cbc is another name for aes256, and so on. Default none: any machine on the network can read them.',
     ),
     crypto_hash: choice(
       ['none', 'md5', 'sha1', 'sha256', 'sha384', 'sha512'],

@@ -6,7 +6,7 @@ export interface TotemSection {
   readonly cluster_name?: string;
   readonly transport?: string;
   readonly ip_version?: TotemTransportSettings['ipVersion'];
-  readonly crypto_cipher?: KnetSettings['cipher'];
+  readonly crypto_cipher?: KnetSettings['cipher'] | `aes-${128 | 192 | 256}-cbc`;
   readonly crypto_hash?: KnetSettings['hash'];
   readonly secauth?: string;
   readonly keyfile?: string;

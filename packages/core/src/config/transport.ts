@@ -1,8 +1,9 @@
 import type { TotemTransportSettings } from '@coterie/sdk';
-import type { NodeSettings } from './configuration.js';
+import type { Host, NodeSettings } from './configuration.js';
 import { cryptoOf, needsKey } from './crypto.js';
 import { didYouMean } from './did-you-mean.js';
 import { classOfService } from './dscp.js';
+import { ipVersionOf, ownFamily } from './host-names.js';
 import { checkInterfaces } from './interfaces.js';
 import type { Interpreted } from './interpret.js';
 import { checkKnet, knetSettings } from './knet.js';
@@ -86,11 +87,12 @@ export function transportSettings(
   transport: string,
   nodes: readonly ListedNode[],
   local: NodeSettings | undefined,
+  host: Host,
   timing: TotemTiming,
   problems: Problems,
 ): TotemTransportSettings | undefined {
   const section = totem.value as TotemSection;
-  const ipVersion = section.ip_version ?? (transport === 'udp' ? 'ipv4' : 'ipv6-4');
+  const ipVersion = ipVersionOf(section.ip_version, transport);
   const links = linksOfAll(nodes);
   checkNodeLinks(nodes, transport, ipVersion, problems);
   checkInterfaces(totem, transport, problems);
@@ -99,7 +101,8 @@ export function transportSettings(
   const netmtu = checkedNetmtu(totem, transport, problems);
   const ipDscp = classOfService(totem, problems);
   if (local === undefined) return undefined;
-  if (transport === 'udp') checkGroup(totem, local, problems);
+  const family = ownFamily(local.address, host, ipVersion);
+  if (transport === 'udp') checkGroup(totem, local, family, problems);
   return {
     clusterName: section.cluster_name ?? '',
     ipVersion,
@@ -108,7 +111,7 @@ export function transportSettings(
     blockUnlistedIps: section.block_unlisted_ips !== 'no',
     windowSize: timing.window_size,
     downcheck: timing.downcheck,
-    interface: linkInterface(section, local),
+    interface: linkInterface(section, local, family),
     ...(transport === 'knet' ? { knet: knetSettings(section, links, timing.token) } : {}),
   };
 }

@@ -1,4 +1,4 @@
-import { value, type ConfiguredNode, type Database, type NodeId } from '@coterie/sdk';
+import { value, type ConfiguredNode, type Database, type NodeId, type Transport } from '@coterie/sdk';
 import type { Configuration } from '@coterie/totem';
 import type { MembershipFollower } from '../executive-ports.js';
 
@@ -12,14 +12,16 @@ export class MemberKeys implements MembershipFollower {
   constructor(
     private readonly database: Database,
     private readonly find: (node: NodeId) => ConfiguredNode | undefined,
+    private readonly transport: Pick<Transport, 'addressOf'>,
   ) {}
 
-  configuration({ joined, left }: Configuration): void {
+  configuration({ joined, left, members }: Configuration): void {
     for (const node of left) this.status(node, 'left');
+    // The name of a member may have been resolved since it joined.
+    for (const node of members) this.showAddresses(node);
     for (const node of joined) {
       const joins = (this.joins.get(node) ?? 0) + 1;
       this.joins.set(node, joins);
-      this.database.set(key(node, 'ip'), value.string(addresses(this.find(node))));
       this.database.set(key(node, 'join_count'), value.u32(joins));
       this.status(node, 'joined');
     }
@@ -28,12 +30,18 @@ export class MemberKeys implements MembershipFollower {
   private status(node: NodeId, status: 'joined' | 'left'): void {
     this.database.set(key(node, 'status'), value.string(status));
   }
-}
 
-/** The blank at the end is corosync's: tools that read the key rely on it. */
-function addresses(node: ConfiguredNode | undefined): string {
-  const links = node?.links ?? [{ link: 0, address: node?.address ?? '' }];
-  return links.map(({ link, address }) => `r(${link}) ip(${address}) `).join('');
+  private showAddresses(nodeId: NodeId): void {
+    const node = this.find(nodeId);
+    const shown = this.database.get(key(nodeId, 'ip'))?.value;
+    if (node === undefined && shown !== undefined) return;
+    const links = node?.links ?? [{ link: 0, address: node?.address ?? '' }];
+    // The blank at the end is corosync's: tools that read the key rely on it.
+    const text = links
+      .map(({ link, address }) => `r(${link}) ip(${this.transport.addressOf?.(nodeId, link) ?? address}) `)
+      .join('');
+    if (text !== shown) this.database.set(key(nodeId, 'ip'), value.string(text));
+  }
 }
 
 function key(node: NodeId, name: string): string {

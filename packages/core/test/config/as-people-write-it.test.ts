@@ -194,12 +194,12 @@ describe('corosync.conf as people write and save it', () => {
   it('is for a host that has the address of its node, as a look at the file says', () => {
     const text = totem + nodelist(['ring0_addr: 198.51.100.2', 'nodeid: 2', 'name: two']);
     const host = { hostname: 'two', addresses: ['198.51.100.3'], resolved: new Map() };
-    assert.deepEqual(problemsOf(text, { host, strict: true }), ['9 E LOCAL_NODE']);
+    assert.deepEqual(problemsOf(text, { host, strict: true }), ['9 W OWN_ADDRESS']);
     assert.match(
       messagesOf(text, { host, strict: true }),
-      /has the name of this host, but this host does not have the address "198/,
+      /no running interface of this host has the address of its node 2, "198/,
     );
-    // The address may be there later.
+    // A daemon waits for the address, and logs that itself.
     assert.deepEqual(problemsOf(text, { host }), []);
     assert.deepEqual(problemsOf(text, { host, strict: true, node: '2' }), []);
   });

@@ -501,17 +501,17 @@ describe('loadConfiguration', () => {
       totem + nodelist(['ring0_addr: node-1.example.org', 'name: a'], ['ring0_addr: 10.0.0.1', 'name: b']);
     const grants = 'uidgid {\nuid: hacluster\nuid: 5\ngid: haclient\n}\n';
     const more = { file: 'y', text: 'uidgid {\nuid: hacluster\nuid: root\n}\n' };
-    const hosts = ['node-1.example.org', 'a', 'b'];
-    assert.deepEqual(
-      namesToResolve({ file: 'x', text: text + grants, uidgidFiles: [more, { file: 'z', text: '}' }] }),
-      {
-        ...{ hosts, users: ['hacluster', 'root'], groups: ['haclient'] },
-      },
-    );
-    assert.deepEqual(namesToResolve({ file: 'x', text: '}', uidgidFiles: [more] }), {
-      ...{ hosts: [], users: ['hacluster', 'root'], groups: [] },
+    const lists = (sources: Parameters<typeof namesToResolve>[0]) => {
+      const { hosts, aliases, users, groups } = namesToResolve(sources);
+      return { hosts, aliases, users, groups };
+    };
+    assert.deepEqual(lists({ file: 'x', text: text + grants, uidgidFiles: [more, { file: 'z', text: '}' }] }), {
+      ...{ hosts: ['node-1.example.org'], aliases: ['a', 'b'], users: ['hacluster', 'root'], groups: ['haclient'] },
     });
-    assert.deepEqual(namesToResolve({ file: 'x', text, node: 'a' }).hosts, ['node-1.example.org']);
+    assert.deepEqual(lists({ file: 'x', text: '}', uidgidFiles: [more] }), {
+      ...{ hosts: [], aliases: [], users: ['hacluster', 'root'], groups: [] },
+    });
+    assert.deepEqual(lists({ file: 'x', text, node: 'a' }).aliases, []);
   });
 
   it('never throws: hostile settings in every section become problems of a line', () => {

@@ -1,0 +1,22 @@
+import type { ConfiguredNode, Logger, Transport } from '@coterie/sdk';
+import { loopbackNames } from '../config/loopback-names.js';
+import type { MembershipFollower } from '../executive-ports.js';
+
+/** Logs each name for which the transport uses a loopback address, once. */
+export class LoopbackWarning implements MembershipFollower {
+  private readonly logged = new Set<string>();
+
+  constructor(
+    private readonly nodes: () => readonly ConfiguredNode[],
+    private readonly transport: Pick<Transport, 'addressOf'>,
+    private readonly log: Logger,
+  ) {}
+
+  synchronised(): void {
+    const found = loopbackNames(this.nodes(), (node, link) => this.transport.addressOf?.(node, link));
+    for (const { message } of found) {
+      if (!this.logged.has(message)) this.log.warn(`COTERIE_W_CONFIG_LOOPBACK: ${message}`);
+      this.logged.add(message);
+    }
+  }
+}
