@@ -505,9 +505,17 @@ describe('loadConfiguration', () => {
       const { hosts, aliases, users, groups } = namesToResolve(sources);
       return { hosts, aliases, users, groups };
     };
-    assert.deepEqual(lists({ file: 'x', text: text + grants, uidgidFiles: [more, { file: 'z', text: '}' }] }), {
-      ...{ hosts: ['node-1.example.org'], aliases: ['a', 'b'], users: ['hacluster', 'root'], groups: ['haclient'] },
-    });
+    assert.deepEqual(
+      lists({ file: 'x', text: text + grants, uidgidFiles: [more, { file: 'z', text: '}' }] }),
+      {
+        ...{
+          hosts: ['node-1.example.org'],
+          aliases: ['a', 'b'],
+          users: ['hacluster', 'root'],
+          groups: ['haclient'],
+        },
+      },
+    );
     assert.deepEqual(lists({ file: 'x', text: '}', uidgidFiles: [more] }), {
       ...{ hosts: [], aliases: [], users: ['hacluster', 'root'], groups: [] },
     });
