@@ -97,7 +97,7 @@ describeScenarios('Stalls', [
     corosync: 'cannot',
     async run(site) {
       await site.boot();
-      const track = ['stdbuf', '-oL', 'corosync-cmapctl', '-t', 'runtime.ring.'];
+      const track = ['sh', '-c', 'sleep infinity | stdbuf -oL corosync-cmapctl -T runtime.ring.'];
       const tracker = new Background(site.node(1).machine.command(...track));
       await site.node(2).kill();
       await site.formed([1, 3]);
@@ -106,7 +106,6 @@ describeScenarios('Stalls', [
       await site.until('the change', () =>
         /changes\.\d+\.left/.test(tracker.output) ? undefined : tracker.tail,
       );
-      await tracker.end('SIGTERM');
       assert.doesNotMatch(tracker.output, /unheard/);
     },
   },
