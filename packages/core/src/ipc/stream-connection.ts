@@ -24,6 +24,9 @@ import {
 import { Output } from './output.js';
 import type { ByteStream, ByteStreamEvents } from './stream.js';
 
+/** Characters of the reason for a refusal. */
+const LONGEST_REASON = 1000;
+
 /** Bytes of the largest message of an engine, and of the headers around it. */
 export const MAX_FRAME = 1024 * 1024 + 64 * 1024;
 const HELLO_SIZE = REQUEST_HEADER + 8;
@@ -167,6 +170,7 @@ export class StreamConnection implements Connection, ByteStreamEvents {
       return;
     }
     this.welcome(answer.error);
+    if (answer.error === CsError.TRY_AGAIN && 'reason' in answer) this.explain(answer.reason);
     this.shut(false);
   }
 
@@ -180,6 +184,19 @@ export class StreamConnection implements Connection, ByteStreamEvents {
     view.setInt32(offset + SIZE_AT, size, true);
     view.setInt32(offset + ERROR_AT, error, true);
     Welcome.encode(body, view, offset + RESPONSE_HEADER);
+    this.commit();
+  }
+
+  /** A node that has never synchronised accepts no program, so this is the only way to tell `coterie status` why. */
+  private explain(reason: string): void {
+    const text = new TextEncoder().encode(reason.slice(0, LONGEST_REASON));
+    const place = this.reserve('event', RESPONSE_HEADER + text.length);
+    if (place === undefined) return;
+    const { view, offset } = place;
+    view.setInt32(offset + ID_AT, HELLO_ID, true);
+    view.setInt32(offset + SIZE_AT, RESPONSE_HEADER + text.length, true);
+    view.setInt32(offset + ERROR_AT, CsError.OK, true);
+    new Uint8Array(view.buffer, view.byteOffset + offset + RESPONSE_HEADER).set(text);
     this.commit();
   }
 
