@@ -1,5 +1,3 @@
-import { once } from 'node:events';
-import { connect as connectSocket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import type { MessagePort } from 'node:worker_threads';
@@ -9,6 +7,7 @@ import type { MemberConfiguration } from './configuration.js';
 import { ended } from './ended.js';
 import type { Log } from './log.js';
 import { PortStream } from './port-stream.js';
+import { relay } from './relay.js';
 import { folderOf, runFolderOf } from './run-folder.js';
 import { occupy, removeIfEmpty, type Guest, type Owner } from './tenancy.js';
 import { SERVICE } from './wire.js';
@@ -173,19 +172,4 @@ export class Resident {
     if (signal.aborted) leave();
     else signal.addEventListener('abort', leave, until && { signal: until });
   }
-}
-
-/** Joins a client to the socket of the node. False: that does not listen. */
-async function relay(stream: PortStream, path: string): Promise<boolean> {
-  const socket = connectSocket(path);
-  try {
-    await once(socket, 'connect');
-  } catch {
-    return false;
-  }
-  socket.on('error', () => undefined).once('close', () => stream.destroySoon());
-  stream.on('error', () => undefined).once('close', () => socket.destroy());
-  if (stream.destroyed) socket.destroy();
-  else stream.pipe(socket).pipe(stream);
-  return true;
 }

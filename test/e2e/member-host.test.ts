@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { freePorts } from './loopback.js';
+import { LEAD, MemberProject, RINGS, joining, onPorts, type MemberProgram } from './member-program.js';
+
+describe('Programs with members on one host', function () {
+  this.timeout(180_000);
+  let app: MemberProject;
+  beforeEach(() => void (app = new MemberProject()));
+  afterEach(() => app.remove());
+
+  async function leaderOf(programs: readonly MemberProgram[]): Promise<MemberProgram> {
+    await app.until(() => programs.filter(({ leads }) => leads).length === 1, 'one leader');
+    return programs.find(({ leads }) => leads)!;
+  }
+
+  it('take the free places of a list of host:port, and say for whom they wait', async () => {
+    const ports = await freePorts(3);
+    const members = ports.map((port) => `127.0.0.1:${port}`);
+    const code = `${joining({ members })}console.log('node', member.nodeId);
+      console.log(JSON.stringify(await member.health()));
+      await (await CheckpointsClient.connect(member)).open('orders');
+      console.log('opened', JSON.stringify(await member.health()));${LEAD}`;
+    const first = app.start(code);
+    await first.says(new RegExp(`waits for quorum; missing: 2 .*${ports[1]}\\), 3 .*${ports[2]}\\)`));
+    assert.match(first.said, /"ready":false,"reason":"not ready: /);
+    const all = [first, app.start(code), app.start(code)];
+    await Promise.all(all.map((each) => each.says(/^opened/m)));
+    assert.deepEqual(all.flatMap((each) => each.all(/^node (\d)$/gm)).sort(), ['1', '2', '3']);
+    const leader = await leaderOf(all);
+    leader.child.kill('SIGINT');
+    await leader.ended();
+    await leaderOf(all);
+  });
+
+  it('share a member among the workers of node:cluster, whichever of them is killed', async () => {
+    const primary = app.start(`
+      import cluster from 'node:cluster';
+      if (cluster.isPrimary) for (let i = 0; i < 3; i++) cluster.fork();
+      else {
+        const log = (_, line) => /ready for clients/.test(line) && console.log('owner', process.pid);
+        ${joining({ members: onPorts(await freePorts(1)), node: 1 }).replace('({', '({ log, ')}
+        console.log('joined', member.nodeId);
+        const locks = await LocksClient.connect(member);
+        await locks.lead('all', async (signal) => {
+          console.log('leader', process.pid);
+          await new Promise((resolve) => signal.addEventListener('abort', resolve));
+        });
+      }`);
+    const owners = (): string[] => primary.all(/^owner (\d+)$/gm);
+    const leaders = (): string[] => primary.all(/^leader (\d+)$/gm);
+    await app.until(() => primary.all(/^joined (1)$/gm).length === 3 && leaders().length === 1, 'all joined');
+    for (const round of [1, 2]) {
+      assert.equal(owners().length, round, primary.said);
+      process.kill(Number(owners().at(-1)), 'SIGKILL');
+      await app.until(() => owners().length > round && leaders().length > round, 'a new owner and leader');
+    }
+    assert.equal(leaders().at(-1), owners().at(-1));
+  });
+
+  it('answer coterie status and why, and have metrics', async () => {
+    const members = onPorts(await freePorts(2));
+    const metrics =
+      "process.on('SIGUSR2', async () => console.log(await member.metrics(), await member.health()));";
+    const first = app.start(joining({ members, node: 1 }) + metrics + RINGS);
+    const second = app.start(joining({ members, node: 2 }) + LEAD);
+    await second.says(/^leads$/m);
+    assert.match((await app.coterie('status')).said, /several members run[^]*--run-dir /);
+    first.child.kill('SIGUSR2');
+    await first.says(/^coterie_\w*quorate\S* 1$[^]*ready: true/m);
+
+    second.child.kill('SIGTERM');
+    await second.ended();
+    await first.says(/ring 1 2\n[^]*ring 1\n/);
+    const status = await app.coterie('status', '--json');
+    assert.equal(status.end, 2, status.said);
+    assert.match(status.said, /"quorate": false/);
+    const why = await app.coterie('why');
+    assert.equal(why.end, 0, why.said);
+    assert.match(why.said, /node 2.* left/i);
+  });
+
+  it('lose the lead when their event loop is blocked for longer than stallTimeout', async () => {
+    const members = onPorts(await freePorts(2));
+    const hang = `process.on('SIGUSR2', async () => {
+      const { readSync } = await import('node:fs');
+      for (;;) try { if (readSync(0, Buffer.alloc(1)) > 0) return; } catch {}
+    });`;
+    const all = [1, 2].map((node) => app.start(joining({ members, node, stallTimeout: 2000 }) + hang + LEAD));
+    const leader = await leaderOf(all);
+    const other = all.find((each) => each !== leader)!;
+    const began = performance.now();
+    leader.child.kill('SIGUSR2');
+    await other.says(/^leads$/m);
+    assert.ok(performance.now() - began >= 1800);
+    leader.child.stdin?.write('x');
+    await leader.says(/^stops$/m);
+    await leader.says(/COTERIE_W_MEMBER_STALL/);
+    // It is a candidate again.
+    await app.until(() => other.leads, 'the other one leads');
+    assert.equal(leader.end, undefined);
+  });
+});
