@@ -30,7 +30,7 @@ export function build(...folders) {
 export function buildPlugins() {
   const { dependencies } = read('package.json');
   const plugins = Object.keys(dependencies).map((name) => name.replace('@coterie/', 'packages/'));
-  const folders = [...plugins, 'packages/member'];
+  const folders = [...plugins, 'src'];
   return compile('-b', '--noCheck', ...folders);
 }
 

@@ -32,6 +32,19 @@ describe('Programs with members on one host', function () {
     await leaderOf(all);
   });
 
+  it('stay apart if their clusters have different names, also without a key', async () => {
+    const members = onPorts(await freePorts(3));
+    const all = ['one', 'one', 'other'].map((cluster, i) =>
+      app.start(joining({ cluster, key: undefined, members, node: i + 1 }) + RINGS),
+    );
+    const [first, , stranger] = all as [MemberProgram, MemberProgram, MemberProgram];
+    await first.says(/ring 1 2\n|ring .*3/);
+    await first.says(/Node 3 is ignored: the name of its cluster is not "one"|ring .*3/);
+    await stranger.says(/waits for quorum|ring 1/);
+    assert.deepEqual(stranger.all(/^ring (.*)$/gm), ['3']);
+    assert.match(first.said, /COTERIE_W_MEMBER_KEY/);
+  });
+
   it('share a member among the workers of node:cluster, whichever of them is killed', async () => {
     const primary = app.start(`
       import cluster from 'node:cluster';

@@ -19,7 +19,7 @@ export interface Seat {
 }
 
 /** The answer to a readiness probe. */
-export interface Health {
+export interface Readiness {
   readonly ready: boolean;
   /** `ready`, or what is missing. */
   readonly reason: string;
@@ -57,7 +57,7 @@ export class Member implements AsyncDisposable {
   }
 
   /** What `/readyz?quorate` of a daemon says. It does not reject, and takes a second at most. */
-  async health(): Promise<Health> {
+  async health(): Promise<Readiness> {
     try {
       const { status, body } = await askMonitor(this.open, '/readyz?quorate', PROBE_PATIENCE);
       return { ready: status === 200, reason: body.trim() };

@@ -172,7 +172,9 @@ async function configurationFrom(
   });
   if (configuration !== undefined) {
     for (const { code, message } of problems) log('warn', `${code}: ${message}`);
-    return configuration;
+    const { transportSettings: settings } = configuration;
+    const knet = settings.knet && { knet: { ...settings.knet, comparesClusterNames: true } };
+    return { ...configuration, transportSettings: { ...settings, ...knet } };
   }
   const errors = problems.filter(({ severity }) => severity === 'error');
   const host = errors.some(({ code }) => code === 'COTERIE_E_CONFIG_LOCAL_NODE')

@@ -28,7 +28,7 @@ import { BUFFER_SIZE, type Link } from './link.js';
 import { LinkTable } from './link-table.js';
 import { Outbox } from './outbox.js';
 import { OutgoingFrames } from './outgoing-frames.js';
-import { LARGEST_FRAME, PacketKind } from './packet.js';
+import { clusterTag, LARGEST_FRAME, PacketKind } from './packet.js';
 import type { Path } from './path.js';
 import { Peers } from './peers.js';
 import { Reception } from './reception.js';
@@ -93,7 +93,9 @@ export class Knet implements Transport {
     const compression = new Compression(clock);
     const outbox = new Outbox(keys);
     const frames = new OutgoingFrames(ownId, outbox, compression, () => this.sendNumber());
-    const signals = new Signals(ownId, outbox, keys, frames);
+    const { knet, clusterName } = context.totem;
+    const tag = knet?.comparesClusterNames ? clusterTag(clusterName) : undefined;
+    const signals = new Signals(ownId, outbox, keys, frames, tag);
     this.peers = new Peers(
       { ownId, arrivals, memory: new FrameMemory(), compression, drops },
       {
@@ -344,6 +346,7 @@ export class Knet implements Transport {
     void this.table.retry();
     this.reportStrangers();
     this.reportOtherKeys();
+    this.reportOtherClusters();
     this.lastCheck = this.clock.now();
     this.checkTimer.start(this.context.totem.downcheck);
   }
@@ -368,6 +371,16 @@ export class Knet implements Transport {
       'strangers',
     );
     if (said) this.strangersReported = dropped;
+  }
+
+  private reportOtherClusters(): void {
+    const { clusterName } = this.context.totem;
+    for (const nodeId of this.reception.foreigners)
+      this.complaints.warn(
+        `Node ${nodeId} is ignored: the name of its cluster is not ${JSON.stringify(clusterName)}`,
+        `cluster of ${nodeId}`,
+      );
+    this.reception.foreigners.clear();
   }
 
   private reportOtherKeys(): void {

@@ -18,6 +18,10 @@ export const DataField = { number: 6, compression: 8, toAll: 10, count: 11, part
 
 /** The offset of the time in a ping. The pong returns these 16 bytes unchanged. */
 const TIME = 7;
+/** Coterie's time has 8 bytes. The others may have {@link TAGGED} and a cluster's tag; libknet has nanoseconds there, which never look so. */
+const TAG_MARK = TIME + 8;
+const TAG = TAG_MARK + 4;
+const TAGGED = 0xffff;
 const PING_NUMBER = 23;
 const REGULAR = 25;
 const PROBED_SIZE = 7;
@@ -111,6 +115,28 @@ export function writePing(
   bytes.fill(0, offset + TIME + timeBytes.length, offset + PING_NUMBER);
   writeU16(bytes, offset + PING_NUMBER, number);
   bytes[offset + REGULAR] = regular ? 1 : 0;
+}
+
+/** The FNV-1a hash of a cluster's name. */
+export function clusterTag(name: string): number {
+  let hash = 0x811c9dc5;
+  for (const byte of new TextEncoder().encode(name)) hash = Math.imul(hash ^ byte, 0x01000193);
+  return hash >>> 0;
+}
+
+/** Adds the tag of its cluster to a ping. */
+export function writeTag(bytes: Uint8Array, offset: number, tag: number): void {
+  writeU16(bytes, offset + TAG_MARK, TAGGED);
+  writeU16(bytes, offset + TAG_MARK + 2, TAGGED);
+  writeU16(bytes, offset + TAG, tag >>> 16);
+  writeU16(bytes, offset + TAG + 2, tag & 0xffff);
+}
+
+/** Undefined: the sender of the ping does not say its cluster. */
+export function tagOf(bytes: Uint8Array, offset: number): number | undefined {
+  if (readU16(bytes, offset + TAG_MARK) !== TAGGED || readU16(bytes, offset + TAG_MARK + 2) !== TAGGED)
+    return undefined;
+  return readU16(bytes, offset + TAG) * 0x1_0000 + readU16(bytes, offset + TAG + 2);
 }
 
 /** When this node sent the ping that a pong answers. */

@@ -1,4 +1,4 @@
-import type { PacketBatch, Slab } from '@coterie/sdk';
+import type { NodeId, PacketBatch, Slab } from '@coterie/sdk';
 import type { Drops } from './drops.js';
 import type { Keys } from './keys.js';
 import type { Link } from './link.js';
@@ -20,6 +20,8 @@ import type { Signals } from './signals.js';
 
 /** Sorts the packets that arrive over the links. */
 export class Reception {
+  /** Listed nodes that have said another cluster name. */
+  readonly foreigners = new Set<NodeId>();
   private signalled = false;
 
   constructor(
@@ -66,6 +68,10 @@ export class Reception {
     this.signalled = true;
     switch (kind) {
       case PacketKind.ping:
+        if (this.signals.isForeign(bytes, offset)) {
+          this.foreigners.add(sender);
+          return this.drops.add('rx_dropped.node');
+        }
         this.signals.answerPing(path, bytes, offset);
         path.pingReceived(now);
         return peer.numberReceived(path, pingNumber(bytes, offset), isRegular(bytes, offset));

@@ -1,7 +1,7 @@
 import type { NodeId } from '@coterie/sdk';
 import type { Keys } from './keys.js';
 import type { Outbox } from './outbox.js';
-import { PING_SIZE, PROBE_SIZE, writeAnswer, writePing, writeProbe } from './packet.js';
+import { PING_SIZE, PROBE_SIZE, tagOf, writeTag, writeAnswer, writePing, writeProbe } from './packet.js';
 import type { Path } from './path.js';
 import { ProbeTag } from './segmentation.js';
 
@@ -16,12 +16,20 @@ export class Signals {
     private readonly keys: Keys,
     /** Has the number of the newest frame. */
     private readonly frames: { readonly number: number },
+    /** Of this node's cluster. Undefined: it does not compare the names of clusters. */
+    private readonly tag: number | undefined,
   ) {}
 
   ping(path: Path, now: number, regular: boolean): void {
     const offset = this.outbox.add(path.route, PING_SIZE);
     const { bytes } = this.outbox;
     writePing(bytes, offset, this.ownId, path.link.number, now, this.frames.number, regular);
+    if (this.tag !== undefined) writeTag(bytes, offset, this.tag);
+  }
+
+  /** Whether a ping comes from a node of another cluster. Without an answer its link stays down, so it sends nothing else. */
+  isForeign(bytes: Uint8Array, offset: number): boolean {
+    return this.tag !== undefined && (tagOf(bytes, offset) ?? this.tag) !== this.tag;
   }
 
   /** Sends a probe that fills an IP packet of `size` bytes. Returns false if the system says that it is too long for the interface. */

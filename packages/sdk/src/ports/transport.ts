@@ -199,6 +199,11 @@ export interface TotemTransportSettings {
 /** The settings of `totem` for knet, with defaults filled in. Times are in milliseconds. */
 export interface KnetSettings {
   readonly linkMode: 'passive' | 'active' | 'rr';
+  /**
+   * True: links to nodes that say another cluster name do not come up, and this node says its own. corosync does not compare
+   * the names, so only members without a daemon do.
+   */
+  readonly comparesClusterNames?: boolean;
   /** In order of the link numbers. */
   readonly links: readonly KnetLinkSettings[];
   readonly cipher: 'none' | 'aes128' | 'aes192' | 'aes256';

@@ -1,0 +1,16 @@
+/** What `import ... from 'coterie'` gives: the member and all clients. The SDK is `coterie/sdk`. */
+export * from '@coterie/engine-cfg/client';
+export * from '@coterie/engine-checkpoints/client';
+export * from '@coterie/engine-confdb/client';
+export * from '@coterie/engine-cpg/client';
+export * from '@coterie/engine-history/client';
+export * from '@coterie/engine-locks/client';
+export * from '@coterie/engine-quorum/client';
+export * from '@coterie/engine-sam/client';
+export * from '@coterie/member';
+export { CoterieError, CsError } from '@coterie/sdk';
+export { ServiceError } from '@coterie/sdk/client';
+export { json } from '@coterie/sdk/json';
+// Types of these names are in two packages.
+export type { Change } from '@coterie/engine-checkpoints/client';
+export type { JoinOptions } from '@coterie/member';
