@@ -1,5 +1,5 @@
 import { CsError, empty, rest, struct, u32, type Infer, type NodeId } from '@coterie/sdk';
-import { Connections, ServiceError, type Connection, type DaemonOptions } from '@coterie/sdk/client';
+import { Channel, Connections, ServiceError, type DaemonOptions } from '@coterie/sdk/client';
 import * as lib from './client-wire.js';
 import { CfgEvent, CfgRequest, Reply, Shutdown } from './client-wire.js';
 import { readLinks, type NodeLink } from './link-wire.js';
@@ -50,17 +50,17 @@ export interface ShutdownQuestion {
 export class CfgClient implements AsyncDisposable {
   private constructor(
     private readonly connections: Connections,
-    private readonly connection: Connection,
+    private readonly channel: Channel,
   ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
   static async connect({ signal, ...daemon }: CfgClientOptions = {}): Promise<CfgClient> {
     const connections = new Connections(daemon);
-    return new CfgClient(connections, await connections.connect(CFG, signal));
+    return new CfgClient(connections, await Channel.open(connections, CFG, signal));
   }
 
   async localNode(): Promise<NodeId> {
-    const { node } = await this.connection.call(CfgRequest.localNode, empty, undefined, lib.LocalNode);
+    const { node } = await this.channel.ask(CfgRequest.localNode, empty, undefined, lib.LocalNode);
     return node;
   }
 
@@ -78,7 +78,7 @@ export class CfgClient implements AsyncDisposable {
 
   /** Makes a node stop at once. Throws NOT_EXIST if it is not in the ring. @param reason at most 255 bytes, for the log of that node */
   async kill(node: NodeId, reason: string): Promise<void> {
-    await this.connection.call(CfgRequest.kill, lib.KillRequest, { node, reason }, empty);
+    await this.channel.call(CfgRequest.kill, lib.KillRequest, { node, reason }, empty);
   }
 
   /**
@@ -86,7 +86,7 @@ export class CfgClient implements AsyncDisposable {
    * (`cfg.shutdown_timeout`), and with EXIST if programs are already being asked.
    */
   async shutdown(how: ShutdownKind = 'request'): Promise<void> {
-    await this.connection.call(CfgRequest.tryShutdown, lib.TryShutdown, { how: Shutdown[how] }, empty);
+    await this.channel.call(CfgRequest.tryShutdown, lib.TryShutdown, { how: Shutdown[how] }, empty);
   }
 
   /**
@@ -102,7 +102,7 @@ export class CfgClient implements AsyncDisposable {
 
   /** Makes the local daemon open its log files again by name. */
   async reopenLogs(): Promise<void> {
-    await this.connection.call(CfgRequest.reopenLogs, empty, undefined, empty);
+    await this.channel.call(CfgRequest.reopenLogs, empty, undefined, empty);
   }
 
   /**
@@ -143,7 +143,7 @@ export class CfgClient implements AsyncDisposable {
   /** A node outside the nodelist is an error with knet, and a node without links with udp. */
   private async status(query: Infer<typeof lib.NodeStatusQuery>): Promise<Infer<typeof Status> | undefined> {
     try {
-      return await this.connection.call(CfgRequest.nodeStatus, lib.NodeStatusQuery, query, Status);
+      return await this.channel.ask(CfgRequest.nodeStatus, lib.NodeStatusQuery, query, Status);
     } catch (error) {
       if (error instanceof ServiceError && error.csError === CsError.FAILED_OPERATION) return undefined;
       throw error;

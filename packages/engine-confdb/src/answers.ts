@@ -1,15 +1,18 @@
 import { CoterieError, type DatabaseValue } from '@coterie/sdk';
-import { ServiceError } from '@coterie/sdk/client';
-import { valueFromBytes } from './value-bytes.js';
+import { encodeValue, unless } from '@coterie/sdk/client';
+import { codecOf, valueFromBytes, valueToBytes } from './value-bytes.js';
 
 /** Returns the answer, or undefined if it is this error. */
-export async function undefinedIf<T>(error: number, answer: Promise<T>): Promise<T | undefined> {
-  try {
-    return await answer;
-  } catch (thrown) {
-    if (thrown instanceof ServiceError && thrown.csError === error) return undefined;
-    throw thrown;
-  }
+export function undefinedIf<T>(error: number, answer: Promise<T>): Promise<T | undefined> {
+  return unless(undefined, [error], answer);
+}
+
+/** Encodes the value of `key` for the daemon. @throws TypeError for a number that its type cannot hold */
+export function written(stored: DatabaseValue, key: string): Uint8Array {
+  const { type, value } = stored;
+  const codec = codecOf(type);
+  const numeric = typeof value === 'number' || typeof value === 'bigint';
+  return codec && numeric ? encodeValue(codec, value, key) : valueToBytes(stored);
 }
 
 /** Decodes the value of `key` from the daemon. @throws CoterieError COTERIE_E_CLIENT_PROTOCOL if it is invalid */

@@ -1,9 +1,8 @@
 import { CsError, empty, type DatabaseChange, type DatabaseValue, type Infer } from '@coterie/sdk';
-import { connect, leavable, type Connection, type DaemonOptions } from '@coterie/sdk/client';
-import { read, undefinedIf } from './answers.js';
+import { Channel, Connections, leavable, type Connection, type DaemonOptions } from '@coterie/sdk/client';
+import { read, undefinedIf, written } from './answers.js';
 import * as lib from './client-wire.js';
 import { CHANGE_EVENT, MapNumber, MapRequest, TrackFlag } from './client-wire.js';
-import { valueToBytes } from './value-bytes.js';
 
 const SERVICE = 0;
 /** The size in bytes of the longest value (icmap), with the NUL of a string. */
@@ -36,38 +35,41 @@ export interface TrackOptions {
 export class ConfdbClient implements AsyncDisposable {
   private trackers = 0n;
 
-  private constructor(private readonly connection: Connection) {}
+  private constructor(
+    private readonly connections: Connections,
+    private readonly channel: Channel,
+  ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
-  static async connect({ map = 'icmap', ...options }: ConfdbClientOptions = {}): Promise<ConfdbClient> {
-    const connection = await connect({ ...options, service: SERVICE, requests: MapRequest });
-    const client = new ConfdbClient(connection);
-    try {
-      if (map !== 'icmap') {
+  static async connect({
+    map = 'icmap',
+    signal,
+    ...daemon
+  }: ConfdbClientOptions = {}): Promise<ConfdbClient> {
+    const connections = new Connections(daemon);
+    const prepare = async (connection: Connection): Promise<undefined> => {
+      if (map !== 'icmap')
         await connection.call(MapRequest.selectMap, lib.SelectMap, { map: MapNumber[map] }, empty);
-      }
-      return client;
-    } catch (error) {
-      await client.close();
-      throw error;
-    }
+    };
+    const service = { service: SERVICE, requests: MapRequest, prepare };
+    return new ConfdbClient(connections, await Channel.open(connections, service, signal));
   }
 
   /** Returns the value of a key; undefined if there is no such key. */
   async get(key: string): Promise<DatabaseValue | undefined> {
-    const answer = this.connection.call(MapRequest.get, lib.Get, { key, length: LARGEST_VALUE }, lib.Value);
+    const answer = this.channel.ask(MapRequest.get, lib.Get, { key, length: LARGEST_VALUE }, lib.Value);
     const found = await unlessMissing(answer);
     return found && read(found.type, found.value, key);
   }
 
   async set(key: string, value: DatabaseValue): Promise<void> {
-    const request = { key, type: value.type, value: valueToBytes(value) };
-    await this.connection.call(MapRequest.set, lib.Set, request, empty);
+    const request = { key, type: value.type, value: written(value, key) };
+    await this.channel.call(MapRequest.set, lib.Set, request, empty);
   }
 
   /** Deletes a key. Returns false if there was no such key. */
   async delete(key: string): Promise<boolean> {
-    const answer = this.connection.call(MapRequest.delete, lib.Key, { key }, empty).then(() => true);
+    const answer = this.channel.call(MapRequest.delete, lib.Key, { key }, empty).then(() => true);
     return (await unlessMissing(answer)) ?? false;
   }
 
@@ -84,21 +86,21 @@ export class ConfdbClient implements AsyncDisposable {
       key,
       type: value?.type ?? 0,
       expectedType: expected?.type ?? 0,
-      value: value ? valueToBytes(value) : NOTHING,
-      expected: expected ? valueToBytes(expected) : NOTHING,
+      value: value ? written(value, key) : NOTHING,
+      expected: expected ? written(expected, key) : NOTHING,
     };
-    const answer = this.connection.call(MapRequest.exchange, lib.Exchange, request, empty).then(() => true);
+    const answer = this.channel.call(MapRequest.exchange, lib.Exchange, request, empty).then(() => true);
     return (await undefinedIf(CsError.FAILED_OPERATION, answer)) ?? false;
   }
 
   /** Adds `step` (i32) to an integer, which may wrap around. Throws NOT_EXIST for a missing key, and INVALID_PARAM for another type. */
   async adjust(key: string, step: number): Promise<void> {
-    await this.connection.call(MapRequest.adjust, lib.Adjust, { key, step }, empty);
+    await this.channel.call(MapRequest.adjust, lib.Adjust, { key, step }, empty);
   }
 
   /** Yields the keys that start with `prefix`, and their values, in ascending order. Keys that are added during the loop are left out. */
   async *iterate(prefix = ''): AsyncGenerator<{ readonly key: string; readonly value: DatabaseValue }, void> {
-    const { connection } = this;
+    const connection = await this.channel.connected();
     const iterator = await connection.call(MapRequest.iterate, lib.Key, { key: prefix }, lib.Handle);
     try {
       for (;;) {
@@ -119,7 +121,7 @@ export class ConfdbClient implements AsyncDisposable {
     key: string,
     { prefix = false, signal }: TrackOptions = {},
   ): Promise<AsyncGenerator<DatabaseChange, void>> {
-    const { connection } = this;
+    const connection = await this.channel.connected(signal);
     const clientHandle = ++this.trackers;
     const events = connection.events(CHANGE_EVENT, lib.Change, signal ? { signal } : {});
     const flags = TrackFlag.add | TrackFlag.modify | TrackFlag.delete | (prefix ? TrackFlag.prefix : 0);
@@ -127,7 +129,7 @@ export class ConfdbClient implements AsyncDisposable {
       const request = { key, flags, handle: clientHandle };
       const tracker = await connection.call(MapRequest.track, lib.Track, request, lib.Handle);
       let ended: Promise<void> | undefined;
-      const end = () => (ended ??= this.endTracking(tracker));
+      const end = () => (ended ??= endTracking(connection, tracker));
       const leave = async () => {
         await events.return?.();
         await end();
@@ -140,18 +142,18 @@ export class ConfdbClient implements AsyncDisposable {
   }
 
   async close(): Promise<void> {
-    await this.connection.close();
+    await this.connections.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
 
-  private async endTracking(tracker: Infer<typeof lib.Handle>): Promise<void> {
-    const ended = this.connection.call(MapRequest.endTracking, lib.Handle, tracker, empty);
-    // If the connection is lost, the tracking has ended with it, and the loop throws the reason.
-    await ended.catch(() => undefined);
-  }
+async function endTracking(connection: Connection, tracker: Infer<typeof lib.Handle>): Promise<void> {
+  const ended = connection.call(MapRequest.endTracking, lib.Handle, tracker, empty);
+  // If the connection is lost, the tracking has ended with it, and the loop throws the reason.
+  await ended.catch(() => undefined);
 }
 
 type ChangeEvent = Infer<typeof lib.Change>;

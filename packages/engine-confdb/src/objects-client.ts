@@ -1,9 +1,8 @@
 import { CsError, type Codec, type DatabaseValue, type Infer } from '@coterie/sdk';
 import { Connections, type Connection, type DaemonOptions } from '@coterie/sdk/client';
-import { read, undefinedIf } from './answers.js';
+import { read, undefinedIf, written } from './answers.js';
 import * as lib from './objects-wire.js';
 import { ObjectsEvent, ObjectsRequest, ROOT, type KeyChange, type ReloadPhase } from './objects-wire.js';
-import { valueToBytes } from './value-bytes.js';
 
 const OBJECTS = { service: 70, requests: ObjectsRequest };
 
@@ -127,7 +126,7 @@ export class ConfdbObject {
   }
 
   async set(key: string, value: DatabaseValue): Promise<void> {
-    const stored = { type: value.type, replace: 0, value: valueToBytes(value) };
+    const stored = { type: value.type, replace: 0, value: written(value, key) };
     await this.call(
       ObjectsRequest.set,
       lib.SetIn,

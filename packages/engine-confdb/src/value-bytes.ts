@@ -35,11 +35,16 @@ const bigints = new Map<number, Field<bigint>>([
 export function valueToBytes({ type, value }: DatabaseValue): Uint8Array {
   if (typeof value === 'string') return Buffer.from(`${value}\0`);
   if (value instanceof Uint8Array) return value;
-  const field = (numbers.get(type) ?? bigints.get(type)) as Field<number | bigint> | undefined;
+  const field = codecOf(type);
   if (!field) throw new TypeError(`no value has type ${type}`);
   const bytes = new Uint8Array(field.least);
   field.encode(value, new DataView(bytes.buffer), 0);
   return bytes;
+}
+
+/** The codec of a number type. Undefined: it is another type. */
+export function codecOf(type: number): Field<number | bigint> | undefined {
+  return (numbers.get(type) ?? bigints.get(type)) as Field<number | bigint> | undefined;
 }
 
 /**
@@ -54,7 +59,7 @@ export function valueFromBytes(type: number, bytes: Uint8Array): DatabaseValue |
     const text = nul < 0 ? bytes : bytes.subarray(0, nul);
     return isUtf8(text) ? { type, value: Buffer.from(text).toString() } : undefined;
   }
-  const field = (numbers.get(type) ?? bigints.get(type)) as Field<number | bigint> | undefined;
+  const field = codecOf(type);
   if (!field || bytes.length !== field.least) return undefined;
   const decoded = field.decode(new DataView(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length);
   return decoded.ok ? ({ type, value: decoded.value } as DatabaseValue) : undefined;

@@ -1,5 +1,5 @@
 import { empty, type LinePage, type LinesWanted, type NodeId } from '@coterie/sdk';
-import { Connections, type Connection, type DaemonOptions } from '@coterie/sdk/client';
+import { Channel, Connections, type DaemonOptions } from '@coterie/sdk/client';
 import { Direction, HistoryRequest, Kind, Lines, LinesQuery, NEWEST, Nodes, SERVICE, State } from './wire.js';
 
 export type HistoryClientOptions = DaemonOptions;
@@ -28,24 +28,24 @@ const states = Object.keys(State) as (keyof typeof State)[];
 export class HistoryClient implements AsyncDisposable {
   private constructor(
     private readonly connections: Connections,
-    private readonly connection: Connection,
+    private readonly channel: Channel,
   ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
   static async connect({ signal, ...daemon }: HistoryClientOptions = {}): Promise<HistoryClient> {
     const connections = new Connections(daemon);
     const service = { service: SERVICE, requests: HistoryRequest };
-    return new HistoryClient(connections, await connections.connect(service, signal));
+    return new HistoryClient(connections, await Channel.open(connections, service, signal));
   }
 
   /** The node of the daemon. */
   get node(): NodeId {
-    return this.connection.nodeId;
+    return this.channel.nodeId;
   }
 
   /** All nodes, and which of them answer. Takes two seconds if one of them is silent, and ten if there is no ring. */
   async nodes(): Promise<readonly HistoryNode[]> {
-    const nodes = await this.connection.call(HistoryRequest.nodes, empty, undefined, Nodes);
+    const nodes = await this.channel.ask(HistoryRequest.nodes, empty, undefined, Nodes);
     return nodes.map(({ node, state }) => ({ node, state: states[state] ?? 'silent' }));
   }
 
@@ -57,7 +57,7 @@ export class HistoryClient implements AsyncDisposable {
     const [direction, position] =
       'from' in wanted ? [Direction.from, wanted.from] : [Direction.before, wanted.before ?? NEWEST];
     const query = { node, kind: Kind[kind], direction, position };
-    const answer = await this.connection.call(HistoryRequest.lines, LinesQuery, query, Lines);
+    const answer = await this.channel.ask(HistoryRequest.lines, LinesQuery, query, Lines);
     const { time, begin, end, text } = answer;
     const [head = '', ...lines] = new TextDecoder().decode(text).split('\n');
     return { time, begin, end, head, lines };

@@ -1,5 +1,5 @@
 import { empty, sameRing, type Infer, type NodeId, type RingId } from '@coterie/sdk';
-import { Connections, type Connection, type DaemonOptions } from '@coterie/sdk/client';
+import { Channel, Connections, type DaemonOptions } from '@coterie/sdk/client';
 import type { Explanation } from './explanation.js';
 import {
   Model,
@@ -50,28 +50,28 @@ export interface VoteInfo {
  * `Connection.call`.
  */
 export class QuorumClient implements AsyncDisposable {
-  private votequorum: Promise<Connection> | undefined;
+  private votequorum: Promise<Channel> | undefined;
 
   private constructor(
     private readonly connections: Connections,
-    private readonly connection: Connection,
+    private readonly channel: Channel,
   ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
   static async connect({ signal, ...daemon }: QuorumClientOptions = {}): Promise<QuorumClient> {
     const connections = new Connections(daemon);
-    return new QuorumClient(connections, await connections.connect(QUORUM, signal));
+    return new QuorumClient(connections, await Channel.open(connections, QUORUM, signal));
   }
 
   /** Whether this node's part of the cluster is quorate, that is, allowed to go on. */
   async quorate(): Promise<boolean> {
-    const { quorate } = await this.connection.call(QuorumRequest.quorate, empty, undefined, Quorate);
+    const { quorate } = await this.channel.ask(QuorumRequest.quorate, empty, undefined, Quorate);
     return quorate !== 0;
   }
 
   /** Whether a provider decides about quorum. Without one, each part of a cluster is quorate. */
   async hasProvider(): Promise<boolean> {
-    const { type } = await this.connection.call(QuorumRequest.type, empty, undefined, ProviderType);
+    const { type } = await this.channel.ask(QuorumRequest.type, empty, undefined, ProviderType);
     return type !== 0;
   }
 
@@ -87,13 +87,13 @@ export class QuorumClient implements AsyncDisposable {
   /** Explains why this node's part of the cluster is or is not quorate, and what would change that. */
   async explain(): Promise<Explanation> {
     const { ExplanationText } = await import('./explanation.js');
-    return this.connection.call(QuorumRequest.explain, empty, undefined, ExplanationText);
+    return this.channel.ask(QuorumRequest.explain, empty, undefined, ExplanationText);
   }
 
   /** The votes of a node, by default the local one. Throws ServiceError with NOT_EXIST if the node was never a member. */
   async info(nodeId: NodeId = 0): Promise<VoteInfo> {
     const votes = await this.voting();
-    const info = await votes.call(VoteRequest.info, InfoOf, { nodeId }, Info);
+    const info = await votes.ask(VoteRequest.info, InfoOf, { nodeId }, Info);
     const { deviceName, deviceVotes, flags, state, ...numbers } = info;
     return {
       ...numbers,
@@ -144,8 +144,8 @@ export class QuorumClient implements AsyncDisposable {
   }
 
   /** Connects to votequorum. Throws ServiceError with NOT_EXIST if it is not the provider. */
-  private voting(): Promise<Connection> {
-    this.votequorum ??= this.connections.connect(VOTEQUORUM).catch((error: unknown) => {
+  private voting(): Promise<Channel> {
+    this.votequorum ??= Channel.open(this.connections, VOTEQUORUM).catch((error: unknown) => {
       this.votequorum = undefined;
       throw error;
     });

@@ -9,6 +9,8 @@ const BRAND = Symbol.for('@coterie/sdk/CoterieError@1');
 export class CoterieError extends Error {
   override readonly name = 'CoterieError';
   readonly [BRAND] = true;
+  /** On the error of a request. False: nothing has changed. True: the daemon may have carried it out, or still may. */
+  declare readonly mayHaveTakenEffect?: boolean;
 
   constructor(
     readonly code: ErrorCode,

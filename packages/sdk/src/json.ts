@@ -3,23 +3,27 @@ import { type Field, Fault, bytesOf, field } from './codec/field.js';
 import { validatorOf } from './schema-validators.js';
 
 /**
- * JSON text (UTF-8) that fits a JSON Schema (draft 2020-12), for engines whose clients are not written in C. It takes
- * all remaining bytes. The schema is compiled once, here.
+ * JSON text (UTF-8), for values of tables and for engines whose clients are not written in C. It takes all remaining bytes.
  *
+ * @param schema a JSON Schema (draft 2020-12) that values must fit. It is compiled once, here. Default: any JSON value.
  * @throws Error for an invalid schema. Encoding throws a TypeError for a value that JSON cannot express.
  */
-export function json<T>(schema: object): Field<T> {
-  const options = { validateSchema: false };
-  const validate = validatorOf<T>(schema, options, (Ajv) => {
-    schemas ??= new Ajv();
-    void schemas.validateSchema(schema, true);
-    return new Ajv(options);
-  });
+export function json<T = unknown>(schema?: object): Field<T> {
+  const violation = schema === undefined ? undefined : compile(schema);
   return field<T>({
     align: 1,
     least: 0,
     extent: 'rest',
     size: (value) => Buffer.byteLength(text(value)),
+    check(value) {
+      try {
+        const written = text(value, lossless);
+        // The schema applies to what a reader gets: a Date, for example, is a string by then.
+        return violation?.(JSON.parse(written));
+      } catch (error) {
+        return new Fault((error as Error).message);
+      }
+    },
     encode(value, into, offset) {
       const encoded = Buffer.from(text(value));
       bytesOf(into).set(encoded, offset);
@@ -29,7 +33,7 @@ export function json<T>(schema: object): Field<T> {
       try {
         const bytes = new Uint8Array(from.buffer, from.byteOffset + at, end - at);
         const value: unknown = JSON.parse(utf8.decode(bytes));
-        return validate(value) ? (value as T) : new Fault(textOf(validate.errors ?? []));
+        return violation?.(value) ?? (value as T);
       } catch (error) {
         return new Fault(`not JSON: ${(error as Error).message}`);
       }
@@ -41,12 +45,37 @@ export function json<T>(schema: object): Field<T> {
 let schemas: Ajv2020 | undefined;
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
+function compile(schema: object): (value: unknown) => Fault | undefined {
+  const options = { validateSchema: false };
+  const validate = validatorOf(schema, options, (Ajv) => {
+    schemas ??= new Ajv();
+    void schemas.validateSchema(schema, true);
+    return new Ajv(options);
+  });
+  return (value) => (validate(value) ? undefined : new Fault(textOf(validate.errors ?? [])));
+}
+
+/** A replacer that throws for what `JSON.stringify` would silently turn into null or an empty object. */
+function lossless(this: unknown, key: string, value: unknown): unknown {
+  const loss = lossOf(value, Array.isArray(this));
+  if (loss === undefined) return value;
+  throw new TypeError(`JSON cannot hold ${loss}${key === '' ? '' : ` (at ${JSON.stringify(key)})`}`);
+}
+
+function lossOf(value: unknown, inArray: boolean): string | undefined {
+  if (typeof value === 'number') return Number.isFinite(value) ? undefined : String(value);
+  if (value instanceof Map || value instanceof Set || value instanceof Promise || ArrayBuffer.isView(value))
+    return `a ${value.constructor.name}`;
+  const omitted = value === undefined || typeof value === 'function' || typeof value === 'symbol';
+  return omitted && inArray ? typeof value : undefined;
+}
+
 function textOf(errors: readonly ErrorObject[]): string {
   return errors.map(({ instancePath, message }) => `value${instancePath} ${message}`).join(', ');
 }
 
-function text(value: unknown): string {
-  const encoded = JSON.stringify(value) as string | undefined;
+function text(value: unknown, replacer?: typeof lossless): string {
+  const encoded = JSON.stringify(value, replacer) as string | undefined;
   if (encoded === undefined) throw new TypeError('JSON cannot hold this value');
   return encoded;
 }

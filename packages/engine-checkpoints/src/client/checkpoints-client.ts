@@ -1,12 +1,22 @@
-import { CsError, empty, raw, type Codec, type NodeId } from '@coterie/sdk';
-import { Connections, type Connection, type DaemonOptions } from '@coterie/sdk/client';
-import { CheckpointsRequest, Keep, NEVER, Name, Open, OpenFlag, Opened } from '../wire.js';
-import { retryWhileBusy, unless } from './retry.js';
-import { CHECKPOINTS } from './service.js';
+import { CsError, empty, raw, type Codec, type CoterieError, type NodeId } from '@coterie/sdk';
+import {
+  Channel,
+  Connections,
+  invalidValue,
+  retry,
+  unless,
+  unlessAborted,
+  type Connection,
+  type DaemonOptions,
+} from '@coterie/sdk/client';
+import { CheckpointsRequest, Keep, NEVER, Name, OpenFlag } from '../wire.js';
+import { Decoder, type UnreadableEntry } from './entry.js';
+import { Handle, openOn, type OpenTable } from './handle.js';
+import { CHECKPOINTS, type Session } from './session.js';
 import { Table } from './table.js';
 
 export interface TableOptions<T> {
-  /** Turns values into bytes and back, such as `json(schema)` of '@coterie/sdk/json'. Default: values are bytes. */
+  /** Turns values into bytes and back, such as `json()` or `json(schema)` of '@coterie/sdk/json'. Default: values are bytes. */
   readonly value?: Codec<T>;
   /**
    * Milliseconds that the table stays after the last program has closed it or ended. Default: a new table stays until it is
@@ -15,58 +25,69 @@ export interface TableOptions<T> {
   readonly keepFor?: number;
   /** False: throws NOT_EXIST if there is no such table. Default: creates it. */
   readonly create?: boolean;
+  /**
+   * Gets each entry that a loop or a watch skips because the codec cannot decode it. Default: a process warning about the first
+   * one.
+   */
+  readonly onUnreadable?: (error: UnreadableEntry) => void;
   readonly signal?: AbortSignal;
 }
 
 /**
  * Named tables in the memory of all nodes. Methods throw a ServiceError (of '@coterie/sdk/client') with the answer of the service:
  * TRY_AGAIN (nothing has changed: this part of the cluster has not been quorate for ten seconds), TIMEOUT (the change can still be
- * lost), NO_SPACE, NAME_TOO_LONG, TOO_BIG. They also throw the errors of `Connection.call`.
+ * lost), NO_SPACE, NAME_TOO_LONG, TOO_BIG. They also throw the errors of `Connection.call`. After a lost connection the client connects
+ * again, and opens its tables again.
  */
 export class CheckpointsClient implements AsyncDisposable {
+  /**
+   * Resolves with undefined after {@link close}, and with the reason if the daemon has been gone for ten seconds. Later calls still
+   * try to reach it.
+   */
+  readonly closed: Connection['closed'];
+  private readonly handles = new Set<Handle>();
+
   private constructor(
     private readonly connections: Connections,
-    private readonly connection: Connection,
-  ) {}
+    private readonly channel: Channel<Session>,
+  ) {
+    this.closed = this.stayConnected();
+  }
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
   static async connect({ signal, ...daemon }: DaemonOptions = {}): Promise<CheckpointsClient> {
     const connections = new Connections(daemon);
-    return new CheckpointsClient(connections, await connections.connect(CHECKPOINTS, signal));
+    return new CheckpointsClient(connections, await Channel.open(connections, CHECKPOINTS, signal));
   }
 
   /** The id of the local node. */
   get nodeId(): NodeId {
-    return this.connection.nodeId;
+    return this.channel.nodeId;
   }
 
-  /** Resolves at the end of the connection: with the reason if it was lost, or with undefined after {@link close}. */
-  get closed(): Connection['closed'] {
-    return this.connection.closed;
-  }
-
-  /** Opens a table. It stays open until its `close`, or until this client is closed. @param name up to 256 bytes in UTF-8 */
+  /**
+   * Opens a table. It stays open until its `close`, or until this client is closed. On a member, this waits for quorum until
+   * `signal` aborts.
+   * @param name up to 256 bytes in UTF-8
+   */
   async open<T = Uint8Array>(name: string, options: TableOptions<T> = {}): Promise<Table<T>> {
-    const { value = raw as Codec<unknown> as Codec<T>, keepFor, create = true, signal } = options;
-    const { connection } = this;
-    const wanted = keepFor === undefined ? NEVER : milliseconds(keepFor);
-    const request = {
-      limits: { size: 0, valueSize: 0, keySize: 0, entries: 0, flags: 0 },
-      keepFor: wanted,
-      flags: create ? OpenFlag.create : 0,
-      name: Buffer.from(name),
+    const { value = raw as Codec<unknown> as Codec<T>, create = true, signal } = options;
+    const keepFor = options.keepFor === undefined ? undefined : milliseconds(name, options.keepFor);
+    const terms = { name, keepFor, flags: create ? OpenFlag.create : 0 };
+    const open = async (connection: Connection, session: Session): Promise<OpenTable> => {
+      signal?.throwIfAborted();
+      const opened = await unlessAborted(openOn(connection, terms), signal);
+      if (keepFor !== undefined && opened.keepFor !== keepFor) {
+        const change = { table: opened.table, keepFor };
+        const call = signal && { signal };
+        await retry(() => connection.call(CheckpointsRequest.keep, Keep, change, empty, call), { signal });
+      }
+      return { connection, session, id: opened.table };
     };
-    const call = { ...(signal && { signal }) };
-    const opened = await retryWhileBusy(
-      () => connection.call(CheckpointsRequest.open, Open, request, Opened, call),
-      signal,
-    );
-    const { table, keepFor: found } = opened;
-    if (keepFor !== undefined && found !== wanted) {
-      const change = { table, keepFor: wanted };
-      await retryWhileBusy(() => connection.call(CheckpointsRequest.keep, Keep, change, empty, call), signal);
-    }
-    return new Table(this.connections, connection, name, table, value);
+    const patience = this.connections.patient ? { patience: Infinity } : {};
+    const table = await retry(() => this.channel.read(open, signal), { signal, ...patience });
+    const handle = new Handle(this.channel, terms, table, this.handles);
+    return new Table(this.connections, handle, new Decoder(name, value, options.onUnreadable));
   }
 
   /**
@@ -75,9 +96,9 @@ export class CheckpointsClient implements AsyncDisposable {
    */
   async unlink(name: string): Promise<boolean> {
     const request = { name: Buffer.from(name) };
-    const unlinked = retryWhileBusy(() =>
-      this.connection.call(CheckpointsRequest.unlink, Name, request, empty),
-    ).then(() => true);
+    const unlinked = retry(() => this.channel.call(CheckpointsRequest.unlink, Name, request, empty)).then(
+      () => true,
+    );
     return unless(false, [CsError.NOT_EXIST], unlinked);
   }
 
@@ -89,8 +110,24 @@ export class CheckpointsClient implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+
+  /** Reconnects without waiting for a call: a table with `keepFor` ends if nobody has it open. */
+  private async stayConnected(): Promise<CoterieError | undefined> {
+    const { channel, connections, handles } = this;
+    try {
+      for (;;) {
+        await channel.connection.closed;
+        await retry(() => channel.connected(), { patience: Infinity });
+        // If this fails, the next call of the table tries again, and throws the reason.
+        for (const handle of handles) handle.read(() => Promise.resolve()).catch(() => undefined);
+      }
+    } catch (error) {
+      return connections.closed ? undefined : (error as CoterieError);
+    }
+  }
 }
 
-function milliseconds(duration: number): number {
-  return duration < NEVER ? Math.ceil(duration) : NEVER;
+function milliseconds(table: string, keepFor: number): number {
+  if (!(keepFor >= 0)) throw invalidValue(table, 'keepFor is not a duration');
+  return Math.min(NEVER, Math.ceil(keepFor));
 }

@@ -1,10 +1,5 @@
+export { mayHaveTakenEffect } from '@coterie/sdk/client';
 export { CheckpointsClient, type TableOptions } from './checkpoints-client.js';
-export {
-  type Change,
-  type ChangeOptions,
-  type Entry,
-  type ReadOptions,
-  type Table,
-  type WatchOptions,
-  type WriteOptions,
-} from './table.js';
+export { UnreadableEntry, type Entry } from './entry.js';
+export { type ChangeOptions, type ReadOptions, type Table, type WriteOptions } from './table.js';
+export { type Change, type Notice, type WatchOptions } from './watch.js';

@@ -1,5 +1,5 @@
 import { CsError, empty, type NodeId } from '@coterie/sdk';
-import { Connections, type Connection, type DaemonOptions } from '@coterie/sdk/client';
+import { Channel, Connections, isAnswer, type Connection, type DaemonOptions } from '@coterie/sdk/client';
 import {
   ClientRequest,
   IterationHandle,
@@ -13,7 +13,6 @@ import { unbounded } from '../group-name.js';
 import type { Process } from './events.js';
 import { Group, type JoinOptions } from './group.js';
 import { decodeName, encodeName } from './names.js';
-import { isAnswer } from './retry.js';
 
 const CPG = { service: 2, requests: ClientRequest };
 
@@ -22,7 +21,8 @@ export type CpgConnectOptions = DaemonOptions;
 
 /**
  * A client for closed process groups. Each membership has its own connection, because the service requires that. The
- * connection of this object is for questions.
+ * connection of this object is for questions, and is opened again after a loss. A membership ends with its connection, because the other
+ * members have seen the process leave.
  */
 export class CpgClient implements AsyncDisposable {
   private readonly joined = new Set<Group>();
@@ -30,23 +30,23 @@ export class CpgClient implements AsyncDisposable {
 
   private constructor(
     private readonly connections: Connections,
-    private readonly connection: Connection,
+    private readonly channel: Channel,
   ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of '@coterie/sdk/client' */
   static async connect({ signal, ...daemon }: CpgConnectOptions = {}): Promise<CpgClient> {
     const connections = new Connections(daemon);
-    return new CpgClient(connections, await connections.connect(CPG, signal));
+    return new CpgClient(connections, await Channel.open(connections, CPG, signal));
   }
 
   /** The id of the local node. */
   get nodeId(): NodeId {
-    return this.connection.nodeId;
+    return this.channel.nodeId;
   }
 
   /** Resolves at the end of the connection: with the reason if it was lost, or with undefined after {@link close}. */
   get closed(): Connection['closed'] {
-    return this.connection.closed;
+    return this.channel.connection.closed;
   }
 
   /**
@@ -74,7 +74,7 @@ export class CpgClient implements AsyncDisposable {
 
   /** The members of a group, in order of node id and pid; an empty list if there is no such group. */
   async membership(name: string | Uint8Array): Promise<Process[]> {
-    const { members } = await this.connection.call(
+    const { members } = await this.channel.ask(
       ClientRequest.MEMBERSHIP,
       MembershipRequest,
       { group: unbounded(encodeName(name)) },
@@ -85,7 +85,7 @@ export class CpgClient implements AsyncDisposable {
 
   /** All processes in all groups of the ring, group by group, as they were when the loop began. */
   async *groups(): AsyncGenerator<Process & { readonly group: string }, undefined> {
-    const { connection } = this;
+    const connection = await this.channel.connected();
     const handle = await connection.call(
       ClientRequest.ITERATION_INITIALIZE,
       IterationRequest,

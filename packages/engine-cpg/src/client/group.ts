@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { CoterieError, CsError, empty, type Infer } from '@coterie/sdk';
-import { ServiceError, type Connection } from '@coterie/sdk/client';
+import { ServiceError, isAnswer, retry, type Connection } from '@coterie/sdk/client';
 import {
   ClientEvent,
   ClientRequest,
@@ -23,7 +23,6 @@ import { unbounded } from '../group-name.js';
 import { Assembly } from './assembly.js';
 import { change, type ConfigurationEvent, type GroupEvent, type Process, type RingEvent } from './events.js';
 import { decodeName } from './names.js';
-import { isAnswer, retryWhileBusy } from './retry.js';
 
 /** Callbacks for events. Each runs when its event arrives, before the next one is read. */
 export interface GroupHandlers {
@@ -109,10 +108,7 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
   async enter(signal?: AbortSignal): Promise<void> {
     const request = { group: unbounded(this.key), pid: this.self.pid, flags: DELIVER_RING | TELL_STABLE };
     const options = signal && { signal };
-    await retryWhileBusy(
-      () => this.connection.call(ClientRequest.JOIN, Join, request, empty, options),
-      signal,
-    );
+    await retry(() => this.connection.call(ClientRequest.JOIN, Join, request, empty, options), { signal });
     const abort = () => void this.connection.close();
     signal?.addEventListener('abort', abort, { once: true });
     const lost = await Promise.race([this.entry, this.closed]);
@@ -145,7 +141,7 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
     if (this.state !== 'joined') throw this.noMember();
     this.state = 'leaving';
     const request = { group: unbounded(this.key), pid: this.self.pid };
-    await retryWhileBusy(() => this.connection.call(ClientRequest.LEAVE, Leave, request, empty));
+    await retry(() => this.connection.call(ClientRequest.LEAVE, Leave, request, empty));
   }
 
   /** The events that were not read yet. @throws TypeError if the group was joined with callbacks */
@@ -235,7 +231,7 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
       const send = () =>
         this.connection.call(ClientRequest.PARTIAL_MCAST, PartialMcastRequestHead, head, empty, { tail });
       try {
-        await retryWhileBusy(send);
+        await retry(send);
         at = end;
       } catch (error) {
         if (!isAnswer(error, CsError.INTERRUPT)) throw error;

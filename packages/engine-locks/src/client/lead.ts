@@ -1,6 +1,4 @@
-import { setTimeout } from 'node:timers/promises';
-import { CoterieError, CsError } from '@coterie/sdk';
-import { ServiceError } from '@coterie/sdk/client';
+import { isBusy, isLost, retry } from '@coterie/sdk/client';
 import type { Lock } from './lock.js';
 
 /** What a leader does. It has to stop when `signal` aborts. */
@@ -10,9 +8,6 @@ export interface LeadOptions {
   /** Ends the candidacy, or the leadership. */
   readonly signal?: AbortSignal;
 }
-
-/** Milliseconds between attempts to reach a daemon that is gone. */
-const PAUSE = 500;
 
 /**
  * Becomes the leader, and again each time after it has lost the lead.
@@ -46,21 +41,13 @@ async function candidate(
   acquire: (signal: AbortSignal) => Promise<Lock>,
   ending: AbortSignal,
 ): Promise<Lock | undefined> {
-  for (;;) {
-    try {
-      return await acquire(ending);
-    } catch (error) {
-      if (ending.aborted) return undefined;
-      if (!isPassing(error)) throw error;
-    }
-    await setTimeout(PAUSE, undefined, { signal: ending }).catch(() => undefined);
+  const when = (error: unknown): boolean => isBusy(error) || isLost(error);
+  try {
+    return await retry(() => acquire(ending), { when, patience: Infinity, signal: ending });
+  } catch (error) {
+    if (ending.aborted) return undefined;
+    throw error;
   }
-}
-
-/** The daemon is not there or has not joined its ring yet. */
-function isPassing(error: unknown): boolean {
-  if (error instanceof ServiceError) return error.csError === CsError.TRY_AGAIN;
-  return error instanceof CoterieError && /^COTERIE_E_CLIENT_(ABSENT|LOST)$/.test(error.code);
 }
 
 /** Functions throw the reason of a signal, or an error with this name. */

@@ -1,5 +1,17 @@
 import { CoterieError, CsError, empty, type NodeId } from '@coterie/sdk';
-import { Connections, ServiceError, leavable, type DaemonOptions } from '@coterie/sdk/client';
+import {
+  Channel,
+  Connections,
+  ServiceError,
+  isBusy,
+  isLost,
+  leavable,
+  retry,
+  unless,
+  withEffect,
+  type Connection,
+  type DaemonOptions,
+} from '@coterie/sdk/client';
 import {
   ClaimState,
   DeniedReason,
@@ -12,10 +24,14 @@ import {
 } from '../wire.js';
 import { lead, type LeadOptions, type Leadership } from './lead.js';
 import { Link, modeName, type Leader } from './link.js';
-import { unlessAborted } from './unless-aborted.js';
+import { LockManager } from './lock-manager.js';
 import type { Lock, LockMode } from './lock.js';
 
-const LOCKS = { service: SERVICE, requests: LockRequest };
+const LOCKS = {
+  service: SERVICE,
+  requests: LockRequest,
+  prepare: (connection: Connection) => new Link(connection),
+};
 
 /** The address of the daemon, and how long to wait for it. */
 export type LocksConnectOptions = DaemonOptions;
@@ -68,21 +84,29 @@ export interface LockReport {
  * the connection ends, the client loses its locks, and requests that wait ask again.
  */
 export class LocksClient implements AsyncDisposable {
-  private opening: Promise<Link> | undefined;
-  private readonly closing = new AbortController();
+  /** The same locks with the standard Web Locks API, in place of `navigator.locks`. */
+  readonly manager: LockManager = new LockManager({
+    claim: (name, options) =>
+      this.claim(name, options).catch((error: unknown) => {
+        // Without quorum no lock is available.
+        if (options.ifAvailable && isBusy(error)) return undefined;
+        throw error;
+      }),
+    query: () => this.query(),
+  });
 
-  private constructor(private readonly connections: Connections) {}
+  private constructor(
+    private readonly connections: Connections,
+    private readonly channel: Channel<Link>,
+  ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of '@coterie/sdk/client' */
   static async connect({ signal, ...daemon }: LocksConnectOptions = {}): Promise<LocksClient> {
-    const client = new LocksClient(new Connections(daemon));
-    try {
-      await client.link(signal);
-      return client;
-    } catch (error) {
-      await client.close();
-      throw error;
-    }
+    const connections = new Connections(daemon);
+    return new LocksClient(
+      connections,
+      await Channel.open(connections, { ...LOCKS, wait: daemon.wait }, signal),
+    );
   }
 
   /**
@@ -131,15 +155,10 @@ export class LocksClient implements AsyncDisposable {
   async acquire(name: string, options: LockOptions): Promise<Lock | undefined>;
   async acquire(name: string, options: LockOptions = {}): Promise<Lock | undefined> {
     checkName(name);
-    const { mode = 'exclusive', signal } = options;
-    let flags = flagsOf(options);
-    for (;;) {
-      const outcome = await this.use((link) => link.claim({ name, mode, flags }, signal), signal);
-      if (typeof outcome === 'object') return outcome;
-      if (outcome === DeniedReason.taken) return undefined;
-      if (typeof outcome === 'number') throw refusal(name, outcome);
-      // This program has to ask again. Two that steal a lock from each other must not do so for ever.
-      if (outcome === 'stolen') flags &= ~Flag.steal;
+    // A program whose lock was stolen before it knew asks again. Two that steal from each other must not do so for ever.
+    for (let terms = options; ; terms = { ...options, steal: false }) {
+      const lock = await this.claim(name, terms);
+      if (lock !== 'stolen') return lock;
     }
   }
 
@@ -157,13 +176,12 @@ export class LocksClient implements AsyncDisposable {
   /** Removes what programs with `keep` have left of a lock. False: there was nothing. */
   async purge(name: string): Promise<boolean> {
     checkName(name);
-    try {
-      await this.use(({ connection }) => connection.call(LockRequest.purge, Purge, { name }, empty));
-      return true;
-    } catch (error) {
-      if (error instanceof ServiceError && error.csError === CsError.NOT_EXIST) return false;
-      throw error;
-    }
+    const purged = this.use(({ connection }) => connection.call(LockRequest.purge, Purge, { name }, empty));
+    return await unless(
+      false,
+      [CsError.NOT_EXIST],
+      purged.then(() => true),
+    );
   }
 
   /**
@@ -192,12 +210,11 @@ export class LocksClient implements AsyncDisposable {
   async lead(name: string, options: LeadOptions, work: Leadership): Promise<void>;
   async lead(name: string, ...rest: [Leadership] | [LeadOptions, Leadership]): Promise<void> {
     const [options, work] = rest.length === 1 ? [{}, rest[0]] : rest;
-    await lead((signal) => this.acquire(name, { signal }), this.closing.signal, options, work);
+    await lead((signal) => this.acquire(name, { signal }), this.connections.signal, options, work);
   }
 
   /** Gives all locks back, and disconnects. Requests that wait fail with COTERIE_E_CLIENT_CLOSED. */
   close(): Promise<void> {
-    this.closing.abort();
     return this.connections.close();
   }
 
@@ -212,7 +229,10 @@ export class LocksClient implements AsyncDisposable {
   ): AsyncGenerator<Leader | undefined, void> {
     try {
       for (;;) {
-        const { leaders, stop } = await this.use((link) => link.watch(name, signal), signal);
+        const { leaders, stop } = await retry(() => this.use((link) => link.watch(name, signal), signal), {
+          patience: Infinity,
+          signal,
+        });
         signal.addEventListener('abort', stop, { once: true });
         try {
           yield* leaders;
@@ -229,32 +249,25 @@ export class LocksClient implements AsyncDisposable {
     }
   }
 
-  /** Sends a request. If the connection ends meanwhile, sends the request again on the next one. */
-  private async use<T>(request: (link: Link) => Promise<T>, signal?: AbortSignal): Promise<T> {
+  private async claim(name: string, options: LockOptions): Promise<Lock | 'stolen' | undefined> {
+    const { mode = 'exclusive', signal } = options;
+    const terms = { name, mode, flags: flagsOf(options) };
     for (;;) {
-      const link = await this.link(signal);
-      try {
-        return await request(link);
-      } catch (error) {
-        if (!(error instanceof CoterieError && error.code === 'COTERIE_E_CLIENT_LOST')) throw error;
-        await link.connection.closed;
-      }
+      const outcome = await this.use((link) => link.claim(terms, signal), signal);
+      if (outcome === DeniedReason.taken) return undefined;
+      if (typeof outcome === 'number') throw refusal(name, outcome);
+      if (outcome !== 'ended') return outcome;
     }
   }
 
-  /** The connection, which is opened if there is none. */
-  private link(signal?: AbortSignal): Promise<Link> {
-    this.opening ??= this.open();
-    return unlessAborted(this.opening, signal);
-  }
-
-  private open(): Promise<Link> {
-    const opening = this.connections.connect(LOCKS).then((connection) => new Link(connection));
-    const forget = () => {
-      if (this.opening === opening) this.opening = undefined;
-    };
-    void opening.then((link) => link.connection.closed.then(forget), forget);
-    return opening;
+  /** Claims and watches end with their connection, so each request can be repeated on the next one. */
+  private async use<T>(request: (link: Link) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    try {
+      return await this.channel.read((_, link) => request(link), signal);
+    } catch (error) {
+      // This client reports a daemon that is gone as COTERIE_E_CLIENT_ABSENT.
+      throw isLost(error) && isLost(error.cause) ? withEffect(error.cause, false) : error;
+    }
   }
 }
 

@@ -1,5 +1,5 @@
 import { empty } from '@coterie/sdk';
-import { connect, type Connection, type DaemonOptions } from '@coterie/sdk/client';
+import { Channel, Connections, type DaemonOptions } from '@coterie/sdk/client';
 import { Program, Programs, SERVICE, SamRequest } from '../client-wire.js';
 import type { Entry } from '../ledger.js';
 
@@ -10,16 +10,23 @@ export type ProgramEntry = Entry;
 
 /** Lists, stops and starts the supervised programs of the local node. */
 export class SamClient implements AsyncDisposable {
-  private constructor(private readonly connection: Connection) {}
+  private constructor(
+    private readonly connections: Connections,
+    private readonly channel: Channel,
+  ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
-  static async connect(options: SamClientOptions = {}): Promise<SamClient> {
-    return new SamClient(await connect({ ...options, service: SERVICE, requests: SamRequest }));
+  static async connect({ signal, ...daemon }: SamClientOptions = {}): Promise<SamClient> {
+    const connections = new Connections(daemon);
+    return new SamClient(
+      connections,
+      await Channel.open(connections, { service: SERVICE, requests: SamRequest }, signal),
+    );
   }
 
   /** Lists the programs of the daemon, those that use this package, and those that use libsam; at most 1000. */
   async list(): Promise<readonly ProgramEntry[]> {
-    const { programs } = await this.connection.call(SamRequest.list, empty, undefined, Programs);
+    const { programs } = await this.channel.ask(SamRequest.list, empty, undefined, Programs);
     return programs;
   }
 
@@ -28,16 +35,16 @@ export class SamClient implements AsyncDisposable {
    * NOT_EXIST for an unknown id, NOT_SUPPORTED if libsam supervises the program, and FAILED_OPERATION if its supervisor died meanwhile.
    */
   async stop(id: string): Promise<void> {
-    await this.connection.call(SamRequest.stop, Program, { id }, empty);
+    await this.channel.call(SamRequest.stop, Program, { id }, empty);
   }
 
   /** Starts a program of the daemon's configuration that does not run. Throws ServiceError with NOT_EXIST for an unknown id. */
   async start(id: string): Promise<void> {
-    await this.connection.call(SamRequest.start, Program, { id }, empty);
+    await this.channel.call(SamRequest.start, Program, { id }, empty);
   }
 
   close(): Promise<void> {
-    return this.connection.close();
+    return this.connections.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,6 +1,7 @@
 import type { Codec } from '../codec/codec.js';
 import { CsError } from '../cs-error.js';
 import { CoterieError } from '../coterie-error.js';
+import { withEffect } from './effect.js';
 import { ERROR_AT, RESPONSE_HEADER } from './frames.js';
 import { type RequestNames, requestName } from './request-name.js';
 import { ServiceError } from './service-error.js';
@@ -9,8 +10,9 @@ import { ServiceError } from './service-error.js';
 export class Call<T> {
   /** Resolves when {@link result} can be called, whether the request has failed or not. */
   readonly ended: Promise<void>;
+  /** True: the caller has its result. */
+  over = false;
   private resolve!: () => void;
-  private over = false;
   private value: T | undefined;
   private failure: (() => Error) | undefined;
 
@@ -37,7 +39,7 @@ export class Call<T> {
     const result = this.answer.decode(view, offset + RESPONSE_HEADER, length - RESPONSE_HEADER);
     if (!result.ok) {
       const what = `the answer to ${this.name}: ${result.reason}`;
-      return this.fail(() => new CoterieError('COTERIE_E_CLIENT_PROTOCOL', what));
+      return this.fail(() => withEffect(new CoterieError('COTERIE_E_CLIENT_PROTOCOL', what), true));
     }
     this.end(result.value, undefined);
   }

@@ -1,7 +1,10 @@
+import { faultOf, invalidValue } from '../codec/check.js';
 import type { Codec } from '../codec/codec.js';
 import { CoterieError } from '../coterie-error.js';
 import type { NodeId } from '../ring.js';
 import { Call } from './call.js';
+import { withEffect } from './effect.js';
+import { Fifo } from './fifo.js';
 import { EventQueue, type EventQueueOwner } from './event-queue.js';
 import type { FrameReader } from './frame-reader.js';
 import { EVENT, ID_AT, KIND_AT, RESPONSE, RESPONSE_HEADER } from './frames.js';
@@ -35,7 +38,7 @@ interface Listener {
 /**
  * A connection to one service of the local daemon. It ends when either side closes it, when the daemon stops, or when
  * the daemon sends something invalid. It does not connect again by itself: {@link closed} reports the end, and
- * `connect` makes a new connection.
+ * `connect` makes a new connection. A `Channel` does that by itself.
  *
  * Answers and events may contain views of memory. They stay valid, and each keeps up to 64 KiB in memory.
  */
@@ -47,7 +50,7 @@ export class Connection implements AsyncDisposable {
 
   private readonly outbox: Outbox;
   /** The first request may be sent already. The others wait for its answer. */
-  private readonly calls: Call<unknown>[] = [];
+  private readonly calls = new Fifo<Call<unknown>>();
   private readonly listeners = new Map<number, readonly Listener[]>();
   /** For each queue of {@link events}: the function that removes its handlers. */
   private readonly queues = new Map<Pick<EventQueue<unknown>, 'end'>, () => void>();
@@ -92,7 +95,9 @@ export class Connection implements AsyncDisposable {
    * Sends a request and waits for its answer. Requests are sent in order, each after the answer to the one before.
    *
    * @throws ServiceError COTERIE_E_CLIENT_REQUEST if the service refuses; `csError` has its answer.
-   * @throws CoterieError COTERIE_E_CLIENT_TOO_BIG, _OVERFLOW, _PROTOCOL (the answer is invalid), _LOST, _CLOSED.
+   * @throws TypeError for a value that `codec` cannot represent.
+   * @throws CoterieError COTERIE_E_CLIENT_TOO_BIG, _OVERFLOW, _PROTOCOL (the answer is invalid), _LOST, _CLOSED. Each
+   * error has `mayHaveTakenEffect`.
    */
   async call<Q, A>(
     id: number,
@@ -102,17 +107,11 @@ export class Connection implements AsyncDisposable {
     { tail, signal }: CallOptions = {},
   ): Promise<A> {
     signal?.throwIfAborted();
-    if (this.over !== undefined) throw copyError(this.over, requestName(id, this.names));
-    const frame = encodeFrame(id, codec, value, tail);
-    this.outbox.check(id, frame.length);
-    const call = new Call(id, frame, answer, this.names);
+    const call = new Call(id, this.frameOf(id, codec, value, tail), answer, this.names);
     this.calls.push(call as Call<unknown>);
     this.sendCall();
-    const abort = () => {
-      // A request that was sent keeps its place, because its answer will still arrive.
-      if (call.frame !== undefined) this.calls.splice(this.calls.indexOf(call as Call<unknown>), 1);
-      call.fail(() => signal?.reason as Error);
-    };
+    // The call keeps its place: if it was sent, its answer will still arrive.
+    const abort = () => call.fail(() => signal?.reason as Error);
     signal?.addEventListener('abort', abort, { once: true });
     try {
       await call.ended;
@@ -127,11 +126,16 @@ export class Connection implements AsyncDisposable {
    * the same turn of the event loop leave together. Returns a promise only if the daemon has yet to read more than 1
    * MiB: wait for it before you send more.
    *
+   * @throws TypeError for a value that `codec` cannot represent.
    * @throws CoterieError COTERIE_E_CLIENT_TOO_BIG, _OVERFLOW (64 MiB are waiting), _LOST, _CLOSED.
    */
   send<Q>(id: number, codec: Codec<Q>, value: Q, tail?: Uint8Array): Promise<void> | undefined {
-    if (this.over !== undefined) throw copyError(this.over, requestName(id, this.names));
-    this.outbox.append(id, codec, value, tail);
+    try {
+      this.admit(id, codec, value);
+      this.outbox.append(id, codec, value, tail);
+    } catch (error) {
+      throw withEffect(error, false);
+    }
     return this.outbox.backedUp ? this.outbox.drained() : undefined;
   }
 
@@ -218,6 +222,23 @@ export class Connection implements AsyncDisposable {
     },
   };
 
+  private admit<Q>(id: number, codec: Codec<Q>, value: Q): void {
+    if (this.over !== undefined) throw copyError(this.over, requestName(id, this.names));
+    const fault = faultOf(codec, value);
+    if (fault !== undefined) throw invalidValue(requestName(id, this.names), fault.toString());
+  }
+
+  private frameOf<Q>(id: number, codec: Codec<Q>, value: Q, tail: Uint8Array | undefined): Uint8Array {
+    try {
+      this.admit(id, codec, value);
+      const frame = encodeFrame(id, codec, value, tail);
+      this.outbox.check(id, frame.length);
+      return frame;
+    } catch (error) {
+      throw withEffect(error, false);
+    }
+  }
+
   private readFrames(): void {
     const { reader } = this;
     while (this.over === undefined && reader.next()) {
@@ -247,16 +268,18 @@ export class Connection implements AsyncDisposable {
   }
 
   private takeResponse(view: DataView, offset: number, length: number): void {
-    const call = this.calls[0];
+    const call = this.calls.first;
     if (call === undefined) return this.abandon('an answer to no request');
     call.settle(view, offset, length);
     this.calls.shift();
     this.sendCall();
   }
 
-  /** Sends the first call, unless it was sent already. */
+  /** Sends the first call, unless it was sent already. Calls that were aborted before their turn are dropped. */
   private sendCall(): void {
-    const call = this.calls[0];
+    const { calls } = this;
+    while (calls.first?.over && calls.first.frame !== undefined) calls.shift();
+    const call = calls.first;
     if (call?.frame !== undefined) {
       this.outbox.appendFrame(call.frame);
       call.frame = undefined;
@@ -290,7 +313,8 @@ export class Connection implements AsyncDisposable {
 
   private finish(reason: CoterieError): void {
     this.over = reason;
-    for (const call of this.calls.splice(0)) call.fail(() => copyError(reason, call.name));
+    for (const call of this.calls.drain())
+      call.fail(() => withEffect(copyError(reason, call.name), call.frame === undefined));
     for (const [queue, unregister] of this.queues) {
       unregister();
       queue.end(this.loss);

@@ -11,6 +11,7 @@ import { leavable } from './leavable.js';
 export class Connections implements AsyncDisposable {
   private readonly open = new Set<Connection>();
   private readonly closing = new AbortController();
+  private connected = false;
 
   /** @param daemon the place of the daemon, or other connections: closing those closes these too */
   constructor(private readonly daemon: Omit<DaemonOptions, 'signal'> | Connections) {}
@@ -18,6 +19,20 @@ export class Connections implements AsyncDisposable {
   /** True: {@link close} was called here or on the connections to which these belong. */
   get closed(): boolean {
     return this.closing.signal.aborted || (this.daemon instanceof Connections && this.daemon.closed);
+  }
+
+  /** Aborts when these connections are {@link closed}. Its reason is a CoterieError COTERIE_E_CLIENT_CLOSED. */
+  get signal(): AbortSignal {
+    const own = this.closing.signal;
+    return this.daemon instanceof Connections ? AbortSignal.any([own, this.daemon.signal]) : own;
+  }
+
+  /** True: the node runs in this process, and says itself what it waits for. So a client that starts waits as long as it does. */
+  get patient(): boolean {
+    const { daemon } = this;
+    return daemon instanceof Connections
+      ? daemon.patient
+      : daemon.open !== undefined && daemon.wait === undefined;
   }
 
   /** @throws CoterieError COTERIE_E_CLIENT_CLOSED, and whatever `connect` throws */
@@ -29,12 +44,14 @@ export class Connections implements AsyncDisposable {
       const connection = await (this.daemon instanceof Connections
         ? this.daemon.connect(service, either)
         : connect({ ...this.daemon, ...service, signal: either }));
+      this.connected = true;
       this.open.add(connection);
       void connection.closed.then(() => this.open.delete(connection));
       if (closing.aborted) await connection.close();
       closing.throwIfAborted();
       return connection;
     } catch (error) {
+      if (!closing.aborted && error !== signal?.reason) await this.endWithMember(error);
       if (!closing.aborted) throw error;
       throw new CoterieError('COTERIE_E_CLIENT_CLOSED', `service ${service.service}: the client was closed`);
     }
@@ -49,12 +66,20 @@ export class Connections implements AsyncDisposable {
   }
 
   async close(): Promise<void> {
-    this.closing.abort();
+    this.closing.abort(new CoterieError('COTERIE_E_CLIENT_CLOSED', 'the client was closed'));
     await Promise.all(Array.from(this.open, (connection) => connection.close()));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** A member that has ended throws an error of its own in `open`. If the program has closed it, its clients are closed too. */
+  private async endWithMember(error: unknown): Promise<void> {
+    const { closed } = this.daemon as { readonly closed?: unknown };
+    if (!this.connected || !(closed instanceof Promise)) return;
+    if (!(error instanceof CoterieError) || error.code.startsWith('COTERIE_E_CLIENT_')) return;
+    if ((await closed) === undefined) await this.close();
   }
 
   private async *follow<E>(steps: AsyncGenerator<E, void>): AsyncGenerator<E, void> {

@@ -1,5 +1,6 @@
 import { CoterieError } from '../coterie-error.js';
 import { copyError } from './copy-error.js';
+import { Fifo } from './fifo.js';
 
 type Step<T> = IteratorResult<T, undefined>;
 
@@ -12,7 +13,7 @@ export interface EventQueueOwner {
 
 /** Events between the connection that receives them and the `for await` that reads them. */
 export class EventQueue<T> implements AsyncIterableIterator<T, undefined> {
-  private readonly events: T[] = [];
+  private readonly events = new Fifo<T>();
   /** Readers that wait for an event. Undefined tells them that none will follow. */
   private readonly waiting: ((step: Step<T> | undefined) => void)[] = [];
   private ended = false;
@@ -59,7 +60,7 @@ export class EventQueue<T> implements AsyncIterableIterator<T, undefined> {
   }
 
   return(): Promise<Step<T>> {
-    this.events.length = 0;
+    this.events.drain();
     this.end(undefined);
     this.reason = undefined;
     this.owner.left(this);

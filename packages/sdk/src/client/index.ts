@@ -1,10 +1,15 @@
+export { encodeValue, invalidValue } from '../codec/check.js';
+export { Channel, type ChannelOptions, type Exchange } from './channel.js';
 export { type ConnectOptions, type DaemonOptions, type ServiceOptions, connect } from './connect.js';
 export { type CallOptions, type Connection, type EventOptions } from './connection.js';
 export { Connections } from './connections.js';
+export { mayHaveTakenEffect, withEffect } from './effect.js';
 export * from './frame-reader.js';
 export * from './frames.js';
 export { leavable } from './leavable.js';
 export { SystemProcesses, type SystemProcessesOptions } from './processes.js';
 export { type RequestNames } from './request-name.js';
-export { ServiceError } from './service-error.js';
+export { isBusy, isLost, retry, type RetryOptions } from './retry.js';
+export { ServiceError, isAnswer, unless } from './service-error.js';
+export { unlessAborted } from './unless-aborted.js';
 export type { StreamSocket } from './stream-socket.js';

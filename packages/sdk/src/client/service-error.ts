@@ -1,4 +1,4 @@
-import { csErrorName } from '../cs-error.js';
+import { CsError, csErrorName } from '../cs-error.js';
 import { CoterieError } from '../coterie-error.js';
 
 const BRAND = Symbol.for('@coterie/sdk/ServiceError@1');
@@ -6,6 +6,8 @@ const BRAND = Symbol.for('@coterie/sdk/ServiceError@1');
 /** The daemon has refused a connection or a request. `csError` is the cs_error_t of its answer. */
 export class ServiceError extends CoterieError {
   readonly [BRAND] = true;
+  /** A service answers TIMEOUT if it does not know the outcome. Any other refusal has changed nothing. */
+  override readonly mayHaveTakenEffect: boolean;
 
   constructor(
     code: 'COTERIE_E_CLIENT_REFUSED' | 'COTERIE_E_CLIENT_REQUEST',
@@ -13,10 +15,26 @@ export class ServiceError extends CoterieError {
     what: string,
   ) {
     super(code, `${what}: ${csErrorName(csError)}`);
+    this.mayHaveTakenEffect = csError === CsError.TIMEOUT;
   }
 
   /** True for a ServiceError of any copy of the SDK. */
   static override [Symbol.hasInstance](value: unknown): boolean {
     return typeof value === 'object' && value !== null && BRAND in value;
+  }
+}
+
+/** Whether the error is an answer of the daemon with one of these codes. */
+export function isAnswer(error: unknown, ...codes: readonly number[]): boolean {
+  return error instanceof ServiceError && codes.includes(error.csError);
+}
+
+/** The result of a request, or `value` if the answer is one of these codes. */
+export async function unless<T, U>(value: U, codes: readonly number[], answer: Promise<T>): Promise<T | U> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (isAnswer(error, ...codes)) return value;
+    throw error;
   }
 }

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { checkBytes, checkText } from './check.js';
 import { type Counted, type Field, Fault, isFault, bytesOf, field } from './field.js';
 
 /** Exactly `length` bytes. The decoded value is a view of the message, not a copy. */
@@ -15,6 +16,7 @@ function fixedBytes(length: number): Field<Uint8Array> {
     least: length,
     extent: 'fixed',
     size: () => length,
+    check: checkBytes,
     encode(value, into, offset) {
       if (value.length !== length) throw new RangeError(`${value.length} bytes instead of ${length}`);
       bytesOf(into).set(value, offset);
@@ -31,6 +33,7 @@ function countedBytes(by: string): Field<Uint8Array> {
     least: 0,
     extent: 'varies',
     size: (value) => value.length,
+    check: checkBytes,
     encode: copy,
     read: (from, at, end, count) =>
       count > end - at ? new Fault(`${count} bytes announced, ${end - at} there`) : view(from, at, count),
@@ -43,6 +46,7 @@ export const rest: Field<Uint8Array> = field({
   least: 0,
   extent: 'rest',
   size: (value) => value.length,
+  check: checkBytes,
   encode: copy,
   read: (from, at, end) => view(from, at, end - at),
 });
@@ -61,6 +65,7 @@ export function boundedBytes(length: Field<number>, capacity: number): Field<Uin
     least: width,
     extent: 'fixed',
     size: () => width,
+    check: checkBytes,
     encode(value, into, offset) {
       if (value.length > capacity) throw new RangeError(`${value.length} bytes, ${capacity} are the most`);
       const start = length.encode(value.length, into, offset);
@@ -86,6 +91,7 @@ export function boundedString(length: Field<number>, capacity: number): Field<st
     least: inner.least,
     extent: 'fixed',
     size: () => inner.least,
+    check: checkText,
     encode: (value, into, offset) => inner.encode(Buffer.from(value), into, offset),
     read(from, at, end) {
       const value = inner.read(from, at, end, Infinity);
@@ -101,6 +107,7 @@ export function cstring(capacity: number): Field<string> {
     least: capacity,
     extent: 'fixed',
     size: () => capacity,
+    check: checkText,
     encode(value, into, offset) {
       const text = Buffer.from(value);
       if (text.length >= capacity || text.includes(0)) {

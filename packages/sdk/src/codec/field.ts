@@ -51,6 +51,8 @@ export interface Field<T> extends Codec<T> {
    * `count` is the value of the field {@link by}.
    */
   read(from: DataView, at: number, end: number, count: number): T | Fault;
+  /** Why `value` would not be read back as it is. Undefined: it would, or `encode` throws for it. The clients check all that a program writes. */
+  check?(value: unknown): Fault | undefined;
 }
 
 /** A field whose number of items is in the earlier field `By`. The decoded value does not show that field. */

@@ -1,3 +1,4 @@
+import { checkItems } from './check.js';
 import { type Counted, type Field, Fault, isFault, bytesOf, field, roundUp, within } from './field.js';
 
 /** An array with room for `capacity` items. Encoding fills unused ones with zeros; decoding returns all of them. */
@@ -17,6 +18,7 @@ export function array<T>(item: Field<T>, capacity: number, by?: string): Field<r
     least: width,
     extent: 'fixed',
     size: () => width,
+    check: (values) => checkItems(item, values),
     encode(values, into, offset) {
       if (values.length > capacity) throw new RangeError(`${values.length} items, ${capacity} are the most`);
       const end = encodeItems(item, values, into, offset);
@@ -49,6 +51,7 @@ export function list<T>(item: Field<T>, by?: string): Field<readonly T[]> {
       for (const value of values) sum += stride(item, value);
       return sum;
     },
+    check: (values) => checkItems(item, values),
     encode: (values, into, offset) => encodeItems(item, values, into, offset),
     read: (from, at, end, count) => readItems(item, from, at, end, by === undefined ? undefined : count),
   });

@@ -1,3 +1,4 @@
+import { expected, faultOf } from './check.js';
 import type { Decoded } from './codec.js';
 import { compile, type Compiled } from './compile.js';
 import { encodeCount, validCount } from './count.js';
@@ -48,6 +49,8 @@ class Struct<T> implements Field<T> {
   readonly least: number;
   readonly extent: 'fixed' | 'varies' | 'rest';
   private readonly layout: Layout;
+  /** The fields that a value has. */
+  private readonly shown: readonly Placed[];
   private uses = 0;
   private compiled: Compiled<T> | undefined;
 
@@ -56,6 +59,7 @@ class Struct<T> implements Field<T> {
     this.align = this.layout.align;
     this.least = this.layout.start;
     this.extent = this.layout.extent;
+    this.shown = [...this.layout.fixed, ...this.layout.varying].filter(({ shown }) => shown);
   }
 
   size(value: T): number {
@@ -66,6 +70,15 @@ class Struct<T> implements Field<T> {
       at = layout.aligned(at, field) + field.size((value as Record<string, unknown>)[name]);
     }
     return at + layout.slack;
+  }
+
+  check(value: unknown): Fault | undefined {
+    for (const { name, field } of this.shown) {
+      if (typeof value !== 'object' || value === null) return expected('an object', value);
+      const fault = faultOf(field, (value as Record<string, unknown>)[name]);
+      if (fault !== undefined) return within(fault, name);
+    }
+    return undefined;
   }
 
   encode(value: T, into: DataView, offset: number): number {

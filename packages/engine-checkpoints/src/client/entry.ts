@@ -1,0 +1,69 @@
+import { CoterieError, type Codec } from '@coterie/sdk';
+import { NEVER } from '../wire.js';
+import type { Found } from './reading.js';
+
+export interface Entry<T> {
+  readonly value: T;
+  /** Another number after each change of the entry, higher than all before. */
+  readonly version: number;
+  /** When it was written, by the clock of the node that has written it. */
+  readonly updated: Date;
+  /** When it ends. Undefined: it stays. */
+  readonly expires: Date | undefined;
+  /** Present if the entry was read without quorum: another part of the cluster may have changed it. */
+  readonly stale?: true;
+}
+
+/** The codec of this program cannot decode an entry. `set` and `delete` still work on it. */
+export class UnreadableEntry extends CoterieError {
+  /** @param bytes the value as it is stored */
+  constructor(
+    readonly table: string,
+    readonly key: string,
+    readonly version: number,
+    readonly bytes: Uint8Array,
+    reason: string,
+  ) {
+    super('COTERIE_E_CLIENT_PROTOCOL', `${table}: the value of ${JSON.stringify(key)}: ${reason}`);
+  }
+}
+
+/** Decodes the entries of a table. */
+export class Decoder<T> {
+  private warned = false;
+
+  constructor(
+    private readonly table: string,
+    readonly codec: Codec<T>,
+    private readonly onUnreadable: ((error: UnreadableEntry) => void) | undefined,
+  ) {}
+
+  decode(
+    key: string,
+    { version, updated, expires, data }: Found,
+    stale: boolean,
+  ): Entry<T> | UnreadableEntry {
+    const decoded = this.codec.decode(new DataView(data.buffer, data.byteOffset), 0, data.length);
+    if (!decoded.ok) return new UnreadableEntry(this.table, key, version, data, decoded.reason);
+    return {
+      value: decoded.value,
+      version,
+      updated: new Date(updated),
+      expires: expires === NEVER ? undefined : new Date(expires),
+      ...(stale && { stale }),
+    };
+  }
+
+  /** For loops, which go on after an unreadable entry. Undefined: this one is, and it was reported. */
+  decodeOrReport(key: string, found: Found, stale: boolean): Entry<T> | undefined {
+    const entry = this.decode(key, found, stale);
+    if (!(entry instanceof UnreadableEntry)) return entry;
+    if (this.onUnreadable !== undefined) this.onUnreadable(entry);
+    else if (!this.warned)
+      process.emitWarning(`${entry.message}. Loops skip such entries: see the option onUnreadable.`, {
+        code: entry.code,
+      });
+    this.warned = true;
+    return undefined;
+  }
+}

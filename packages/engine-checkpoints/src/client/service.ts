@@ -1,3 +1,0 @@
-import { CheckpointsRequest, SERVICE } from '../wire.js';
-
-export const CHECKPOINTS = { service: SERVICE, requests: CheckpointsRequest };

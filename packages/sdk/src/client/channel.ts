@@ -1,0 +1,172 @@
+import type { Codec } from '../codec/codec.js';
+import { CoterieError } from '../coterie-error.js';
+import type { NodeId } from '../ring.js';
+import type { ServiceOptions } from './connect.js';
+import type { CallOptions, Connection } from './connection.js';
+import type { Connections } from './connections.js';
+import { mayHaveTakenEffect, withEffect } from './effect.js';
+import { isLost, retry } from './retry.js';
+import { unlessAborted } from './unless-aborted.js';
+
+/** A request that loses so many connections is probably the cause. */
+const MOST_ATTEMPTS = 10;
+/** Milliseconds after a loss in which a broken handshake is repeated: the daemon may be about to end. */
+const ENDING = 1000;
+
+export interface ChannelOptions<S> extends ServiceOptions {
+  /** Sets up each new connection, before any request uses it. Requests get what it returns. */
+  readonly prepare?: (connection: Connection) => S | Promise<S>;
+  /** Milliseconds after the loss of a connection in which requests wait for a daemon that is gone. Default 0. */
+  readonly grace?: number;
+  /** As in `DaemonOptions`, for each later connection. The `wait` of the `Connections` holds for the first one only. */
+  readonly wait?: number | undefined;
+}
+
+/** Requests on one connection. `state` is what {@link ChannelOptions.prepare} has returned for it. */
+export type Exchange<S, T> = (connection: Connection, state: S) => Promise<T>;
+
+interface Prepared<S> {
+  readonly connection: Connection;
+  readonly state: S;
+}
+
+/**
+ * A connection to a service that is opened again after a loss, as soon as a request needs it. If the daemon is gone, the request
+ * fails with COTERIE_E_CLIENT_LOST, and the next one tries again. The channel ends when its `Connections` are closed.
+ */
+export class Channel<S = undefined> {
+  private current: Prepared<S> | undefined;
+  private opening: Promise<Prepared<S>> | undefined;
+  private latest!: Connection;
+  private lostAt = 0;
+
+  private constructor(
+    private readonly connections: Connections,
+    private readonly options: ChannelOptions<S>,
+  ) {}
+
+  /** Opens the first connection. @throws CoterieError COTERIE_E_CLIENT_*, as `connect` */
+  static async open<S = undefined>(
+    connections: Connections,
+    options: ChannelOptions<S>,
+    signal?: AbortSignal,
+  ): Promise<Channel<S>> {
+    const channel = new Channel(connections, options);
+    const { service, requests } = options;
+    const patience = connections.patient ? Infinity : 0;
+    await retry(() => channel.connect({ service, ...(requests && { requests }) }, signal), {
+      patience,
+      signal,
+    });
+    return channel;
+  }
+
+  /** The node of the daemon. */
+  get nodeId(): NodeId {
+    return this.latest.nodeId;
+  }
+
+  /** The latest connection, which may have ended. */
+  get connection(): Connection {
+    return this.latest;
+  }
+
+  /** That of the present connection. Undefined: there is none. */
+  get state(): S | undefined {
+    return this.current?.state;
+  }
+
+  /**
+   * Runs requests that change something. They are repeated on the next connection only if the lost one has certainly not carried
+   * them out. Otherwise the error is thrown, and `mayHaveTakenEffect` is true for it.
+   */
+  write<T>(exchange: Exchange<S, T>, signal?: AbortSignal): Promise<T> {
+    return this.run(exchange, signal, false);
+  }
+
+  /** Runs requests that can be repeated: those that read, and those whose effect ends with their connection. */
+  read<T>(exchange: Exchange<S, T>, signal?: AbortSignal): Promise<T> {
+    return this.run(exchange, signal, true);
+  }
+
+  /** `Connection.call` as a {@link write}. */
+  call<Q, A>(id: number, codec: Codec<Q>, value: Q, answer: Codec<A>, options?: CallOptions): Promise<A> {
+    return this.write((connection) => connection.call(id, codec, value, answer, options), options?.signal);
+  }
+
+  /** `Connection.call` as a {@link read}. */
+  ask<Q, A>(id: number, codec: Codec<Q>, value: Q, answer: Codec<A>, options?: CallOptions): Promise<A> {
+    return this.read((connection) => connection.call(id, codec, value, answer, options), options?.signal);
+  }
+
+  /** A connection, for requests that belong together. They fail if it is lost. */
+  connected(signal?: AbortSignal): Promise<Connection> {
+    return this.read((connection) => Promise.resolve(connection), signal);
+  }
+
+  private async run<T>(
+    exchange: Exchange<S, T>,
+    signal: AbortSignal | undefined,
+    repeatable: boolean,
+  ): Promise<T> {
+    for (let attempt = 1; ; attempt++) {
+      // Without an `await` here, requests reach the connection in the order of the calls.
+      const { connection, state } = this.current ?? (await unlessAborted(this.reconnect(), signal));
+      try {
+        return await exchange(connection, state);
+      } catch (error) {
+        if (!isLost(error) || error === signal?.reason) throw error;
+        if (repeatable) withEffect(error, false);
+        if (mayHaveTakenEffect(error) || attempt === MOST_ATTEMPTS) throw error;
+        await connection.closed;
+      }
+    }
+  }
+
+  /** All requests that wait share one attempt. */
+  private reconnect(): Promise<Prepared<S>> {
+    if (this.opening === undefined) {
+      const forget = (): void => void (this.opening = undefined);
+      this.opening = this.connectAgain();
+      this.opening.then(forget, forget);
+    }
+    return this.opening;
+  }
+
+  private async connectAgain(): Promise<Prepared<S>> {
+    const { service, requests, wait, grace = 0 } = this.options;
+    const again = { service, ...(requests && { requests }), wait };
+    const when = (error: unknown): boolean => {
+      if (!isLost(error)) return false;
+      const limit = error.code === 'COTERIE_E_CLIENT_LOST' ? Math.max(grace, ENDING) : grace;
+      return performance.now() < this.lostAt + limit;
+    };
+    try {
+      return await retry(() => this.connect(again), {
+        when,
+        patience: Infinity,
+        signal: this.connections.signal,
+      });
+    } catch (error) {
+      if (!isLost(error)) throw withEffect(error, false);
+      const what = `the connection was lost, and there is no new one: ${error.message}`;
+      throw withEffect(new CoterieError('COTERIE_E_CLIENT_LOST', what, { cause: error }), false);
+    }
+  }
+
+  private async connect(service: ServiceOptions, signal?: AbortSignal): Promise<Prepared<S>> {
+    const connection = await this.connections.connect(service, signal);
+    try {
+      const state = (await this.options.prepare?.(connection)) as S;
+      this.latest = connection;
+      void connection.closed.then(() => {
+        this.current = undefined;
+        this.lostAt = performance.now();
+      });
+      return (this.current = { connection, state });
+    } catch (error) {
+      await connection.close();
+      throw error;
+    }
+  }
+}

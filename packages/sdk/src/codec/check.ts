@@ -1,0 +1,56 @@
+import { isUint8Array } from 'node:util/types';
+import type { Codec } from './codec.js';
+import { type Field, Fault, within } from './field.js';
+
+/**
+ * Encodes a value, unless it would not be read back as it was written, such as -1 for a `u32`, or JSON that violates its schema.
+ * `Codec.encode` alone does not check that.
+ *
+ * @param what names the value in the message
+ * @throws TypeError for such a value, and what the codec throws
+ */
+export function encodeValue<T>(codec: Codec<T>, value: T, what: string): Uint8Array {
+  const fault = faultOf(codec, value);
+  if (fault !== undefined) throw invalidValue(what, fault.toString());
+  const bytes = new Uint8Array(codec.size(value));
+  const view = new DataView(bytes.buffer);
+  codec.encode(value, view, 0);
+  if ((codec as Field<T>).check !== undefined) return bytes;
+  // A codec of the program can only be asked whether it reads what it has written.
+  const decoded = codec.decode(view, 0, bytes.length);
+  if (!decoded.ok) throw invalidValue(what, decoded.reason);
+  return bytes;
+}
+
+/** The error for a value or an option that a client refuses before it sends anything. */
+export function invalidValue(what: string, reason: string): TypeError {
+  return Object.assign(new TypeError(`${what}: ${reason}`), { mayHaveTakenEffect: false });
+}
+
+export function faultOf<T>(codec: Codec<T>, value: unknown): Fault | undefined {
+  return (codec as Field<T>).check?.(value);
+}
+
+export function expected(what: string, value: unknown): Fault {
+  const printable =
+    typeof value === 'number' || typeof value === 'bigint' || value === undefined || value === null;
+  return new Fault(`expected ${what}, got ${printable ? String(value) : `a value of type ${typeof value}`}`);
+}
+
+export function checkBytes(value: unknown): Fault | undefined {
+  return isUint8Array(value) ? undefined : expected('a Uint8Array', value);
+}
+
+export function checkText(value: unknown): Fault | undefined {
+  return typeof value === 'string' ? undefined : expected('a string', value);
+}
+
+export function checkItems<T>(item: Codec<T>, values: unknown): Fault | undefined {
+  if (!Array.isArray(values) && !ArrayBuffer.isView(values)) return expected('an array', values);
+  const items = values as ArrayLike<unknown>;
+  for (let i = 0; i < items.length; i++) {
+    const fault = faultOf(item, items[i]);
+    if (fault !== undefined) return within(fault, `[${i}]`);
+  }
+  return undefined;
+}
