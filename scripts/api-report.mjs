@@ -94,7 +94,8 @@ function follow(checker, declaration, directory, shown, reached) {
       const found = checker.getSymbolAtLocation(node);
       const symbol = found && resolved(checker, found);
       const first = symbol?.declarations?.[0];
-      const topLevel = first !== undefined && ts.isSourceFile(statementOf(first).parent);
+      // The symbol of `import * as name` is declared by a source file, which has no parent.
+      const topLevel = first?.parent !== undefined && ts.isSourceFile(statementOf(first).parent);
       if (topLevel && isNamed(first) && inside(directory, first) && !shown.has(symbol)) {
         shown.add(symbol);
         reached.push(symbol);

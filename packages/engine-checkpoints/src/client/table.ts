@@ -50,7 +50,7 @@ export interface WriteOptions extends ChangeOptions {
 export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, AsyncDisposable {
   readonly name: string;
 
-  /** Use `CheckpointsClient.open` instead. */
+  /** @internal Use `CheckpointsClient.open` instead. */
   constructor(
     private readonly connections: Connections,
     private readonly handle: Handle,
