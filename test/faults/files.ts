@@ -3,6 +3,8 @@ import type { Hosts, Wiring } from '../interop/hosts.js';
 /** How a cluster differs from what pcs sets up: three nodes by host name, knet, encrypted, default timeouts. */
 export interface Setup {
   readonly nodes?: number;
+  /** Nodes that run corosync beside the daemon under test. */
+  readonly corosyncOn?: readonly number[];
   readonly transport?: 'knet' | 'udpu' | 'udp';
   readonly wiring?: Wiring;
   /** The nodelist has addresses instead of host names. */

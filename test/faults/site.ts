@@ -40,7 +40,7 @@ export class Site {
       machine.write('/etc/resolv.conf', 'nameserver 127.0.0.1\n');
       machine.write('/etc/corosync/authkey', key, 0o400);
       machine.write(CONF, confFile(setup, hosts, ids));
-      nodes.push(new Node(id, kind, machine, `${scratch}.log`));
+      nodes.push(new Node(id, setup.corosyncOn?.includes(id) ? 'corosync' : kind, machine, `${scratch}.log`));
     }
     return new Site(kind, setup, hosts, nodes, folder);
   }

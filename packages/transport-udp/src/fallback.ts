@@ -1,6 +1,6 @@
 import type { Clock, Logger, NodeId } from '@coterie/sdk';
 import { Complaints } from '@coterie/sdk/transport';
-import { hasType, Message, PacketType, readU32, Token } from './totem-packet.js';
+import { hasType, Message, PacketType, readU32, Request, Token } from './totem-packet.js';
 
 /** How packets are sent. Each mode is slower than the one before, and survives one more kind of fault. */
 export const Mode = { segmented: 0, single: 1, fragments: 2 } as const;
@@ -24,6 +24,7 @@ interface Missing {
   readonly failedBefore: number;
   readonly arrivedBefore: number;
   tries: number;
+  /** The last visit of the token at which it was requested. */
   lastVisit: number;
   lastMode: Mode;
   /** Whether nearly all retransmissions have failed during its first tries. */
@@ -45,10 +46,11 @@ export class Fallback {
   private failed = 0;
   private arrived = 0;
   private visits = 0;
+  /** The highest sequence number that this node has sent in this ring. */
+  private highest: number | undefined;
   /** The fields of the token that left last. */
   private representative = 0;
   private ringSequence = 0;
-  private seq = 0;
   private aruNode: NodeId = 0;
   private readonly complaints: Complaints;
 
@@ -66,7 +68,8 @@ export class Fallback {
   broadcast(bytes: Uint8Array, offset: number, length: number): void {
     if (length < Message.size || !hasType(bytes, offset, PacketType.message)) return;
     const seq = readU32(bytes, offset + Message.seq);
-    if (this.visits > 0 && ((seq - this.seq) | 0) <= 0) this.retransmitted(seq, length);
+    if (this.highest === undefined || ((seq - this.highest) | 0) > 0) this.highest = seq;
+    else this.retransmitted(seq, length);
   }
 
   /** Call it with each packet for one member. */
@@ -74,12 +77,18 @@ export class Fallback {
     if (length < Token.size || !hasType(bytes, offset, PacketType.token)) return;
     const representative = readU32(bytes, offset + Token.representative);
     const ringSequence = readU32(bytes, offset + Token.ringSequence);
-    if (representative !== this.representative || ringSequence !== this.ringSequence) this.missing.clear();
+    if (representative !== this.representative || ringSequence !== this.ringSequence) {
+      this.missing.clear();
+      this.highest = undefined;
+    }
     this.representative = representative;
     this.ringSequence = ringSequence;
-    this.seq = readU32(bytes, offset + Token.seq);
     this.aruNode = readU32(bytes, offset + Token.aruNode);
     this.visits++;
+    for (let at = Token.size; at + Request.size <= length; at += Request.size) {
+      const message = this.missing.get(readU32(bytes, offset + at + Request.seq));
+      if (message) message.lastVisit = this.visits;
+    }
     if (this.missing.size > 0 || this.mode !== Mode.segmented) this.review();
   }
 

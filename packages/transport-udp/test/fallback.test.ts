@@ -8,6 +8,8 @@ class Sender {
   readonly fallback: Fallback;
   now = 0;
   ring = 4;
+  /** The retransmissions that flow control allows at a visit. */
+  allowed = Infinity;
   lacking: number[] = [];
   /** Just before the sequence numbers wrap around. */
   private seq = 0xffff_fff0;
@@ -22,20 +24,25 @@ class Sender {
     this.visit(0);
   }
 
-  /** Handles the token: retransmits, sends new messages, and passes it on. */
+  /** Handles the token: retransmits, passes it on, and sends new messages behind it. */
   visit(count: number): void {
-    const sent = [...this.lacking, ...Array.from({ length: count }, () => (this.seq = (this.seq + 1) >>> 0))];
-    for (const seq of sent) {
-      const message = packet(1, this.length);
-      message.writeUInt32LE(seq, 17);
-      this.fallback.broadcast(message, 0, message.length);
-    }
-    const token = packet(0, 57);
+    const again = this.lacking.splice(0, this.allowed);
+    const fresh = Array.from({ length: count }, () => (this.seq = (this.seq + 1) >>> 0));
+    for (const seq of again) this.send(seq);
+    const token = packet(0, 57 + 16 * this.lacking.length);
+    for (const [i, seq] of this.lacking.entries()) token.writeUInt32LE(seq, 57 + 16 * i + 12);
     token.writeUInt32LE(this.seq, 13);
     token.writeUInt32LE(3, 25);
     token.writeUInt32LE(this.ring, 33);
     this.fallback.unicast(token, 0, token.length);
-    this.lacking = sent.filter(() => !this.arrives(this.fallback.mode));
+    for (const seq of fresh) this.send(seq);
+    this.lacking.push(...[...again, ...fresh].filter(() => !this.arrives(this.fallback.mode)));
+  }
+
+  private send(seq: number): void {
+    const message = packet(1, this.length);
+    message.writeUInt32LE(seq, 17);
+    this.fallback.broadcast(message, 0, message.length);
   }
 
   idle(visits: number): void {
@@ -71,6 +78,21 @@ describe('the fallback of udp and udpu', () => {
     assert.equal(sender.deliver(), 12);
     assert.match(sender.logged.join('\n'), /^Packets of 1455 bytes do not reach node 3.* MTU .*$/);
     assert.equal(sender.deliver(), 1);
+  });
+
+  it('notices a fault that begins under load', () => {
+    const sender = new Sender(() => true);
+    for (let i = 0; i < 10; i++) sender.visit(100);
+    sender.arrives = (mode) => mode !== Mode.segmented;
+    assert.equal(sender.deliver(), 10);
+    assert.equal(sender.logged.length, 1);
+  });
+
+  it('notices a fault if flow control allows few retransmissions', () => {
+    const sender = new Sender((mode) => mode !== Mode.segmented);
+    sender.allowed = 3;
+    assert.ok(sender.deliver() < 70);
+    assert.equal(sender.logged.length, 1);
   });
 
   it('tries segmented sends again after a minute', () => {

@@ -22,7 +22,7 @@ const knet: Record<string, SectionSchema> = {
   ),
   knet_mtu: whole(
     'uint32',
-    'Largest packet that knet sends, in bytes with the IP header. 0: knet finds the largest size of each link. Default 0.',
+    'Largest packet that knet sends, in bytes with the IP header; smaller while a link carries less. 0: knet finds the largest size of each link. Default 0.',
   ),
   knet_pmtud_interval: whole(
     'uint32',
