@@ -36,6 +36,8 @@ export interface ExecutivePorts {
   readonly timers: Timers;
   readonly random: Random;
   readonly storage: Storage;
+  /** True: `storage` ends with the process. */
+  readonly volatile?: boolean | undefined;
   /** Undefined: this daemon cannot start programs, and refuses an engine that needs to. */
   readonly processes?: Processes | undefined;
   /** Undefined: programs cannot share memory with an engine. */

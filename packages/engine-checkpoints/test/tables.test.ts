@@ -141,7 +141,7 @@ describe('tables', () => {
   });
 
   it('can be opened by a program that came before its node met the others', async () => {
-    const c = cluster({ nodes: 3, plugins: [plugin] });
+    const c = cluster({ nodes: 3, plugins: [plugin], config: { quorum: { founding_timeout: 100 } } });
     c.partition([1], [2, 3]);
     c.start();
     await settled(c);

@@ -43,6 +43,8 @@ export interface Rules {
   readonly waitForAll: boolean;
   readonly tieBreaker: TieBreaker;
   readonly device: DeviceRules | undefined;
+  /** Whether these rules ask for a plain majority of the listed nodes. */
+  readonly byMajority?: boolean;
   /** Whether a device can register. It cannot while the configuration has a conflict with it. */
   readonly deviceAllowed: boolean;
   /** Warnings about options that were turned off because they do not work here. */
@@ -160,6 +162,11 @@ export function readRules(
     waitForAll,
     tieBreaker,
     device,
+    byMajority:
+      nodelist &&
+      !(twoNode || device || tieBreaker !== 'none' || fixed.lastManStanding || fixed.allowDownscale) &&
+      (configured === 0 || configured >= sum) &&
+      settings.nodeVotes.every((votes) => votes <= 1),
     deviceAllowed: conflicts.length === 0,
     warnings,
   };

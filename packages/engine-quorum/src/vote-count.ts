@@ -16,12 +16,14 @@ export function countVotes(votes: Votes): VoteCount {
   const { self, nodes, quorum } = votes;
   const { totalVotes, highestExpected } = votes.tally();
   const members = [...nodes].filter(({ state }) => state === NodeState.member);
+  const device = (self.flags & NodeFlag.deviceRegistered) !== 0 ? nodes.device.votes : undefined;
   return {
     expected: self.expectedVotes,
     highestExpected,
     total: totalVotes,
     needed: quorum,
     members: new Map(members.map(({ nodeId, votes }) => [nodeId, votes])),
-    device: (self.flags & NodeFlag.deviceRegistered) !== 0 ? nodes.device.votes : undefined,
+    device,
+    byMajority: votes.rules.byMajority === true && !device && members.every((node) => node.votes <= 1),
   };
 }

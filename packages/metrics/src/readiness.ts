@@ -7,6 +7,11 @@ export function readiness(observations: Observations, needsQuorum: boolean): Htt
   if (ringStall !== undefined) return notReady(`the ring makes no progress: ${ringStall.reason}`);
   if (!synchronised) return notReady('the members do not agree yet');
   if (needsQuorum && !quorate) return notReady('this part of the cluster has no quorum');
+  // Without quorum no state is writable, which only `?quorate` asks for.
+  const waiting = observations.engines.find(
+    (engine) => engine.waiting && (quorate || !engine.serving),
+  )?.waiting;
+  if (waiting !== undefined) return notReady(waiting);
   return plain(200, 'ready');
 }
 

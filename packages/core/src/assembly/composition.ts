@@ -1,7 +1,8 @@
-import { engineIdentity, PeerCredentials, type FrontEnd, type Transport } from '@coterie/sdk';
+import { engineIdentity, PeerCredentials, Votes, type FrontEnd, type Transport } from '@coterie/sdk';
 import type { Configuration } from '../config/configuration.js';
 import type { EngineOutbox } from '../engines/engine-outbox.js';
 import type { RunningEngine } from '../engines/running-engine.js';
+import { StateKeys } from '../observe/state-keys.js';
 import { EngineHost } from './engine-host.js';
 import type { Offer } from './offer.js';
 import type { OpenPlugins } from './open-plugins.js';
@@ -30,18 +31,21 @@ export interface Composition {
 /** Constructs the engines and front-ends of all plugins. @throws CoterieError COTERIE_E_INJECT_* */
 export function compose({ all, containers, nodelist, transport }: OpenPlugins, offer: Offer): Composition {
   containers.add(servicePorts(transport, offer.clientRouter, offer.observations));
+  const stateKeys = new StateKeys(offer.database, offer.state);
+  const forEngines = { ...offer, nodelist, stateKeys, votes: () => containers.provided(Votes) };
   const hosts = new Map<RunningEngine, EngineHost>();
   const frontEnds: FrontEnd[] = [];
   for (const { plugin, container } of all) {
     for (const type of plugin.plugin.engines) {
       const { services } = plugin.manifest;
       const range = services.find(({ number }) => number === engineIdentity(type)?.service)?.wire;
-      const host = new EngineHost(type, container, offer, range);
+      const host = new EngineHost(type, container, forEngines, range);
       const running = host.open();
       if (running !== undefined) hosts.set(running, host);
     }
     for (const type of plugin.plugin.frontEnds) frontEnds.push(container.construct(type, new Map()));
   }
+  stateKeys.watch([...hosts.keys()]);
   return {
     engines: [...hosts.keys()],
     transport,

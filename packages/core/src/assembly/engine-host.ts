@@ -9,7 +9,7 @@ import {
   type EngineOptions,
   type Injectable,
 } from '@coterie/sdk';
-import type { Offer } from './offer.js';
+import type { EngineOffer } from './offer.js';
 import type { PluginContainer } from '../plugins/container.js';
 import { EngineCluster } from '../engines/engine-cluster.js';
 import { EngineTimers } from '../engines/engine-timers.js';
@@ -35,7 +35,7 @@ export class EngineHost {
   constructor(
     private readonly type: Injectable<Engine>,
     private readonly container: PluginContainer,
-    private readonly offer: Offer,
+    private readonly offer: EngineOffer,
     private readonly range: WireRange | undefined,
   ) {
     const identity = engineIdentity(type);
@@ -105,7 +105,8 @@ export class EngineHost {
       offer,
       incomplete: (is) => this.incomplete(is),
     });
-    this.followers = followers;
+    const shown = () => offer.stateKeys.update();
+    this.followers = [...followers, { viewChanged: shown, synchronised: shown }];
     this.endPorts = () => {
       cluster.end();
       timers.end();
@@ -131,6 +132,7 @@ export class EngineHost {
     const { running, identity, guard, offer } = this;
     if (running === undefined) return;
     describeParticipation(offer.database, identity, running.participation);
+    offer.stateKeys.update();
     if (is) {
       offer.clientRouter.closeServed(identity.service, `${identity.name} gets the state of other members`);
       return;

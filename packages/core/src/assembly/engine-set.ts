@@ -50,8 +50,18 @@ export class EngineSet {
     }
   }
 
-  /** Lets the engines end the work that needs the ring. Undefined: no engine has such work. */
+  /** Lets the engines end the work that needs the ring, and then hand over their state. Undefined: there is nothing to wait for. */
   quiesce(): Promise<unknown> | undefined {
+    return this.endWork()?.then(() => this.handOver()) ?? this.handOver();
+  }
+
+  private handOver(): Promise<unknown> | undefined {
+    const followers = this.working.flatMap((running) => running.followers);
+    const waiting = followers.flatMap((follower) => follower.handOver?.() ?? []);
+    return waiting.length > 0 ? Promise.all(waiting) : undefined;
+  }
+
+  private endWork(): Promise<unknown> | undefined {
     const busy = this.working.filter(({ engine }) => engine.quiesce !== undefined);
     if (busy.length === 0) return undefined;
     const quiet = busy.map(({ identity, engine, guard }) => {

@@ -1,4 +1,4 @@
-import type { Cluster, Database } from '@coterie/sdk';
+import type { Cluster, Database, Nodelist, Votes } from '@coterie/sdk';
 import type { Totem } from '@coterie/totem';
 import type { Configuration } from '../config/configuration.js';
 import type { ClusterState } from '../engines/cluster-state.js';
@@ -7,6 +7,7 @@ import type { RunningEngine } from '../engines/running-engine.js';
 import type { ExecutivePorts } from '../executive-ports.js';
 import type { CounterRegistry } from '../observe/counters.js';
 import type { NodeObservations } from '../observe/observations.js';
+import type { StateKeys } from '../observe/state-keys.js';
 import type { LocalClientRouter } from '../routing/client-router.js';
 import type { EngineRouter } from '../routing/engine-router.js';
 import type { StableMessages } from '../sync/stable-messages.js';
@@ -31,4 +32,12 @@ export interface Offer extends PluginOffer {
   readonly shutdown: Cluster['shutdown'];
   /** An engine threw in `where`, in code that runs on the other members too. */
   suspect(running: RunningEngine, where: string): void;
+}
+
+/** What engines are built from. */
+export interface EngineOffer extends Offer {
+  readonly nodelist: Nodelist;
+  readonly stateKeys: StateKeys;
+  /** Undefined: no plugin counts votes. */
+  votes(): Votes | undefined;
 }

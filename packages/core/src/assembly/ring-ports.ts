@@ -9,6 +9,7 @@ import {
 } from '@coterie/sdk';
 import { EngineAgreement } from '../engines/engine-agreement.js';
 import type { EngineCluster } from '../engines/engine-cluster.js';
+import { EngineCustody } from '../engines/engine-custody.js';
 import { EngineOutbox } from '../engines/engine-outbox.js';
 import { EngineSafeDelivery } from '../engines/engine-safe-delivery.js';
 import { EngineSessions } from '../engines/engine-sessions.js';
@@ -19,7 +20,7 @@ import type { Participation } from '../engines/participation.js';
 import type { RingFollower } from '../engines/ring-follower.js';
 import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
 import type { Ports } from '../plugins/container.js';
-import type { Offer } from './offer.js';
+import type { EngineOffer } from './offer.js';
 
 /** One instance of an engine, as far as it exists before its construction. */
 export interface Instance {
@@ -28,7 +29,7 @@ export interface Instance {
   readonly participation: Participation;
   readonly guard: Guard;
   readonly timers: Timers;
-  readonly offer: Offer;
+  readonly offer: EngineOffer;
   /** The engine gets its state later than the others, or has it now. */
   incomplete(is: boolean): void;
 }
@@ -48,9 +49,45 @@ export function ringPorts(instance: Instance): { ports: Ports; followers: readon
   const time = new EngineTime(cluster, outbox, guard, offer.clock, timers);
   ports.set(Sessions, sessions);
   ports.set(AgreedTime, time);
-  const followers: readonly RingFollower[] = [outbox, stability, sessions, time];
+  const custody = custodyOf(instance, stability);
+  const followers: readonly RingFollower[] = [
+    outbox,
+    stability,
+    sessions,
+    time,
+    ...(custody ? [custody] : []),
+  ];
   const deliver = offer.engineRouter.deliverKept.bind(offer.engineRouter);
   const { incomplete } = instance;
-  cluster.agreement = new EngineAgreement({ participation, timers, followers, time, deliver, incomplete });
+  cluster.agreement = new EngineAgreement({
+    participation,
+    timers,
+    followers,
+    time,
+    custody,
+    deliver,
+    incomplete,
+  });
   return { ports, followers };
+}
+
+/** Undefined without a quorum provider: every ring accepts writes then. */
+function custodyOf(instance: Instance, stability: EngineStability): EngineCustody | undefined {
+  const { identity, cluster, participation, guard, timers, offer } = instance;
+  const { database, stateKeys, clientRouter } = offer;
+  if (database.get('quorum.provider') === undefined) return undefined;
+  return new EngineCustody({
+    ...offer,
+    ...{ name: identity.name, participation, guard, timers, keys: stateKeys },
+    setting: (name) => {
+      const found = Number(database.get(`quorum.${name}`)?.value);
+      return Number.isFinite(found) ? found : undefined;
+    },
+    judged: () => {
+      cluster.judged((call) => guard.runLocal('a listener of quorum', call, undefined));
+      stability.judged();
+      stateKeys.update();
+      clientRouter.resume();
+    },
+  });
 }

@@ -1,6 +1,6 @@
 /**
  * Clients may not write any key with one of these prefixes (icmap_set_ro_access in main.c, cfg.c, totemconfig.c).
- * corosync has neither `readers.` nor `runtime.ring.`.
+ * corosync has no `readers.`, `runtime.ring.` or `runtime.state.`.
  */
 export const readOnlyPrefixes: readonly string[] = [
   'internal_configuration.',
@@ -9,6 +9,7 @@ export const readOnlyPrefixes: readonly string[] = [
   'runtime.config.',
   'runtime.ring.',
   'runtime.services.',
+  'runtime.state.',
   'runtime.totem.',
   'system.',
   'uidgid.config.',

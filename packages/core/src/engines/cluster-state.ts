@@ -60,6 +60,11 @@ export class ClusterState implements QuorumControl {
     return false;
   }
 
+  /** As {@link quorate}, for those that do not wait for the verdict. */
+  get foundQuorate(): boolean {
+    return this.verdict && (!this.provided || this.judged === this.view.ring.sequence);
+  }
+
   set(quorate: boolean, reason = ''): void {
     const changed = quorate !== this.verdict || (quorate && this.awaited);
     this.verdict = quorate;

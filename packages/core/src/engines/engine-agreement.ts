@@ -1,4 +1,5 @@
-import type { Agreement, Timers } from '@coterie/sdk';
+import type { Timers } from '@coterie/sdk';
+import type { CustodialAgreement, Custody } from '@coterie/sdk/internal';
 import { Backlog } from './backlog.js';
 import type { EngineTime } from './engine-time.js';
 import type { Participation } from './participation.js';
@@ -12,17 +13,22 @@ export interface AgreementPorts {
   readonly timers: Timers;
   readonly followers: readonly RingFollower[];
   readonly time: EngineTime;
+  readonly custody: Custody | undefined;
   readonly deliver: ConstructorParameters<typeof Backlog>[0];
   /** The engine gets its state later than the others, or has it now. */
   incomplete(is: boolean): void;
 }
 
 /** The SDK's `Agreement` for one instance of an engine. */
-export class EngineAgreement implements Agreement {
+export class EngineAgreement implements CustodialAgreement {
   constructor(private readonly ports: AgreementPorts) {}
 
   get time(): number {
     return this.ports.time.now;
+  }
+
+  get custody(): Custody | undefined {
+    return this.ports.custody;
   }
 
   reached(kept: boolean, time: number): void {

@@ -24,7 +24,10 @@ export class EngineCluster implements Cluster {
   /** The first bytes of {@link scratch}, as many as the last message had: most engines send messages of one size. */
   private header = this.scratch;
   /** For each listener to quorum: the function that removes it. */
-  private readonly listening = new Set<() => void>();
+  private readonly listening = new Map<(quorate: boolean) => void, () => void>();
+  /** For replicated state: what the listeners have heard last, and whether the engine has met a ring that was not writable since. */
+  private told = false;
+  private awaited = false;
 
   constructor(
     private readonly identity: EngineIdentity,
@@ -54,7 +57,29 @@ export class EngineCluster implements Cluster {
   }
 
   get quorate() {
-    return this.state.quorate;
+    const { verdict } = this.participation;
+    if (verdict === undefined) return this.state.quorate;
+    const quorate = verdict.kind === 'writable' && this.state.foundQuorate;
+    this.awaited ||= !quorate;
+    return quorate;
+  }
+
+  /** True: the ring has quorum, and the members are about to decide whether the engine's state accepts writes. */
+  get undecided(): boolean {
+    return this.participation.verdict?.kind === 'pending' && this.state.foundQuorate;
+  }
+
+  /** Tells the listeners if the provider or the replication has changed {@link quorate}. A pending verdict changes nothing. */
+  judged(tell: (call: () => void) => void): void {
+    const { participation, state } = this;
+    const kind = participation.verdict?.kind;
+    if (kind === undefined) return;
+    const quorate = kind === 'writable' && state.foundQuorate;
+    if (!quorate && kind !== 'waiting' && state.verdict) return;
+    if (quorate === this.told && !(quorate && this.awaited)) return;
+    this.told = quorate;
+    this.awaited = false;
+    for (const listener of [...this.listening.keys()]) tell(() => listener(quorate));
   }
 
   get quorateIn() {
@@ -82,17 +107,18 @@ export class EngineCluster implements Cluster {
   }
 
   onQuorum(listener: (quorate: boolean) => void): () => void {
-    const end = this.state.onQuorum(listener);
-    this.listening.add(end);
+    const end = this.state.onQuorum((quorate) => this.participation.verdict ?? listener(quorate));
+    this.listening.get(listener)?.();
+    this.listening.set(listener, end);
     return () => {
-      this.listening.delete(end);
+      this.listening.delete(listener);
       end();
     };
   }
 
   /** Removes the instance's listeners. */
   end(): void {
-    for (const end of this.listening) end();
+    for (const end of this.listening.values()) end();
     this.listening.clear();
   }
 

@@ -1,5 +1,6 @@
-import type { Cluster, Stability } from '@coterie/sdk';
+import type { Stability } from '@coterie/sdk';
 import type { StableMessages } from '../sync/stable-messages.js';
+import type { EngineCluster } from './engine-cluster.js';
 import type { Guard } from './guard.js';
 import type { RingFollower } from './ring-follower.js';
 
@@ -9,19 +10,21 @@ type Listener = Parameters<Stability['reached']>[0];
 export class EngineStability implements Stability, RingFollower {
   /** Those whose ring has changed: the synchronisation of the new one decides. */
   private undecided: Listener[] = [];
+  /** Those that are stable if the ring turns out to be writable. */
+  private early: Listener[] = [];
   /** All synchronisations since the last complete one have kept the state of this node. Undefined: none has agreed on a state. */
   private kept: boolean | undefined;
 
   constructor(
     private readonly messages: Pick<StableMessages, 'wait'>,
-    private readonly cluster: Pick<Cluster, 'quorate' | 'synchronising'>,
+    private readonly cluster: Pick<EngineCluster, 'quorate' | 'synchronising' | 'undecided'>,
     private readonly guard: Guard,
   ) {}
 
   reached(listener: Listener): void {
     this.messages.wait((stable) => {
-      if (stable && !this.cluster.synchronising) this.tell(listener, true);
-      else this.undecided.push(listener);
+      if (!stable || this.cluster.synchronising) this.undecided.push(listener);
+      else this.tell(listener, true);
     });
   }
 
@@ -36,11 +39,22 @@ export class EngineStability implements Stability, RingFollower {
     for (const listener of undecided) this.tell(listener, kept === true);
   }
 
+  viewChanged(): void {
+    this.undecided = [...this.early, ...this.undecided];
+    this.early = [];
+  }
+
+  judged(): void {
+    if (!this.cluster.undecided) for (const listener of this.early.splice(0)) this.tell(listener, true);
+  }
+
   end(): void {
     this.undecided = [];
+    this.early = [];
   }
 
   private tell(listener: Listener, stable: boolean): void {
+    if (stable && this.cluster.undecided) return void this.early.push(listener);
     const final = stable && this.cluster.quorate;
     this.guard.runLocal('a listener of stability', () => listener(final), undefined);
   }

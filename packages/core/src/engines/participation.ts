@@ -1,3 +1,5 @@
+import type { NodeId } from '@coterie/sdk';
+import type { CustodyVerdict } from '@coterie/sdk/internal';
 import type { Backlog } from './backlog.js';
 import { HeldSteps } from './held-steps.js';
 import type { WireRange } from './wire-range.js';
@@ -16,6 +18,10 @@ export class Participation {
   disabled = false;
   /** What waits while the engine gets its state, later than the other members. Undefined: it has everything. */
   backlog: Backlog | undefined = undefined;
+  /** The members that run it, as of the last synchronisation. */
+  speakers: readonly NodeId[] = [];
+  /** Whether its replicated state accepts writes. Undefined: quorum alone decides that. */
+  verdict: CustodyVerdict | undefined = undefined;
   /** What waits for a message with safe delivery. */
   readonly held = new HeldSteps();
 

@@ -12,6 +12,8 @@ export interface RingFollower {
   synchronised?(): void;
   /** The engine has got its state, later than the other members. */
   completed?(): void;
+  /** The node was asked to leave. Undefined: the other members need nothing more from it. */
+  handOver?(): Promise<void> | undefined;
   disconnected?(client: Client): void;
   /** The instance of the engine has ended. */
   end?(): void;

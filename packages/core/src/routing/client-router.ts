@@ -18,6 +18,7 @@ import type { HandlerWatch } from '../engines/handler-watch.js';
 import type { ClusterState } from '../engines/cluster-state.js';
 import { Reserve } from './backlog.js';
 import { EngineClients, LocalClient } from './clients.js';
+import { whyNotReady } from '../observe/state-keys.js';
 import { method, type Handler, type RunningEngine } from '../engines/running-engine.js';
 import { Refusals } from './refusals.js';
 
@@ -128,7 +129,8 @@ export class LocalClientRouter implements ClientRouter {
     return Array.from(this.services.values(), ({ running, clients }) => {
       const { suspended, backlog } = running.participation;
       const serving = suspended === undefined && backlog === undefined;
-      return { name: running.identity.name, clients: clients.size, serving };
+      const waiting = whyNotReady(running)[0];
+      return { name: running.identity.name, clients: clients.size, serving, ...(waiting && { waiting }) };
     });
   }
 
@@ -180,7 +182,7 @@ export class LocalClientRouter implements ClientRouter {
     // Its state is not complete yet.
     if (service.running.participation.backlog !== undefined) return this.busy(client);
     const { flowControl, oneWay, paced = () => oneWay } = route.handler;
-    if (flowControl && !this.admits(length)) return this.busy(client);
+    if (flowControl && (!this.admits(length) || this.isUndecided(service.running))) return this.busy(client);
     const decoded = route.handler.codec.decode(bytes, offset + HEADER, length - HEADER);
     if (!decoded.ok) return this.invalid(client, decoded.reason, oneWay);
     if (flowControl) {
@@ -302,6 +304,11 @@ export class LocalClientRouter implements ClientRouter {
     return wait > 0;
   }
 
+  /** True: in a moment the engine knows whether it may accept writes. */
+  private isUndecided({ participation }: RunningEngine): boolean {
+    return participation.verdict?.kind === 'pending' && this.ports.state.foundQuorate;
+  }
+
   private admits(bytes: number): boolean {
     return !this.ports.state.synchronising && this.ports.room(bytes + HEADER_MARGIN);
   }
@@ -316,7 +323,11 @@ export class LocalClientRouter implements ClientRouter {
     }
     if (!this.ports.state.open) {
       this.refused.early++;
-      return { error: CsError.TRY_AGAIN, reason: 'not synchronised yet, or leaving' };
+      const { stall } = this.ports.state;
+      const reason = stall
+        ? `the ring makes no progress: ${stall.reason}`
+        : 'not synchronised yet, or leaving';
+      return { error: CsError.TRY_AGAIN, reason };
     }
     if (participation.suspended !== undefined) {
       this.refused.held++;

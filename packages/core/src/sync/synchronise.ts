@@ -344,6 +344,7 @@ export class Synchronisation {
     const before = participation.suspended;
     if (speakers.includes(this.me)) {
       participation.wire = version;
+      participation.speakers = speakers;
       participation.suspended = undefined;
       if (engine.sync === undefined) participation.active = true;
       else this.initialiseAgain(round, running, offers);

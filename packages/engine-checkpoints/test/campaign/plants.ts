@@ -7,7 +7,8 @@ export const plants = {
     Reflect.set(engine, 'stability', { reached: (tell: (stable: boolean) => void) => tell(true) });
   },
   'a merge that does not ask who was quorate last': (engine) => {
-    Object.defineProperty(clusterOf(engine), 'quorateIn', { value: 0 });
+    const lineage = Reflect.get(engine.sync, 'lineage') as object;
+    Object.defineProperties(lineage, { quorateIn: { value: 0 }, compare: { value: () => 0 } });
   },
   'messages that do not wait for the state of their node': (engine) => {
     const agreement = clusterOf(engine).agreement!;

@@ -52,7 +52,15 @@ export const bugs: Readonly<Record<string, Injectable<LocksEngine>>> = {
       instead(real, { quorate: { value: true }, onQuorum: { value: () => () => undefined } }),
   }),
   'tells programs before members agree': plant({
-    cluster: (real) => instead(real, { synchronising: { value: false } }),
+    cluster: (real) => {
+      // The provider's verdict comes before the members agree, and that of the replication after it.
+      const provider = Reflect.get(real, 'state') as Cluster;
+      return instead(real, {
+        synchronising: { value: false },
+        quorate: { get: () => provider.quorate },
+        onQuorum: { value: provider.onQuorum.bind(provider) },
+      });
+    },
   }),
   'forgets to take locks from programs that are gone': plant({
     sessions: (real) => instead(real, { onEnd: { value: () => undefined } }),

@@ -8,6 +8,8 @@ export interface ObservedEngine {
   readonly clients: number;
   /** False: it is suspended, or still gets its state, so programs cannot use it. */
   readonly serving: boolean;
+  /** What its replicated state waits for, as a sentence. Undefined: it is complete and writable. */
+  readonly waiting?: string;
 }
 
 /**

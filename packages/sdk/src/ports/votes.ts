@@ -15,6 +15,8 @@ export interface VoteCount {
   readonly members: ReadonlyMap<NodeId, number>;
   /** The votes of the quorum device. Undefined: there is none. */
   readonly device: number | undefined;
+  /** True: quorum is a majority of the listed nodes, without weights, tie-breakers, devices or other such rules. */
+  readonly byMajority?: boolean;
 }
 
 /** A plugin that decides about quorum by votes provides this (`scope: daemon`). */

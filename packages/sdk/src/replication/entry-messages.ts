@@ -54,6 +54,13 @@ export function encoded<T>(codec: Codec<T>, value: T): Uint8Array {
   return data;
 }
 
+const Framed = struct({ size: u32, data: bytes('size') });
+
+/** Each entry behind its size. */
+export function* framed<T>(codec: Codec<T>, entries: readonly T[]): Iterable<Uint8Array> {
+  for (const entry of entries) yield encoded(Framed, { data: encoded(codec, entry) });
+}
+
 export function digestOf(entry: Uint8Array): Uint8Array {
   return createHash('sha256').update(entry).digest().subarray(0, DIGEST);
 }

@@ -1,10 +1,11 @@
 import type { Codec } from '../codec/codec.js';
 import type { Agreement, Cluster, SyncDelivery, SyncView, Synchroniser } from '../ports/cluster.js';
 import { sameRing, type NodeId, type RingId, type View } from '../ring.js';
-import { Announcement, Complete, Digests, MessageId, Missing, Parts } from './entry-messages.js';
+import { Announcement, Complete, Digests, MessageId, Missing, Parts, framed } from './entry-messages.js';
 import { EntryReceiver } from './entry-receiver.js';
 import { EntrySender } from './entry-sender.js';
-import { betterByQuorum, sameSide, type Side } from './sides.js';
+import { Lineage } from './lineage.js';
+import { betterByQuorum, betterByStamp, sameSide, type Side } from './sides.js';
 import { agreedCodec, type StateCodec } from './state-codec.js';
 
 /** The state of an engine, as entries. */
@@ -24,7 +25,7 @@ export interface ReplicatedEntries<T> {
  * disconnected. `onSynchronised` comes when they have everything.
  *
  * The same side wins as with `replicate`, and the same rules hold. The engine begins with the same state on all nodes. It has a
- * service number of 64 or more, and no delivery handlers from 0xfff9 on. An entry has less than 4 GiB.
+ * service number of 64 or more, and no delivery handlers from 0xfff0 on. An entry has less than 4 GiB.
  *
  * @example
  * readonly sync = replicateEntries(Row, {
@@ -57,7 +58,14 @@ interface Held<T> {
  * place in the order. If the ring changes before, the node is still behind, and the next ring begins anew with what it has by then.
  */
 class EntryReplication<T> implements Synchroniser {
+  private readonly lineage = new Lineage({
+    changed: () => this.changed,
+    loading: () => [...this.behind],
+    copy: () =>
+      framed(agreedCodec(this.codecs, this.cluster), this.held?.entries ?? [...this.state.entries()]),
+  });
   readonly deliveries: readonly SyncDelivery[] = [
+    this.lineage.delivery,
     on(MessageId.announce, Announcement, (message, from) => this.announced(message, from)),
     on(MessageId.digests, Digests, (message, from) =>
       this.fromSpeaker(message.ring, from)?.takeDigests(message),
@@ -105,22 +113,26 @@ class EntryReplication<T> implements Synchroniser {
     if (cluster.agreement === undefined)
       throw new TypeError('replicateEntries needs a service number from 64 on');
     this.cluster = cluster;
+    this.lineage.connect(cluster, true);
   }
 
   delivered(): void {
     if (this.held === undefined) this.changed = true;
     else this.changedSince = true;
+    this.lineage.delivered();
   }
 
   init(view: SyncView): void {
     this.reset();
     this.endTransfer();
     this.view = view;
+    this.lineage.init(view);
     this.together = this.together.filter((id) => view.transitional.includes(id));
   }
 
   process(): 'done' | 'again' {
     const { view, cluster, together, behind } = this;
+    if (!this.lineage.announce()) return 'again';
     const known = (id: NodeId) => !behind.has(id) && (id === cluster.nodeId || together.includes(id));
     // If all members have had the same state until now, every member knows that, and none announces anything.
     if (view === undefined || view.members.every(known)) return 'done';
@@ -130,13 +142,16 @@ class EntryReplication<T> implements Synchroniser {
   }
 
   activate(): void {
-    const { view, announcements, cluster } = this;
+    const { view, announcements, cluster, lineage } = this;
     if (view === undefined) return;
     this.reset();
     this.last = view;
     this.behind.clear();
     const [first, ...others] = announcements;
-    const winner = others.reduce((best, other) => (other && wins(other, best!) ? other : best), first);
+    const { unanimous } = lineage;
+    const beats = (a: Announced, b: Announced) =>
+      betterByStamp(a, b, unanimous ? lineage.compare(a.from, b.from) : 0, wins(a, b));
+    const winner = others.reduce((best, other) => (beats(other, best!) ? other : best), first);
     for (const one of announcements) if (lacks(one, winner!)) this.behind.add(one.from);
     const own = announcements.find(({ from }) => from === cluster.nodeId);
     const same = winner === undefined || own === undefined || sameSide(own.side, winner.side);
@@ -146,6 +161,7 @@ class EntryReplication<T> implements Synchroniser {
       this.inherited = this.quorateIn;
       this.adopt();
     }
+    lineage.activate(winner && { node: winner.from, quorateIn: winner.quorateIn }, same);
     if (winner === undefined || this.behind.size === 0) return;
     this.winnerChanged = winner.side.size > 0;
     this.winnerQuorateIn = winner.quorateIn;
@@ -156,6 +172,7 @@ class EntryReplication<T> implements Synchroniser {
   }
 
   abort(): void {
+    this.lineage.abort();
     this.reset();
   }
 
@@ -165,7 +182,7 @@ class EntryReplication<T> implements Synchroniser {
 
   /** When this state had quorum last. A ring does not count on which this node was behind, because it had another state there. */
   private get quorateIn(): number {
-    const { quorateIn = 0 } = this.cluster;
+    const { quorateIn } = this.lineage;
     return quorateIn >= this.agreed.sequence ? quorateIn : this.inherited;
   }
 
@@ -240,6 +257,7 @@ class EntryReplication<T> implements Synchroniser {
       this.changed = this.winnerChanged || this.changedSince;
       this.inherited = this.winnerQuorateIn;
       this.adopt();
+      this.lineage.completed();
       this.agreement.complete();
     }
     if (this.behind.size === 0) this.sender = undefined;

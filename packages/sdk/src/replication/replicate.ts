@@ -3,7 +3,17 @@ import type { Cluster, SyncDelivery, SyncView, Synchroniser } from '../ports/clu
 import type { Codec, Infer } from '../codec/codec.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
 import { f64, safeU64, u32 } from '../codec/scalars.js';
-import { Ring, SNAPSHOT_LIMIT, Side, SideState, better, betterByQuorum, sameSide } from './sides.js';
+import { Lineage } from './lineage.js';
+import {
+  Ring,
+  SNAPSHOT_LIMIT,
+  Side,
+  SideState,
+  better,
+  betterByQuorum,
+  betterByStamp,
+  sameSide,
+} from './sides.js';
 import { agreedCodec, type StateCodec } from './state-codec.js';
 import { struct } from '../codec/struct.js';
 
@@ -29,6 +39,10 @@ export const PIECE = 0xffff;
 /** Bytes of a snapshot in one message. */
 const PIECE_SIZE = 32 * 1024;
 
+/** What decides first between two sides, from the present release back to the first. The latest rule that all members know holds. */
+const RULES = ['stamp', 'quorum', 'size'] as const;
+type Rule = (typeof RULES)[number];
+
 /** Each message names the ring for which it was sent: messages of an aborted round are ignored. */
 const Announcement = struct({ ring: Ring, side: Side, more: rest });
 type Announcement = Infer<typeof Announcement>;
@@ -39,13 +53,14 @@ export type Piece = Infer<typeof Piece>;
 
 /**
  * Brings an engine's state into agreement after a change of the ring, if the state changes only in delivery handlers.
- * Nodes that were apart take over the whole state of one side: the side that had quorum last; if there are several, or no
+ * Nodes that were apart take over the whole state of one side: the side that was writable last; if there are several, or no
  * quorum provider, the side with the most nodes that have been together since they last agreed; if two have as many, the
  * one with the lowest node id. Nodes that have got no message since their start take over the state of any other side.
  *
+ * `Cluster.quorate` of the engine is true only on a ring that knows that it has the latest state: see docs/guarantees.md.
  * The changes of the other sides are lost. If your engine must not lose changes, make none while the cluster is not
  * quorate, or use a state that can be merged: see {@link ReplicatedState.merge} and {@link LastWriter}. The engine
- * must not multicast during synchronisation, and must not have delivery handlers 0xfffe and 0xffff. A snapshot has at
+ * must not multicast during synchronisation, and must not have delivery handlers from 0xfff0 on. A snapshot has at
  * most 64 MiB. During a merge a node has the snapshots of all sides in memory.
  *
  * @example
@@ -67,7 +82,13 @@ export function replicate<T>(codec: StateCodec<T>, state: ReplicatedState<T>): S
  * engine.
  */
 class Replication<T> implements Synchroniser {
+  private readonly lineage = new Lineage({
+    changed: () => this.changed,
+    loading: () => [],
+    copy: () => [this.encoded()],
+  });
   readonly deliveries: readonly SyncDelivery[] = [
+    this.lineage.delivery,
     {
       fn: ANNOUNCE,
       codec: Announcement,
@@ -103,10 +124,12 @@ class Replication<T> implements Synchroniser {
 
   connect(cluster: Cluster): void {
     this.cluster = cluster;
+    this.lineage.connect(cluster, this.state.merge === undefined);
   }
 
   delivered(): void {
     this.changed = true;
+    this.lineage.delivered();
   }
 
   init(view: SyncView): void {
@@ -115,11 +138,13 @@ class Replication<T> implements Synchroniser {
     this.together = this.together.filter((id) => view.transitional.includes(id));
     const lowest = this.together[0] ?? this.cluster.nodeId;
     this.own = { agreed: this.agreed, lowest, size: this.changed ? this.together.length : 0 };
-    this.quorateIn = Math.max(this.inherited, this.cluster.quorateIn ?? 0);
+    this.quorateIn = Math.max(this.inherited, this.lineage.quorateIn);
+    this.lineage.init(view);
   }
 
   process(): 'done' | 'again' {
     const { view, cluster, together } = this;
+    if (!this.lineage.announce()) return 'again';
     // If there is no new member, every member knows that, and none announces its side.
     const known = (id: NodeId) => id === cluster.nodeId || together.includes(id);
     if (view === undefined || view.members.every(known)) return 'done';
@@ -131,8 +156,8 @@ class Replication<T> implements Synchroniser {
       if (cluster.multicast(ANNOUNCE, Announcement, announcement)) this.progress = 'wait';
     }
     if (this.progress !== 'heard') return 'again';
-    // An announcement that is still to come may decide which of the two rules holds.
-    const speaks = [...this.counting(true), ...this.counting(false)].some(
+    // An announcement that is still to come may decide which of the rules holds.
+    const speaks = RULES.flatMap((rule) => this.counting(rule)).some(
       ({ side, speaker }) => speaker === cluster.nodeId && this.isOwn(side),
     );
     return speaks ? this.send(view) : 'done';
@@ -141,7 +166,7 @@ class Replication<T> implements Synchroniser {
   activate(): void {
     const { view } = this;
     if (view === undefined) return;
-    const counting = this.counting(this.quorumKnown);
+    const counting = this.counting(this.lineage.unanimous ? 'stamp' : this.quorumKnown ? 'quorum' : 'size');
     this.reset();
     this.agreed = view.ring;
     this.together = view.members;
@@ -151,6 +176,7 @@ class Replication<T> implements Synchroniser {
     // Where states are merged, nothing may end too early.
     const time = Math.min(...counting.map((side) => side.time));
     this.cluster.agreement?.reached(kept, time);
+    this.lineage.activate(first && { node: first.speaker, quorateIn: first.quorateIn }, kept);
     if (first === undefined || (others.length === 0 && own !== undefined)) return;
     const { codec } = this;
     let state = first.state(codec);
@@ -162,19 +188,21 @@ class Replication<T> implements Synchroniser {
   }
 
   abort(): void {
+    this.lineage.abort();
     this.reset();
   }
 
-  /**
-   * The sides whose state is needed, as far as they are known: the best one, or with `merge` all that have changed.
-   * @param byQuorum all members know the rule that quorum comes first
-   */
-  private counting(byQuorum: boolean): readonly SideState[] {
+  /** The sides whose state is needed, as far as they are known: the best one, or with `merge` all that have changed. */
+  private counting(rule: Rule): readonly SideState[] {
     const { sides, state } = this;
     const some = state.merge === undefined ? [] : sides.filter(({ side }) => side.size > 0);
     if (some.length > 0) return some;
     const [first, ...others] = sides;
-    const wins = (a: SideState, b: SideState) => (byQuorum ? betterByQuorum(a, b) : better(a.side, b.side));
+    const wins = (a: SideState, b: SideState) => {
+      if (rule === 'size') return better(a.side, b.side);
+      const byStamp = rule === 'stamp' ? this.lineage.compare(a.speaker, b.speaker) : 0;
+      return betterByStamp(a, b, byStamp, betterByQuorum(a, b));
+    };
     return first === undefined ? [] : [others.reduce((a, b) => (wins(b, a) ? b : a), first)];
   }
 

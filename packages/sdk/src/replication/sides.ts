@@ -38,6 +38,12 @@ export function betterByQuorum(a: QuorateSide, b: QuorateSide): boolean {
   return better(a.side, b.side);
 }
 
+/** As {@link betterByQuorum}, where the members know the stamps of their states. @param byStamp positive if that of `a` wins */
+export function betterByStamp(a: QuorateSide, b: QuorateSide, byStamp: number, otherwise: boolean): boolean {
+  if (a.side.size > 0 !== b.side.size > 0) return a.side.size > 0;
+  return byStamp === 0 ? otherwise : byStamp > 0;
+}
+
 /** A side that was announced, and the part of its snapshot that has arrived. */
 export class SideState {
   private readonly parts: Uint8Array[] = [];

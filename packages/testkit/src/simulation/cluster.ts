@@ -38,6 +38,8 @@ export interface ClusterOptions {
   readonly config?: SectionSettings;
   /** Settings of single nodes in the nodelist, such as `{ 1: { quorum_votes: 2 } }`. */
   readonly nodelist?: Readonly<Record<NodeId, Settings>>;
+  /** False: the nodes have no state folder, as members in containers. They keep only the number of their ring. Default true. */
+  readonly folders?: boolean;
   /** Milliseconds that the monotonic clocks show at the start. Default 0. */
   readonly uptime?: number;
   /** The sequence numbers of every ring start after this one, below 2^32. Default 0. The trace always counts from 0. */
@@ -283,6 +285,7 @@ export class SimulatedCluster {
       plugins: this.pluginsOf(id),
       configuration: () => this.configuration(id),
       disk: this.disk(id),
+      folder: this.options.folders ?? true,
       programs: this.programs(id),
       startSeq: this.options.startSeq ?? 0,
       random: this.random.fork(),

@@ -11,7 +11,7 @@ import type { Injectable, KeyChange, Logger, NodeId, Plugin, View } from '@coter
 import type { RingIdStore, RingState, RingTimer } from '@coterie/totem';
 import type { Coverage } from '../trace/coverage.js';
 import type { Happening } from '../trace/event.js';
-import type { SimulatedDisk } from './disk.js';
+import { SimulatedDisk } from './disk.js';
 import { loaded, type SimulatedPlugin } from './plugins.js';
 import type { Prng } from './prng.js';
 import type { SimulatedProcess } from './process.js';
@@ -32,6 +32,8 @@ export interface NodeParts {
   readonly plugins: readonly SimulatedPlugin[];
   readonly process: SimulatedProcess;
   readonly disk: SimulatedDisk;
+  /** False: what engines store ends with this life. */
+  readonly folder: boolean;
   readonly programs: SimulatedPrograms;
   readonly socket: Socket;
   /** Other transports than the simulated one, by name. */
@@ -96,7 +98,8 @@ export class SimulatedNode {
       clock: process,
       timers: process,
       random,
-      storage: disk,
+      storage: parts.folder ? disk : new SimulatedDisk(id, random),
+      volatile: !parts.folder,
       uid: 0,
       listener: undefined,
       processes: programs.of(process),

@@ -1,0 +1,211 @@
+import type { NodeId, Nodelist, Timer, Timers, Votes } from '@coterie/sdk';
+import type { Custodian, Custody, CustodyVerdict } from '@coterie/sdk/internal';
+import type { ExecutivePorts } from '../executive-ports.js';
+import type { StateKeys } from '../observe/state-keys.js';
+import type { ClusterState } from './cluster-state.js';
+import type { Guard } from './guard.js';
+import type { Participation } from './participation.js';
+import type { RingFollower } from './ring-follower.js';
+
+/** The defaults of `quorum.founding_timeout` and `quorum.handover_timeout`, in milliseconds. */
+const FOUNDING_TIMEOUT = 10_000;
+const HANDOVER_TIMEOUT = 20_000;
+/** Milliseconds between two looks at a hand-over, and between two steps of a copy. */
+const LOOK = 5;
+const COPIED_AT_ONCE = 1024 * 1024;
+
+export interface CustodyPorts extends Pick<ExecutivePorts, 'clock' | 'random' | 'storage' | 'volatile'> {
+  readonly name: string;
+  readonly state: ClusterState;
+  readonly participation: Participation;
+  readonly guard: Guard;
+  readonly timers: Timers;
+  readonly nodelist: Nodelist;
+  readonly keys: StateKeys;
+  votes(): Votes | undefined;
+  /** A number of the section `quorum`. */
+  setting(name: string): number | undefined;
+  /** The verdict has changed. */
+  judged(): void;
+}
+
+/** The SDK's `Custody` for one instance of an engine. */
+export class EngineCustody implements Custody, RingFollower {
+  private custodian: Custodian | undefined;
+  private readonly removers: (() => void)[] = [];
+  private failing = false;
+  private ended = false;
+  private handedOver: () => void = () => undefined;
+
+  constructor(private readonly ports: CustodyPorts) {}
+
+  get listed(): readonly NodeId[] {
+    const voting = this.ports.nodelist.nodes.filter(({ votes }) => votes > 0);
+    return voting.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
+  }
+
+  get speakers(): readonly NodeId[] {
+    return this.ports.participation.speakers;
+  }
+
+  get quorate(): boolean {
+    return this.ports.state.foundQuorate;
+  }
+
+  get byMajority(): boolean {
+    return this.ports.votes()?.count()?.byMajority ?? false;
+  }
+
+  get volatile(): boolean {
+    return this.ports.volatile ?? false;
+  }
+
+  get foundingTimeout(): number {
+    return (this.ports.setting('founding_timeout') ?? FOUNDING_TIMEOUT) || Infinity;
+  }
+
+  wall(): number {
+    return this.ports.clock.wall();
+  }
+
+  nonce(): number {
+    return 1 + this.ports.random.below(0xffffffff);
+  }
+
+  timer(expire: () => void): Timer {
+    return this.ports.timers.timer(expire);
+  }
+
+  load(): Uint8Array | undefined {
+    try {
+      return this.ports.storage.read(this.file('standing'));
+    } catch (error) {
+      this.ports.guard.log.error(`cannot read its voters: ${String(error)}`);
+      return undefined;
+    }
+  }
+
+  save(bytes: Uint8Array, then: (saved: boolean) => void): void {
+    const { storage, guard } = this.ports;
+    const done = (saved: boolean) => {
+      this.failing = !saved;
+      if (!this.ended) guard.runReplicated('saving the voters', () => then(saved), undefined);
+    };
+    storage.save(this.file('standing'), bytes).then(
+      () => done(true),
+      (error: unknown) => {
+        if (!this.failing) guard.log.error(`cannot save its voters, so it does not vote: ${String(error)}`);
+        done(false);
+      },
+    );
+  }
+
+  follow(custodian: Custodian): void {
+    const { state, nodelist, keys, participation, judged } = this.ports;
+    this.custodian = custodian;
+    participation.verdict = undecided([]);
+    state.onSet(() => {
+      if (this.ended) return;
+      this.ask('changed');
+      judged();
+    });
+    this.removers.push(
+      nodelist.onReload(() => this.ask('changed')),
+      keys.onForce(() => this.ask('force')),
+    );
+  }
+
+  tell(verdict: CustodyVerdict): void {
+    const { participation, guard, judged } = this.ports;
+    const before = participation.verdict;
+    const { kind, reason, voters } = verdict;
+    const sameVoters = before?.voters.join() === voters.join();
+    if (before?.kind === kind && before.reason === reason && sameVoters) return;
+    participation.verdict = verdict;
+    if (kind === 'waiting')
+      guard.log.warn(`accepts no writes: it ${reason}`, { code: 'COTERIE_W_STATE_WAITS' });
+    if (!sameVoters && voters.length > 0) guard.log.info(`voters: ${voters.join(' ')}`);
+    judged();
+  }
+
+  lost(reason: string): void {
+    this.ports.guard.log.warn(reason, { code: 'COTERIE_W_STATE_LOST' });
+    this.ports.keys.discarded(this.ports.name, reason);
+  }
+
+  discarded(reason: string, copy: Iterable<Uint8Array>): void {
+    const { guard, keys, name } = this.ports;
+    const file = this.volatile ? undefined : this.file(`discarded-${Math.floor(this.wall())}`);
+    const kept = file === undefined ? 'there is no folder for a copy' : `a copy goes to the file ${file}`;
+    const message = `this node discards its state, because ${reason}; ${kept}`;
+    guard.log.error(message, { code: 'COTERIE_E_STATE_DISCARDED' });
+    keys.discarded(name, message);
+    if (file !== undefined) this.keep(file, copy[Symbol.iterator]());
+  }
+
+  viewChanged(): void {
+    const { verdict } = this.ports.participation;
+    if (verdict !== undefined) this.tell(undecided(verdict.voters));
+  }
+
+  synchronised(): void {
+    this.ask('changed');
+  }
+
+  handOver(): Promise<void> | undefined {
+    if (this.ask('handOver')) return undefined;
+    const { clock, guard, setting } = this.ports;
+    const limit = setting('handover_timeout') ?? HANDOVER_TIMEOUT;
+    const deadline = clock.now() + limit;
+    return new Promise((resolve) => {
+      this.handedOver = resolve;
+      const timer = this.timer(() => {
+        if (this.ask('handOver')) return resolve();
+        if (clock.now() < deadline) return timer.start(LOOK);
+        guard.log.warn(`leaves before it has handed over its state: ${limit} ms have passed`, {
+          code: 'COTERIE_W_STATE_HANDOVER',
+        });
+        resolve();
+      });
+      timer.start(LOOK);
+    });
+  }
+
+  end(): void {
+    this.ended = true;
+    this.custodian = undefined;
+    for (const remove of this.removers.splice(0)) remove();
+    this.handedOver();
+  }
+
+  private ask(what: keyof Custodian): boolean {
+    const { custodian } = this;
+    if (custodian === undefined || this.ports.participation.suspended !== undefined) return true;
+    return this.ports.guard.runReplicated(`replication (${what})`, () => custodian[what]() !== false, true);
+  }
+
+  /** With the node id, as the file with the ring id: several nodes may share a folder. */
+  private file(kind: string): string {
+    return `${this.ports.name.replace(/[^\w-]/g, '_')}_${this.ports.state.nodeId}.${kind}`;
+  }
+
+  private keep(file: string, copy: Iterator<Uint8Array>): void {
+    const { storage, guard } = this.ports;
+    const parts: Uint8Array[] = [];
+    const timer = this.timer(() => {
+      for (let bytes = 0, next = copy.next(); next.done !== true; next = copy.next()) {
+        parts.push(next.value);
+        bytes += next.value.length;
+        if (bytes >= COPIED_AT_ONCE) return timer.start(LOOK);
+      }
+      storage
+        .save(file, Buffer.concat(parts))
+        .catch((error: unknown) => guard.log.error(`cannot keep the discarded state: ${String(error)}`));
+    });
+    timer.start(0);
+  }
+}
+
+function undecided(voters: readonly NodeId[]): CustodyVerdict {
+  return { kind: 'pending', reason: 'waits for the members to agree', voters };
+}
