@@ -1,7 +1,9 @@
 import { hkdfSync } from 'node:crypto';
+import { LARGEST_SIZE } from './discovery/roster.js';
 import { nodelistOf, ownNodes, type Host, type ListedNode } from './nodelist.js';
-import type { JoinOptions, Settings } from './options.js';
+import type { Discover, DiscoverOptions, JoinOptions, Settings } from './options.js';
 import { refused } from './refused.js';
+import { SHORT_TOKEN } from './token-timeout.js';
 
 const SHORTEST_SECRET = 16;
 /** Bytes of the key that is made from a secret. */
@@ -15,6 +17,8 @@ export interface MemberConfiguration {
   readonly cluster: string;
   readonly port: number;
   readonly nodes: readonly ListedNode[];
+  /** Undefined: the nodes are listed. Otherwise `text` lacks the nodelist. */
+  readonly discover: Discover | undefined;
   /** As in corosync.conf. */
   readonly text: string;
   readonly key: Uint8Array | undefined;
@@ -32,10 +36,16 @@ export interface MemberConfiguration {
 }
 
 /** @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
-export function configurationOf(options: JoinOptions, host: Host, from: string): MemberConfiguration {
-  const { cluster, port = 5405, settings = {}, engines = [], folder, history, runDir } = options;
+export function configurationOf(
+  options: JoinOptions | DiscoverOptions,
+  host: Host,
+  from: string,
+): MemberConfiguration {
+  const { cluster, port = 5405, settings = {}, engines = [], history, runDir } = options;
   const key = keyOf(options);
-  const nodes = nodelistOf(options);
+  const discover = discoverOf(options);
+  const listed = discover === undefined ? (options as JoinOptions) : undefined;
+  const nodes = listed === undefined ? [] : nodelistOf(listed);
   const sections: Record<string, Settings> = {
     totem: {
       version: 2,
@@ -45,23 +55,49 @@ export function configurationOf(options: JoinOptions, host: Host, from: string):
         ? { crypto_cipher: 'none', crypto_hash: 'none' }
         : { crypto_cipher: 'aes256', crypto_hash: 'sha256' }),
       interface: [{ linknumber: 0, mcastport: port }],
+      // No daemon is ever in such a ring, and the timeout must not depend on how many replicas a node knows.
+      ...(discover && { token: SHORT_TOKEN, token_coefficient: 0 }),
     },
     quorum: { provider: 'corosync_votequorum' },
-    nodelist: { node: nodes },
+    ...(listed && { nodelist: { node: nodes } }),
     metrics: {},
   };
   for (const [name, more] of Object.entries(settings)) sections[name] = { ...sections[name], ...more };
   const text = Object.entries(sections).map(([name, section]) => sectionText(name, section));
   return {
-    ...{ cluster, port, nodes, key, engines, from, folder, history, runDir },
+    ...{ cluster, port, nodes, discover, key, engines, from, history, runDir },
+    folder: listed?.folder,
     text: text.join(''),
-    candidates: ownNodes(options, nodes, host),
+    candidates: listed === undefined ? [] : ownNodes(listed, nodes, host),
     stallTimeout: stallTimeoutOf(options),
     listens: 'metrics' in settings,
   };
 }
 
-function stallTimeoutOf({ stallTimeout, thread }: JoinOptions): number | undefined {
+/** The text of a configuration that discovers its nodes. */
+export function textWith({ text }: MemberConfiguration, nodes: readonly ListedNode[]): string {
+  return text + sectionText('nodelist', { node: nodes });
+}
+
+function discoverOf(options: Partial<JoinOptions & DiscoverOptions>): Discover | undefined {
+  if (options.discover === undefined) return undefined;
+  const { name, size }: Partial<Discover> = options.discover ?? {};
+  if (typeof name !== 'string' || name === '' || size === undefined)
+    throw refused('"discover" needs a name and a size, such as { name: "shop", size: 3 }');
+  if (!Number.isInteger(size) || size < 1 || size > LARGEST_SIZE)
+    throw refused(
+      `discover.size is ${JSON.stringify(size)}: it has to be a number from 1 to ${LARGEST_SIZE}`,
+    );
+  if (options.members !== undefined || options.node !== undefined)
+    throw refused('with "discover" the replicas agree on their ids: leave out "members" and "node"');
+  if (options.folder !== undefined)
+    throw refused(
+      'a "folder" belongs to one node id, and "discover" changes the ids: list the replicas in "members"',
+    );
+  return { name, size };
+}
+
+function stallTimeoutOf({ stallTimeout, thread }: Partial<JoinOptions>): number | undefined {
   if (stallTimeout === undefined) return undefined;
   if (!(stallTimeout >= SHORTEST_STALL && stallTimeout <= LONGEST_TIMER))
     throw refused(`stallTimeout is ${stallTimeout}: it has to be ${SHORTEST_STALL} to ${LONGEST_TIMER} ms`);
@@ -70,7 +106,7 @@ function stallTimeoutOf({ stallTimeout, thread }: JoinOptions): number | undefin
   return stallTimeout;
 }
 
-function keyOf({ key, cluster }: JoinOptions): Uint8Array | undefined {
+function keyOf({ key, cluster }: JoinOptions | DiscoverOptions): Uint8Array | undefined {
   if (key === undefined || key === false) return undefined;
   if (ArrayBuffer.isView(key)) return key;
   if (typeof key !== 'string') throw refused('the key has to be a string, bytes or false');

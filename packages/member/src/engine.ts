@@ -21,12 +21,11 @@ import {
 } from '@coterie/sdk';
 import type { Monitoring } from './monitoring.js';
 import { QuorumWatch } from './quorum-watch.js';
+import { SHORT_TOKEN } from './token-timeout.js';
 import { ASK, Answer, Question, SERVICE } from './wire.js';
 
-/** Milliseconds without a token after which a ring of programs alone looks for lost members. */
-const TOKEN = 400;
 const TIMING = new Map([
-  ['totem.token', TOKEN],
+  ['totem.token', SHORT_TOKEN],
   // By default, each further node adds 650 ms.
   ['totem.token_coefficient', 0],
 ]);
@@ -59,6 +58,12 @@ export class MemberEngine {
     this.quorum = new QuorumWatch(cluster, nodelist, timers, log);
   }
 
+  /** The members of the ring if it has quorum and the state, and otherwise none. */
+  get quorate(): readonly NodeId[] {
+    const { cluster, database } = this;
+    return cluster.quorate && database.get('runtime.state.ready')?.value !== 0 ? cluster.view.members : [];
+  }
+
   start(): void {
     this.quorum.start();
   }
@@ -78,7 +83,7 @@ export class MemberEngine {
   }
 
   onSynchronised(): void {
-    if (this.configured === undefined) this.outbox.send(0, Hello, { token: TOKEN });
+    if (this.configured === undefined) this.outbox.send(0, Hello, { token: SHORT_TOKEN });
   }
 
   @Delivery(0, Hello)

@@ -24,7 +24,7 @@ export const errors = declareErrors({
   COTERIE_W_MEMBER_NAME: {
     meaning:
       'The name of one member has several addresses. If these are replicas, each takes itself for that member, and each leads.',
-    remedy: 'List each replica by a name of its own.',
+    remedy: 'List each replica by a name of its own, or use the option "discover".',
   },
   COTERIE_W_MEMBER_OPTION: {
     meaning: 'join does not know an option, and ignores it.',
@@ -36,8 +36,10 @@ export const errors = declareErrors({
     remedy: 'Move long computations to a worker thread, or raise stallTimeout.',
   },
   COTERIE_W_MEMBER_WAITING: {
-    meaning: 'The member has had no quorum for some seconds. The message names the members that are missing.',
-    remedy: 'Start them. If they run, compare their keys and lists, and let the firewall pass the UDP port.',
+    meaning:
+      'The member has waited for some seconds: for quorum, for its name or for a node id. The message says for whom.',
+    remedy:
+      'Start the replicas that are missing. If they run, compare their keys and lists, and let the firewall pass the UDP port.',
   },
 });
 

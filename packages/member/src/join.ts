@@ -7,7 +7,7 @@ import { attention } from './log.js';
 import { Member } from './member.js';
 import { mistakesIn } from './mistakes.js';
 import type { Host } from './nodelist.js';
-import type { JoinOptions } from './options.js';
+import type { DiscoverOptions, JoinOptions } from './options.js';
 import { refuseBundle } from './refuse-bundle.js';
 import { seatInWorker } from './seat-in-worker.js';
 
@@ -18,7 +18,7 @@ import { seatInWorker } from './seat-in-worker.js';
  * @example const member = await join({ cluster: 'shop', members: { 1: 'shop-1', 2: 'shop-2', 3: 'shop-3' }, key });
  * @throws CoterieError COTERIE_E_MEMBER_OPTIONS with all problems, COTERIE_E_MEMBER_ENDED
  */
-export async function join(options: JoinOptions): Promise<Member> {
+export async function join(options: JoinOptions | DiscoverOptions): Promise<Member> {
   const { thread = 'worker', signal, log = attention } = options;
   signal?.throwIfAborted();
   refuseBundle();

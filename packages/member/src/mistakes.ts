@@ -1,15 +1,15 @@
-import type { JoinOptions } from './options.js';
+import type { DiscoverOptions, JoinOptions } from './options.js';
 
-const OPTIONS: Readonly<Record<keyof JoinOptions, true>> = {
+const OPTIONS: Readonly<Record<keyof JoinOptions | keyof DiscoverOptions, true>> = {
   ...{ cluster: true, members: true, key: true, node: true, port: true, engines: true, folder: true },
   ...{ history: true, runDir: true, stallTimeout: true, thread: true, log: true, signal: true },
-  settings: true,
+  ...{ settings: true, discover: true },
 };
 
 const MAKE_A_KEY = 'Give all replicas the same random key, such as the output of "openssl rand -hex 32".';
 
 /** Warnings about options with which a member runs, but not as its author thinks. */
-export function mistakesIn(options: JoinOptions): readonly string[] {
+export function mistakesIn(options: JoinOptions | DiscoverOptions): readonly string[] {
   const known = Object.keys(OPTIONS);
   const warnings = Object.keys(options)
     .filter((name) => !known.includes(name))

@@ -1,4 +1,3 @@
-import { hostname } from 'node:os';
 import { pathToFileURL } from 'node:url';
 import {
   Executive,
@@ -13,12 +12,10 @@ import {
   findPackage,
   hostSdk,
   listedProject,
-  loadConfiguration,
   loadPlugins,
-  namesToResolve,
   packageFiles,
   planPlugins,
-  readHost,
+  planReload,
   systemClock,
   systemProcesses,
   systemRandom,
@@ -30,9 +27,12 @@ import {
 } from '@coterie/core';
 import type { Logger, NodeId, Storage } from '@coterie/sdk';
 import type { MemberConfiguration } from './configuration.js';
+import { configure } from './configure.js';
+import { MemberEngine } from './engine.js';
 import { logsTo, type Log } from './log.js';
 import { MemoryHistory } from './memory-history.js';
 import { Monitoring } from './monitoring.js';
+import type { ListedNode } from './nodelist.js';
 import { OWN, filesWithOwnPlugin } from './own-plugin.js';
 import { refused } from './refused.js';
 import { ringIdsFromClock } from './ring-ids.js';
@@ -61,10 +61,17 @@ export class MemberNode {
   private constructor(
     readonly nodeId: NodeId,
     private readonly executive: Executive,
+    private configuration: Configuration,
+    private readonly read: (nodes: readonly ListedNode[]) => Configuration,
     private readonly cleanUp: () => Promise<void>,
   ) {
     this.ready = executive.ready;
     this.ended = executive.ended.finally(cleanUp);
+  }
+
+  /** The members of the ring if it has quorum and the state, and otherwise none. */
+  get quorate(): readonly NodeId[] {
+    return this.executive.engine(MemberEngine)?.quorate ?? [];
   }
 
   /**
@@ -79,7 +86,7 @@ export class MemberNode {
     log: Log,
   ): Promise<MemberNode> {
     const plan = planOf(options);
-    const configuration = await configurationFrom(options, node, plan, log);
+    const { configuration, read } = await configure(options, node, plan, log);
     const { plugins, problems } = await loadPlugins(plan.order, {
       importModule: (path) => import(pathToFileURL(path).href) as Promise<unknown>,
       timers,
@@ -114,7 +121,7 @@ export class MemberNode {
     const wrong = executive.check().filter(({ severity }) => severity === 'error');
     if (wrong.length > 0) throw refused(wrong.map(({ message }) => message).join('\n'));
     const stopWatching = watchSharedNames(options.nodes, logs('main'));
-    return new MemberNode(configuration.local.nodeId, executive, async () => {
+    return new MemberNode(configuration.local.nodeId, executive, configuration, read, async () => {
       stopWatching();
       await files?.close();
     });
@@ -128,6 +135,14 @@ export class MemberNode {
       await this.cleanUp();
       throw error;
     }
+  }
+
+  /** Puts a discovered nodelist into force. @throws CoterieError if the executive refuses it */
+  setNodes(nodes: readonly ListedNode[]): void {
+    // The plan objects to new addresses, because corosync nodes would keep the old ones. There are none in such a ring.
+    const reload = planReload(this.configuration, this.read(nodes), this.executive.database);
+    this.executive.reload(reload);
+    this.configuration = reload.configuration;
   }
 
   leave(reason: string): void {
@@ -147,40 +162,6 @@ function planOf({ engines, from }: MemberConfiguration): PluginPlan {
   const errors = plan.problems.filter(({ severity }) => severity === 'error');
   if (errors.length > 0) throw refused(errors.map(({ message }) => message).join('\n'));
   return plan;
-}
-
-/** @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
-async function configurationFrom(
-  { text, key }: MemberConfiguration,
-  node: string | undefined,
-  { found }: PluginPlan,
-  log: Log,
-): Promise<Configuration> {
-  const source = { file: 'join', text, ...(node === undefined ? {} : { node }) };
-  const pluginSchemas = new Map(
-    found.flatMap(({ manifest, schema }) => (schema === undefined ? [] : [[manifest.name, schema]])),
-  );
-  const { configuration, problems } = loadConfiguration({
-    ...source,
-    pluginSchemas,
-    host: await readHost(namesToResolve({ ...source, pluginSchemas })),
-    transports: found.flatMap(({ manifest }) => manifest.transports),
-    // Whoever loads a configuration wipes the key.
-    ...(key === undefined
-      ? {}
-      : { key: { file: 'the key', bytes: new Uint8Array(key), readableByOthers: false } }),
-  });
-  if (configuration !== undefined) {
-    for (const { code, message } of problems) log('warn', `${code}: ${message}`);
-    const { transportSettings: settings } = configuration;
-    const knet = settings.knet && { knet: { ...settings.knet, comparesClusterNames: true } };
-    return { ...configuration, transportSettings: { ...settings, ...knet } };
-  }
-  const errors = problems.filter(({ severity }) => severity === 'error');
-  const host = errors.some(({ code }) => code === 'COTERIE_E_CONFIG_LOCAL_NODE')
-    ? ` Name the member that this program is with "node" (this host is ${hostname()}).`
-    : '';
-  throw refused(errors.map(({ message }) => message).join('\n') + host);
 }
 
 function ringIds(

@@ -2,7 +2,7 @@ import type { JoinOptions, Place, Settings } from './options.js';
 import { refused } from './refused.js';
 
 /** A `node` of corosync.conf. */
-export type ListedNode = Settings & { readonly nodeid: number | string; readonly ring0_addr: string };
+export type ListedNode = Settings & { readonly nodeid: number | string; readonly ring0_addr?: string };
 
 /** What the machine says about itself. */
 export interface Host {
@@ -13,7 +13,9 @@ export interface Host {
 /** @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
 export function nodelistOf({ members }: JoinOptions): readonly ListedNode[] {
   if (typeof members !== 'object' || members === null || Object.keys(members).length === 0)
-    throw refused('"members" has to list the members, such as { 1: "shop-1", 2: "shop-2", 3: "shop-3" }');
+    throw refused(
+      '"members" has to list the members, such as ["shop-0", "shop-1", "shop-2"], or "discover" has to name them',
+    );
   return Object.entries(members).map(([number, place]) => ({
     nodeid: 0 in members ? Number(number) + 1 : number,
     ...settingsOf(number, place),
@@ -39,7 +41,7 @@ export function ownNodes(
   if (node !== undefined) return [idOf(node)];
   const [first = ''] = host.name.split('.');
   const here = nodes.filter(
-    ({ ring0_addr: address }) =>
+    ({ ring0_addr: address = '' }) =>
       address === host.name ||
       address.split('.')[0] === first ||
       address === 'localhost' ||

@@ -8,6 +8,19 @@ export interface Settings {
 /** Where a member is: `host`, `host:port` or `[IPv6]:port`, or its settings as in a `node` of corosync.conf. */
 export type Place = string | (Settings & { readonly ring0_addr: string });
 
+/** Replicas that have no names of their own. */
+export interface Discover {
+  /** The DNS name that has the addresses of all replicas. */
+  readonly name: string;
+  /** The number of replicas that vote, 15 at most. Further ones serve their programs too, and take a vote that becomes vacant. */
+  readonly size: number;
+}
+
+/** In place of corosync.conf, for replicas that find each other behind one DNS name. */
+export interface DiscoverOptions extends Omit<JoinOptions, 'members' | 'node' | 'folder'> {
+  readonly discover: Discover;
+}
+
 /** In place of corosync.conf. */
 export interface JoinOptions {
   /** The name of the cluster. Members of another cluster are ignored. */

@@ -1,8 +1,5 @@
 import type { Cluster, ConfiguredNode, Logger, Nodelist, Timer, Timers } from '@coterie/sdk';
-
-/** Milliseconds without quorum until the first warning, and between further ones. */
-const FIRST = 3000;
-const AGAIN = 30_000;
+import { FIRST_WARNING, NEXT_WARNING } from './patience.js';
 
 /** Says for whom a member waits. Its program only sees calls that do not return. */
 export class QuorumWatch {
@@ -19,10 +16,10 @@ export class QuorumWatch {
   }
 
   start(): void {
-    this.timer.start(FIRST);
+    this.timer.start(FIRST_WARNING);
     this.cluster.onQuorum((quorate) => {
       if (!quorate) {
-        if (!this.timer.running) this.timer.start(FIRST);
+        if (!this.timer.running) this.timer.start(FIRST_WARNING);
         return;
       }
       this.timer.stop();
@@ -41,11 +38,11 @@ export class QuorumWatch {
     const whom = missing.length === 0 ? '' : `; missing: ${missing.map(describe).join(', ')}`;
     this.log.warn(`COTERIE_W_MEMBER_WAITING: member ${nodeId} waits for quorum${whom}`);
     this.warned = true;
-    this.timer.start(AGAIN);
+    this.timer.start(NEXT_WARNING);
   }
 }
 
 function describe({ nodeId, address, links }: ConfiguredNode): string {
   const port = links?.[0]?.port;
-  return `${nodeId} (${address}${port ? ` port ${port}` : ''})`;
+  return `${nodeId} (${address || 'vacant'}${port ? ` port ${port}` : ''})`;
 }

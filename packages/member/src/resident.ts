@@ -1,11 +1,15 @@
+import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import type { MessagePort } from 'node:worker_threads';
 import { CoterieError, type NodeId } from '@coterie/sdk';
 import { SOCKET_NAME, connect } from '@coterie/sdk/client';
 import type { MemberConfiguration } from './configuration.js';
+import type { Discovery } from './discovery/discovery.js';
 import { ended } from './ended.js';
 import type { Log } from './log.js';
+import type { Discover } from './options.js';
+import { Patience } from './patience.js';
 import { PortStream } from './port-stream.js';
 import { relay } from './relay.js';
 import { folderOf, runFolderOf } from './run-folder.js';
@@ -14,8 +18,6 @@ import { SERVICE } from './wire.js';
 
 /** Milliseconds between attempts to reach a node that is starting. */
 const PAUSE = 20;
-/** Milliseconds after which a guest says that it waits. */
-const LONG = 5000;
 
 export interface ResidentEvents {
   /** Clients can connect. It comes again when another process has taken the node over. */
@@ -90,7 +92,9 @@ export class Resident {
       candidates = [node];
       try {
         if (tenant?.role === 'guest') await this.visit(tenant, folder!);
-        else return await this.host(node, folder);
+        else if (this.options.discover === undefined)
+          return await this.host(node, folder, this.leaving.signal);
+        else return await this.hostDiscovered(this.options.discover, folder);
       } finally {
         this.serve = undefined;
         tenant?.release();
@@ -114,27 +118,67 @@ export class Resident {
     return this.choose(candidates.slice(0, 1));
   }
 
-  /** Runs the node until it has left. */
-  private async host(id: string | undefined, runFolder: string | undefined): Promise<void> {
+  /** Runs a node under each id that discovery gives this replica. */
+  private async hostDiscovered(discover: Discover, runFolder: string | undefined): Promise<void> {
+    const { signal } = this.leaving;
+    const { Discovery } = await import('./discovery/discovery.js');
+    const discovery = await Discovery.open(this.options, discover, this.log, signal);
+    if (discovery === undefined) return;
+    this.events.running(true);
+    try {
+      while (!signal.aborted) {
+        const { id } = discovery;
+        if (id === undefined) {
+          await once(discovery, 'change', { signal }).catch(() => undefined);
+          continue;
+        }
+        const over = new AbortController();
+        onAbort(signal, () => over.abort(signal.reason), over.signal);
+        discovery.on('change', () => {
+          if (discovery.id === id) return;
+          over.abort(
+            discovery.id === undefined
+              ? 'another replica has taken its id'
+              : `it becomes node ${discovery.id}`,
+          );
+        });
+        await this.host(`${id}`, runFolder, over.signal, discovery);
+        discovery.removeAllListeners('change');
+        if (!over.signal.aborted) return;
+      }
+    } finally {
+      await discovery.close();
+    }
+  }
+
+  /** Runs the node until it has left. @param leaving aborts with the reason to leave */
+  private async host(
+    id: string | undefined,
+    runFolder: string | undefined,
+    leaving: AbortSignal,
+    discovery?: Discovery,
+  ): Promise<void> {
+    const { options } = this;
+    const nodes = discovery?.nodes ?? options.nodes;
     // Guests do not load the executive.
     const [{ MemberNode }, { PortListener }] = await Promise.all([
       import('./node.js'),
       import('./port-listener.js'),
     ]);
-    const { options, leaving } = this;
     const own = (folder: string | undefined): string | undefined => folder && folderOf(options, folder, id);
     const listener = new PortListener(runFolder && join(runFolder, SOCKET_NAME));
     const folders = { folder: own(options.folder), history: own(options.history) };
-    const node = await MemberNode.build({ ...options, ...folders }, id, listener, this.log);
+    const node = await MemberNode.build({ ...options, ...folders, nodes }, id, listener, this.log);
     this.events.running(true);
     const starting = node.start();
-    this.onLeave(() => node.leave(leaving.signal.reason as string));
+    onAbort(leaving, () => node.leave(leaving.reason as string));
     void node.ready.then(() => {
       this.serve = (stream) => listener.connect(stream);
       this.events.joined(node.nodeId);
     });
     await starting;
-    const { kind, reason } = await node.ended;
+    const unfollow = discovery?.follow(node);
+    const { kind, reason } = await node.ended.finally(unfollow);
     if (kind !== 'asked') throw ended(reason);
   }
 
@@ -143,33 +187,29 @@ export class Resident {
     const gone = new AbortController();
     const { signal } = gone;
     void guest.vacant.then(() => gone.abort());
-    this.onLeave(() => guest.release(), signal);
+    onAbort(this.leaving.signal, () => guest.release(), signal);
     const path = join(folder, SOCKET_NAME);
-    const late = globalThis.setTimeout(
-      () =>
-        this.log(
-          'warn',
-          `COTERIE_W_MEMBER_WAITING: waits for the process that runs this member at ${folder}`,
-        ),
-      LONG,
-    );
-    try {
-      await using probe = await connect({ path, service: SERVICE, wait: Infinity, signal });
-      this.serve = (stream) => relay(stream, path);
-      this.log('info', `shares member ${probe.nodeId} with the process that runs it at ${folder}`);
-      this.events.joined(probe.nodeId);
-    } catch (error) {
-      if (!signal.aborted) throw error;
-    } finally {
-      clearTimeout(late);
+    const patience = new Patience(this.log);
+    // The owner starts its node again when discovery gives it another id.
+    while (!signal.aborted) {
+      const probe = await connect({ path, service: SERVICE, wait: 1000, signal }).catch((error: unknown) => {
+        patience.waits(`the process that runs this member: ${(error as Error).message}`);
+      });
+      if (probe !== undefined) {
+        this.serve = (stream) => relay(stream, path);
+        this.log('info', `shares member ${probe.nodeId} with the process that runs it at ${folder}`);
+        this.events.joined(probe.nodeId);
+        await Promise.race([probe.closed, guest.vacant]);
+        await probe.close();
+        patience.reset();
+      }
+      if (!signal.aborted) await setTimeout(PAUSE);
     }
-    await guest.vacant;
   }
+}
 
-  /** @param until ends the waiting */
-  private onLeave(leave: () => void, until?: AbortSignal): void {
-    const { signal } = this.leaving;
-    if (signal.aborted) leave();
-    else signal.addEventListener('abort', leave, until && { signal: until });
-  }
+/** @param until ends the waiting */
+function onAbort(signal: AbortSignal, then: () => void, until?: AbortSignal): void {
+  if (signal.aborted) then();
+  else signal.addEventListener('abort', then, until && { signal: until });
 }

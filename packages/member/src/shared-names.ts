@@ -9,7 +9,9 @@ const LONGEST = 60_000;
 
 /** Warns of a member's name that stands for several hosts, as that of a service does. Returns the function that ends it. */
 export function watchSharedNames(nodes: readonly ListedNode[], log: Logger): () => void {
-  const names = new Set(nodes.map(({ ring0_addr: name }) => name).filter((name) => isIP(name) === 0));
+  const names = new Set(
+    nodes.flatMap(({ ring0_addr: name }) => name ?? []).filter((name) => isIP(name) === 0),
+  );
   let timer: NodeJS.Timeout | undefined;
   const look = async (pause: number): Promise<void> => {
     const host = await readHost({ hosts: [...names], users: [], groups: [] });
@@ -21,7 +23,7 @@ export function watchSharedNames(nodes: readonly ListedNode[], log: Logger): () 
       if (several === undefined || !names.delete(name)) continue;
       log.warn(
         `COTERIE_W_MEMBER_NAME: ${name} is one member, but has the addresses ${several.sort().join(', ')}. ` +
-          'If these are replicas, each takes itself for that member, and each leads.',
+          'If these are replicas, each takes itself for that member, and each leads: use the option "discover" instead of "members".',
       );
     }
     next(Math.min(2 * pause, LONGEST));

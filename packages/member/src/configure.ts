@@ -1,0 +1,66 @@
+import { hostname } from 'node:os';
+import {
+  loadConfiguration,
+  namesToResolve,
+  readHost,
+  type Configuration,
+  type PluginPlan,
+  type Problem,
+} from '@coterie/core';
+import { textWith, type MemberConfiguration } from './configuration.js';
+import type { Log } from './log.js';
+import type { ListedNode } from './nodelist.js';
+import { refused } from './refused.js';
+
+export interface Configured {
+  readonly configuration: Configuration;
+  /** The same with other nodes, which are listed by their addresses. @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
+  readonly read: (nodes: readonly ListedNode[]) => Configuration;
+}
+
+/** Has the executive's loader check and complete the options. @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
+export async function configure(
+  options: MemberConfiguration,
+  node: string | undefined,
+  { found }: PluginPlan,
+  log: Log,
+): Promise<Configured> {
+  const { key, discover } = options;
+  const pluginSchemas = new Map(
+    found.flatMap(({ manifest, schema }) => (schema === undefined ? [] : [[manifest.name, schema]])),
+  );
+  const source = { file: 'join', pluginSchemas, ...(node === undefined ? {} : { node }) };
+  const first = discover === undefined ? options.text : textWith(options, options.nodes);
+  const host = await readHost(namesToResolve({ ...source, text: first }), {
+    purpose: 'start',
+    slow: (names) => log('warn', `COTERIE_W_MEMBER_WAITING: waits for the name server: ${names.join(', ')}`),
+  });
+  const load = (text: string, warn: (problem: Problem) => void): Configuration => {
+    const { configuration, problems } = loadConfiguration({
+      ...{ ...source, text, host },
+      transports: found.flatMap(({ manifest }) => manifest.transports),
+      // Whoever loads a configuration wipes the key.
+      ...(key && { key: { file: 'the key', bytes: new Uint8Array(key), readableByOthers: false } }),
+    });
+    if (configuration === undefined) throw refusalOf(problems);
+    for (const problem of problems) warn(problem);
+    const { transportSettings: settings } = configuration;
+    const knet = settings.knet && { knet: { ...settings.knet, comparesClusterNames: true } };
+    return { ...configuration, transportSettings: { ...settings, ...knet } };
+  };
+  return {
+    configuration: load(first, ({ code, message }) => {
+      // Replicas that have not started yet have no address. The member says so if it has to wait for them.
+      log(code === 'COTERIE_W_CONFIG_UNRESOLVED' ? 'info' : 'warn', `${code}: ${message}`);
+    }),
+    read: (nodes) => load(textWith(options, nodes), () => undefined),
+  };
+}
+
+function refusalOf(problems: readonly Problem[]): Error {
+  const errors = problems.filter(({ severity }) => severity === 'error');
+  const hint = errors.some(({ code }) => code === 'COTERIE_E_CONFIG_LOCAL_NODE')
+    ? ` Name the member that this program is with "node" (this host is ${hostname()}).`
+    : '';
+  return refused(errors.map(({ message }) => message).join('\n') + hint);
+}

@@ -1,0 +1,78 @@
+import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
+import { isIP } from 'node:net';
+import { FIRST_SPARE, LARGEST_SIZE, MOST_SPARES, type Claim, type Report } from './roster.js';
+
+const VERSION = 1;
+const MAC_SIZE = 32;
+
+/** A report on its way to one replica. */
+export interface Datagram extends Report {
+  /** The replica that it is for; empty if the sender does not know it yet. So no recorded datagram counts for a later process. */
+  readonly to: string;
+  /** Rises with each datagram of the sender. */
+  readonly sequence: number;
+}
+
+/** Authenticates datagrams, which are an HMAC and JSON. Without a key it only tells clusters apart. */
+export class Datagrams {
+  private readonly secret: Uint8Array;
+
+  constructor(cluster: string, key: Uint8Array | undefined) {
+    this.secret = new Uint8Array(hkdfSync('sha256', key ?? 'no key', cluster, 'coterie discovery', MAC_SIZE));
+  }
+
+  encode({ to, sequence, replica, address, quorate, claims }: Datagram): Buffer {
+    const rows = claims.map((c) => [c.id, c.term, c.since, c.replica, c.address, c.released]);
+    const body = Buffer.from(JSON.stringify([VERSION, to, sequence, replica, address, quorate, rows]));
+    return Buffer.concat([this.macOf(body), body]);
+  }
+
+  /** Undefined: it is of another cluster or key, or malformed. */
+  decode(bytes: Buffer): Datagram | undefined {
+    const body = bytes.subarray(MAC_SIZE);
+    if (body.length === 0 || !timingSafeEqual(bytes.subarray(0, MAC_SIZE), this.macOf(body)))
+      return undefined;
+    let fields: unknown;
+    try {
+      fields = JSON.parse(body.toString());
+    } catch {
+      return undefined;
+    }
+    if (!Array.isArray(fields)) return undefined;
+    const [version, to, sequence, replica, address, quorate, rows] = fields as unknown[];
+    if (version !== VERSION || !isName(to) || !isCount(sequence) || !isName(replica) || !isAddress(address))
+      return undefined;
+    if (!Array.isArray(quorate) || !quorate.every(isId) || !Array.isArray(rows)) return undefined;
+    const claims = rows.map(claimOf);
+    if (!claims.every((claim) => claim !== undefined)) return undefined;
+    return { to, sequence, replica, address, quorate, claims };
+  }
+
+  private macOf(body: Uint8Array): Buffer {
+    return createHmac('sha256', this.secret).update(body).digest();
+  }
+}
+
+function claimOf(row: unknown): Claim | undefined {
+  if (!Array.isArray(row)) return undefined;
+  const [id, term, since, replica, address, released] = row as unknown[];
+  const valid = isId(id) && isCount(term) && isCount(since) && isName(replica) && isAddress(address);
+  return valid && typeof released === 'boolean' ? { id, term, since, replica, address, released } : undefined;
+}
+
+function isCount(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
+}
+
+function isId(value: unknown): value is number {
+  if (!isCount(value)) return false;
+  return (value >= 1 && value <= LARGEST_SIZE) || (value >= FIRST_SPARE && value < FIRST_SPARE + MOST_SPARES);
+}
+
+function isName(value: unknown): value is string {
+  return typeof value === 'string' && /^[\w-]{0,16}$/.test(value);
+}
+
+function isAddress(value: unknown): value is string {
+  return typeof value === 'string' && value.length <= 45 && isIP(value) !== 0;
+}

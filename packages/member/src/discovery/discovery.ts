@@ -1,0 +1,234 @@
+import { randomBytes } from 'node:crypto';
+import { createSocket, type Socket } from 'node:dgram';
+import { EventEmitter, once } from 'node:events';
+import { isIP } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CoterieError, type NodeId } from '@coterie/sdk';
+import { hostNames } from '@coterie/sdk/transport';
+import type { MemberConfiguration } from '../configuration.js';
+import type { Log } from '../log.js';
+import type { ListedNode } from '../nodelist.js';
+import type { Discover } from '../options.js';
+import { Patience } from '../patience.js';
+import { Datagrams } from './datagram.js';
+import { Roster } from './roster.js';
+
+/** Milliseconds between two reports, and between two look-ups of the name. */
+const TICK = 400;
+const LOOKUP = 1000;
+/** A report that has changed goes out after so many milliseconds, with whatever else changes meanwhile. */
+const SOON = 10;
+const MOST_SENDERS = 256;
+
+/** What discovery needs of the node. */
+export interface Follower {
+  readonly nodeId: NodeId;
+  /** The members of its ring if that has quorum and the state, and otherwise none. */
+  readonly quorate: readonly NodeId[];
+  setNodes(nodes: readonly ListedNode[]): void;
+}
+
+/** Finds the replicas behind a name, and agrees with them on node ids, on the UDP port above that of the ring. */
+export class Discovery extends EventEmitter<{ change: [] }> {
+  private node: Follower | undefined;
+  private readonly replica = randomBytes(9).toString('base64url');
+  private readonly roster: Roster;
+  private readonly datagrams: Datagrams;
+  /** The process at each address, and its latest datagram. */
+  private readonly senders = new Map<string, { readonly replica: string; readonly sequence: number }>();
+  /** Processes whose address another one has now. */
+  private readonly former = new Set<string>();
+  private readonly closing = new AbortController();
+  private readonly patience: Patience;
+  private readonly ticks: NodeJS.Timeout;
+  private soon: NodeJS.Timeout | undefined;
+  private sequence = 0;
+  private told = '';
+  private announced = '';
+
+  private constructor(
+    private readonly options: MemberConfiguration,
+    private readonly discover: Discover,
+    private readonly socket: Socket,
+    private readonly address: string,
+    listed: readonly string[],
+    log: Log,
+  ) {
+    super();
+    this.roster = new Roster(this.replica, address, discover.size, performance.now());
+    this.roster.listed = listed;
+    this.datagrams = new Datagrams(options.cluster, options.key);
+    this.patience = new Patience(log);
+    socket.on('message', (bytes, from) => this.received(bytes, from.address));
+    socket.on('error', () => undefined);
+    this.ticks = setInterval(() => this.step(true), TICK);
+    void this.lookUp();
+    this.step(true);
+  }
+
+  /**
+   * Waits until the name has an address of this host. Undefined: `signal` has aborted.
+   * @throws CoterieError COTERIE_E_UDP_PORT
+   */
+  static async open(
+    options: MemberConfiguration,
+    discover: Discover,
+    log: Log,
+    signal: AbortSignal,
+  ): Promise<Discovery | undefined> {
+    const patience = new Patience(log);
+    while (!signal.aborted) {
+      const found = (await addressesOf(discover.name, signal)) ?? [];
+      const own = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
+      const mine = found.filter((address) => own.some((each) => each.address === address));
+      // All replicas of a network with both families choose the same one.
+      const address = mine.find((each) => isIP(each) === 4) ?? mine[0];
+      if (address !== undefined) {
+        const socket = await bind(address, options.port + 1);
+        return new Discovery(options, discover, socket, address, ofFamily(found, address), log);
+      }
+      patience.waits(
+        `an address of this host behind the name ${discover.name}, which has ${found.join(', ') || 'none'}. ` +
+          'On Kubernetes it needs a headless service with publishNotReadyAddresses.',
+      );
+      await sleep(TICK, undefined, { signal }).catch(() => undefined);
+    }
+    return undefined;
+  }
+
+  /** Undefined: this replica has none now. */
+  get id(): NodeId | undefined {
+    return this.roster.id;
+  }
+
+  /** All ids that vote, with an address if somebody has them, and the replicas without a vote. */
+  get nodes(): readonly ListedNode[] {
+    const { size } = this.discover;
+    const addresses = this.roster.addresses(performance.now());
+    const ids = new Set([...Array.from({ length: size }, (_, i) => i + 1), ...addresses.keys()]);
+    return [...ids].map((nodeid) => {
+      const address = addresses.get(nodeid);
+      return { nodeid, quorum_votes: nodeid <= size ? 1 : 0, ...(address && { ring0_addr: address }) };
+    });
+  }
+
+  /** Keeps the nodelist of a node up to date, while it has this replica's id. Returns the function that ends that. */
+  follow(node: Follower): () => void {
+    this.node = node;
+    this.update();
+    return () => (this.node = undefined);
+  }
+
+  /** Gives the id back. The node has to have left. */
+  async close(): Promise<void> {
+    this.closing.abort();
+    clearInterval(this.ticks);
+    clearTimeout(this.soon);
+    this.roster.quorate = [];
+    this.roster.release();
+    await Promise.all(this.roster.audience(performance.now()).map((address) => this.send(address)));
+    await new Promise<void>((resolve) => this.socket.close(resolve));
+  }
+
+  private async lookUp(): Promise<void> {
+    const { signal } = this.closing;
+    for (;;) {
+      await sleep(LOOKUP, undefined, { signal }).catch(() => undefined);
+      if (signal.aborted) return;
+      const found = await addressesOf(this.discover.name, signal);
+      // A list without this replica is old, or the replica is being removed: it proves nobody's absence.
+      this.roster.listed = found?.includes(this.address) ? ofFamily(found, this.address) : undefined;
+    }
+  }
+
+  private received(bytes: Buffer, address: string): void {
+    const datagram = this.closing.signal.aborted ? undefined : this.datagrams.decode(bytes);
+    if (datagram?.address !== address || this.former.has(datagram.replica)) return;
+    const { replica, sequence, to } = datagram;
+    if (to !== this.replica) return void this.send(address, replica);
+    const last = this.senders.get(address);
+    if (last?.replica === replica && last.sequence >= sequence) return;
+    this.senders.delete(address);
+    this.senders.set(address, { replica, sequence });
+    if (last?.replica !== replica) {
+      if (last !== undefined) this.former.add(last.replica);
+      void this.send(address);
+    }
+    for (const kept of [this.senders, this.former])
+      if (kept.size > MOST_SENDERS) kept.delete(kept.keys().next().value!);
+    this.roster.hear(datagram, performance.now());
+    this.stepSoon();
+  }
+
+  private stepSoon(): void {
+    if (!this.closing.signal.aborted) this.soon ??= setTimeout(() => this.step(false), SOON);
+  }
+
+  /** @param due the report goes out even if it has not changed */
+  private step(due: boolean): void {
+    clearTimeout(this.soon);
+    this.soon = undefined;
+    const { roster } = this;
+    const now = performance.now();
+    roster.quorate = this.node?.quorate ?? [];
+    roster.step(now, Math.max(0, Date.now()));
+    const report = JSON.stringify(roster.report);
+    if (due || report !== this.told) for (const address of roster.audience(now)) void this.send(address);
+    this.told = report;
+    if (roster.id !== undefined) this.patience.reset();
+    else
+      this.patience.waits(
+        `a node id among the replicas behind ${this.discover.name}: ${roster.obstacle(now) ?? 'none is vacant'}. ` +
+          `Replicas answer on UDP port ${this.options.port + 1} if they have the same cluster name and key.`,
+      );
+    const state = JSON.stringify([roster.id, this.nodes]);
+    if (state === this.announced) return;
+    this.announced = state;
+    this.update();
+    this.emit('change');
+  }
+
+  private update(): void {
+    if (this.node !== undefined && this.node.nodeId === this.id) this.node.setNodes(this.nodes);
+  }
+
+  /** A datagram that cannot be sent is lost, like any other. */
+  private send(address: string, to: string = this.senders.get(address)?.replica ?? ''): Promise<unknown> {
+    const bytes = this.datagrams.encode({ ...this.roster.report, to, sequence: ++this.sequence });
+    return new Promise((sent) => this.socket.send(bytes, this.options.port + 1, address, sent));
+  }
+}
+
+/** Undefined: there is no answer. */
+async function addressesOf(name: string, signal: AbortSignal): Promise<readonly string[] | undefined> {
+  const done = new AbortController();
+  // The timer also keeps the thread alive, which the look-up does not.
+  const late = sleep(3 * LOOKUP, undefined, { signal: done.signal });
+  const abort = (): void => done.abort();
+  signal.addEventListener('abort', abort);
+  try {
+    return await Promise.race([hostNames.lookUp(name, 'ipv4-6').addresses, late]);
+  } catch {
+    return undefined;
+  } finally {
+    signal.removeEventListener('abort', abort);
+    abort();
+  }
+}
+
+function ofFamily(addresses: readonly string[], own: string): readonly string[] {
+  return [...new Set(addresses)].filter((address) => isIP(address) === isIP(own));
+}
+
+async function bind(address: string, port: number): Promise<Socket> {
+  const socket = createSocket(isIP(address) === 6 ? 'udp6' : 'udp4');
+  try {
+    await once(socket.bind({ address, port, exclusive: true }), 'listening');
+    return socket;
+  } catch (cause) {
+    socket.close();
+    const message = `discovery cannot use UDP port ${port} of ${address}: ${(cause as Error).message}`;
+    throw new CoterieError('COTERIE_E_UDP_PORT', message, { cause });
+  }
+}

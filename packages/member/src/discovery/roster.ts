@@ -1,0 +1,222 @@
+import type { NodeId } from '@coterie/sdk';
+
+/** The first id of replicas that have no vote, because the cluster has its size. It is far from those of any size. */
+export const FIRST_SPARE = 1001;
+export const MOST_SPARES = 32;
+export const LARGEST_SIZE = 15;
+
+/** Milliseconds without a report after which a replica counts as silent. */
+export const SILENCE = 5000;
+/** A report about quorum is believed for so long. */
+const FRESH = 1500;
+/** Reports of so many replicas are kept. */
+const MOST_PEERS = 256;
+
+/** A replica's claim to a node id. */
+export interface Claim {
+  readonly id: NodeId;
+  /** Rises with each holder of the id. */
+  readonly term: number;
+  /** The time of day of the claim. Within a term, the earlier claim wins. */
+  readonly since: number;
+  /** The process, by a random name. */
+  readonly replica: string;
+  readonly address: string;
+  /** The holder has given the id back. */
+  readonly released: boolean;
+}
+
+/** What a replica tells the others, again and again. */
+export interface Report {
+  readonly replica: string;
+  readonly address: string;
+  /** The best claim to each id that it knows of. */
+  readonly claims: readonly Claim[];
+  /** The members of its ring if that has quorum, and otherwise none. */
+  readonly quorate: readonly NodeId[];
+}
+
+/**
+ * One replica's part in the agreement on node ids. It does no input or output.
+ *
+ * All replicas keep the best claim to each id, and never return to a worse one: so a former holder that comes back has no
+ * address in any list, and cannot vote. A claim counts when every replica that answers has it too. An id is taken from a
+ * silent holder only beside a ring with quorum. Otherwise the name server has to say that the holder is gone, and everybody
+ * that it lists has to answer, because the others could be behind a partition.
+ */
+export class Roster {
+  /** The members of this replica's ring if that has quorum. */
+  quorate: readonly NodeId[] = [];
+  /** The addresses behind the name. Undefined: the name server does not answer. */
+  listed: readonly string[] | undefined;
+  private readonly claims = new Map<NodeId, Claim>();
+  /** The latest report from each address. */
+  private readonly peers = new Map<string, { readonly report: Report; readonly at: number }>();
+  private held: Claim | undefined;
+  private wanted: Claim | undefined;
+  private lastStep: number;
+  /** Since when this replica has listened without a pause. */
+  private awake: number;
+
+  constructor(
+    private readonly replica: string,
+    private readonly address: string,
+    private readonly size: number,
+    now: number,
+  ) {
+    this.awake = this.lastStep = now;
+  }
+
+  /** Undefined: this replica has no id, or has lost it. */
+  get id(): NodeId | undefined {
+    return this.held?.id;
+  }
+
+  get report(): Report {
+    const { replica, address, quorate } = this;
+    return { replica, address, quorate, claims: [...this.claims.values()] };
+  }
+
+  /** The addresses that get the reports. */
+  audience(now: number): readonly string[] {
+    const holders = [...this.claims.values()]
+      .filter(({ released }) => !released)
+      .map(({ address }) => address);
+    const all = new Set([
+      ...(this.listed ?? []),
+      ...holders,
+      ...this.live(now).map(({ address }) => address),
+    ]);
+    all.delete(this.address);
+    return [...all];
+  }
+
+  /** The address of each id whose holder may still run. */
+  addresses(now: number): ReadonlyMap<NodeId, string> {
+    const present = [...this.claims.values()].filter((claim) =>
+      claim.replica === this.replica
+        ? claim.id === this.id
+        : !this.hasEnded(claim, now) && (claim.id <= this.size || !this.isSilent(claim, now)),
+    );
+    // A spare that moves up has two claims for a moment, and a former holder may have had the same address.
+    const best = present
+      .sort((a, b) => Number(this.speaks(b)) - Number(this.speaks(a)) || b.id - a.id)
+      .filter(({ address }, i) => present.findIndex((other) => other.address === address) === i);
+    return new Map(best.sort((a, b) => a.id - b.id).map(({ id, address }) => [id, address]));
+  }
+
+  hear(report: Report, now: number): void {
+    if (report.address === this.address) return;
+    this.peers.delete(report.address);
+    this.peers.set(report.address, { report, at: now });
+    if (this.peers.size > MOST_PEERS) this.peers.delete(this.peers.keys().next().value!);
+    for (const claim of report.claims) {
+      const known = this.claims.get(claim.id);
+      if (known === undefined || beats(claim, known)) this.claims.set(claim.id, claim);
+    }
+    if (!this.stands(this.held)) this.held = undefined;
+    if (!this.stands(this.wanted)) this.wanted = undefined;
+  }
+
+  /** Claims an id, or takes the one that it has claimed. Call it more often than once a second. */
+  step(now: number, wall: number): void {
+    if (now - this.lastStep > FRESH) this.awake = now;
+    this.lastStep = now;
+    if (this.obstacle(now) !== undefined) return;
+    if (this.wanted === undefined) {
+      const id = this.vacancy(now);
+      if (id === undefined) return;
+      const { replica, address } = this;
+      const term = (this.claims.get(id)?.term ?? 0) + 1;
+      this.wanted = { id, term, since: wall, replica, address, released: false };
+      this.claims.set(id, this.wanted);
+    }
+    const { wanted } = this;
+    if (!this.live(now).every(({ claims }) => claims.some((claim) => isSame(claim, wanted)))) return;
+    this.giveBack(this.held);
+    [this.held, this.wanted] = [wanted, undefined];
+  }
+
+  /** Gives back all ids. */
+  release(): void {
+    this.giveBack(this.held);
+    this.giveBack(this.wanted);
+    this.held = this.wanted = undefined;
+  }
+
+  /** Why this replica may not claim an id now. Undefined: it may. */
+  obstacle(now: number): string | undefined {
+    if (this.rings(now).length > 0) return undefined;
+    if (this.listed === undefined) return 'the name has no address';
+    const answering = new Set([this.address, ...this.live(now).map(({ address }) => address)]);
+    const silent = this.listed.filter((address) => !answering.has(address));
+    return silent.length === 0 ? undefined : `no answer from ${silent.join(', ')}`;
+  }
+
+  private vacancy(now: number): NodeId | undefined {
+    if (this.held !== undefined && this.held.id <= this.size) return undefined;
+    const voters = Array.from({ length: this.size }, (_, i) => 1 + i);
+    const spares =
+      this.held === undefined ? Array.from({ length: MOST_SPARES }, (_, i) => FIRST_SPARE + i) : [];
+    const vote = voters.find((id) => this.isVacant(id, now));
+    return vote ?? spares.find((id) => this.isVacant(id, now));
+  }
+
+  private isVacant(id: NodeId, now: number): boolean {
+    const rings = this.rings(now);
+    if (rings.some((members) => members.includes(id))) return false;
+    const claim = this.claims.get(id);
+    if (claim === undefined || this.hasEnded(claim, now)) return true;
+    const heardAt = this.speaks(claim) ? this.peers.get(claim.address)!.at : -Infinity;
+    if (this.listed?.includes(claim.address) === false && now - Math.max(heardAt, this.awake) > FRESH)
+      return true;
+    return rings.length > 0 && this.isSilent(claim, now);
+  }
+
+  /** Its holder has said so, or another process has its address. */
+  private hasEnded({ released, address, replica }: Claim, now: number): boolean {
+    if (address === this.address) return released || replica !== this.replica;
+    const tenant = this.peers.get(address);
+    return (
+      released || (tenant !== undefined && tenant.report.replica !== replica && now - tenant.at <= FRESH)
+    );
+  }
+
+  private speaks({ address, replica }: Claim): boolean {
+    return replica === this.replica || this.peers.get(address)?.report.replica === replica;
+  }
+
+  private isSilent({ address }: Claim, now: number): boolean {
+    return now - Math.max(this.peers.get(address)?.at ?? -Infinity, this.awake) > SILENCE;
+  }
+
+  /** The latest reports of the replicas that answer. */
+  private live(now: number): Report[] {
+    return [...this.peers.values()].filter(({ at }) => now - at <= FRESH).map(({ report }) => report);
+  }
+
+  /** The rings with quorum that this replica knows of. */
+  private rings(now: number): (readonly NodeId[])[] {
+    return [this.quorate, ...this.live(now).map(({ quorate }) => quorate)].filter(({ length }) => length > 0);
+  }
+
+  private stands(claim: Claim | undefined): boolean {
+    return claim !== undefined && this.claims.get(claim.id) === claim;
+  }
+
+  private giveBack(claim: Claim | undefined): void {
+    if (claim !== undefined) this.claims.set(claim.id, { ...claim, released: true });
+  }
+}
+
+function isSame(one: Claim, other: Claim): boolean {
+  return one.id === other.id && one.term === other.term && one.replica === other.replica;
+}
+
+/** A total order, so that all replicas keep the same claim. */
+function beats(one: Claim, other: Claim): boolean {
+  if (one.term !== other.term) return one.term > other.term;
+  if (one.since !== other.since) return one.since < other.since;
+  if (one.replica !== other.replica) return one.replica < other.replica;
+  return one.released && !other.released;
+}

@@ -1,0 +1,143 @@
+import assert from 'node:assert/strict';
+import { describeWith } from '@coterie/test-support';
+import { CONTAINER_NEEDS, Containers } from './containers.js';
+import { LEAD, RINGS, joining, type MemberProgram } from './member-program.js';
+
+/** Prints its node id and readiness whenever they change. Each line of input is a key to write, and lists the table. */
+const REPLICA = `
+import { createInterface } from 'node:readline';
+const table = await (await CheckpointsClient.connect(member)).open('orders');
+let last;
+setInterval(async () => {
+  const now = \`is \${member.nodeId} \${(await member.health()).ready}\`;
+  if (now !== last) console.log((last = now));
+}, 200);
+createInterface(process.stdin).on('line', async (key) => {
+  await table.set(key, new Uint8Array(1));
+  const keys = [];
+  for await (const [each] of table) keys.push(each);
+  console.log('has', keys.sort().join(' '));
+});
+${LEAD}`;
+
+describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
+  this.timeout(300_000);
+  let site: Containers;
+  beforeEach(async () => void (site = await Containers.create(6)));
+  afterEach(() => site.remove());
+
+  const readyAs = (replica: MemberProgram): number =>
+    Number(/^(\d+) true$/.exec(replica.all(/^is (.*)$/gm).at(-1) ?? '')?.[1]);
+  const discovering = (host: number, size = 3): Promise<MemberProgram> =>
+    site.start(host, `shop-7d9f-x${host}q`, joining({ discover: { name: 'shop.test', size } }) + REPLICA);
+
+  /** Waits until the replicas are ready with these ids, and one of them leads. */
+  function settled(replicas: readonly MemberProgram[], ids: readonly number[]): Promise<void> {
+    const have = (): string =>
+      replicas
+        .map(readyAs)
+        .sort((a, b) => a - b)
+        .join();
+    const leaders = (): number => replicas.filter(({ leads }) => leads).length;
+    return site.app.until(
+      () => have() === ids.join() && leaders() === 1,
+      `the ids ${ids.join()} and a leader`,
+    );
+  }
+
+  async function write(replica: MemberProgram, key: string, all: string): Promise<void> {
+    replica.child.stdin?.write(`${key}\n`);
+    await replica.says(new RegExp(`^has .*${key}`, 'm'));
+    assert.equal(replica.all(/^has (.*)$/gm).at(-1), all);
+  }
+
+  it('get their ids by agreement, and keep their table while all are replaced', async () => {
+    const running = new Map<number, MemberProgram>();
+    const all = (): MemberProgram[] => [...running.values()];
+    const add = async (...hosts: number[]): Promise<void> => {
+      site.publish({ 'shop.test': [...running.keys(), ...hosts] });
+      for (const host of hosts) running.set(host, await discovering(host));
+    };
+    const remove = async (host: number, signal: NodeJS.Signals): Promise<void> => {
+      running.get(host)!.child.kill(signal);
+      await running.get(host)!.ended();
+      running.delete(host);
+      site.publish({ 'shop.test': [...running.keys()] });
+    };
+    await add(1, 2, 3);
+    await settled(all(), [1, 2, 3]);
+    await write(running.get(1)!, 'a', 'a');
+
+    // A crash, and a replacement at another address.
+    await remove(1, 'SIGKILL');
+    await add(4);
+    await settled(all(), [1, 2, 3]);
+    await write(running.get(4)!, 'b', 'a b');
+
+    // A rolling update with a surge: the new replica is ready before the old one stops.
+    for (const [fresh, old] of [
+      [5, 2],
+      [6, 3],
+    ] as const) {
+      await add(fresh);
+      await settled(all(), [1, 2, 3, 1001]);
+      await remove(old, 'SIGTERM');
+      await settled(all(), [1, 2, 3]);
+    }
+    await write(running.get(6)!, 'c', 'a b c');
+  });
+
+  it('give the vote of a replica that is cut off to a spare, and take it back as a spare', async () => {
+    site.publish({ 'shop.test': [1, 2, 3, 4] });
+    const all = await Promise.all([1, 2, 3, 4].map((host) => discovering(host)));
+    await settled(all, [1, 2, 3, 1001]);
+    const host = all.findIndex((replica) => readyAs(replica) === 2) + 1;
+    const cut = all[host - 1]!;
+    await write(cut, 'a', 'a');
+    await site.hosts.partition(
+      [host, 53],
+      [1, 2, 3, 4].filter((other) => other !== host),
+    );
+    await settled(
+      all.filter((replica) => replica !== cut),
+      [1, 2, 3],
+    );
+    assert.ok(!cut.leads && Number.isNaN(readyAs(cut)), cut.said);
+    await site.hosts.heal();
+    await settled(all, [1, 2, 3, 1001]);
+    assert.equal(readyAs(cut), 1001);
+    await write(cut, 'b', 'a b');
+  });
+
+  it('found no cluster while a replica behind the name does not answer, and say so', async () => {
+    const first = await discovering(1, 1);
+    await first.says(/waits for an address of this host behind the name shop\.test, which has none/);
+    site.publish({ 'shop.test': [1, 2] });
+    await first.says(/waits for a node id .*: no answer from 10\.98\.0\.2/);
+    assert.ok(!first.leads);
+    site.publish({ 'shop.test': [1] });
+    await settled([first], [1]);
+  });
+
+  it('warn of one name with several replicas behind it', async () => {
+    site.publish({ 'shop.test': [1] });
+    const replica = await site.start(1, 'random', joining({ members: { 1: 'shop.test' } }) + LEAD);
+    await replica.says(/^leads$/m);
+    site.publish({ 'shop.test': [1, 2] });
+    await replica.says(/COTERIE_W_MEMBER_NAME: shop\.test .* 10\.98\.0\.1, 10\.98\.0\.2.*"discover"/);
+  });
+
+  it('wait for their own names as a StatefulSet, from ordinal 0', async () => {
+    const members = ['shop-0.shop.test', 'shop-1.shop.test'];
+    const code = `${joining({ members })}console.log('node', member.nodeId);${RINGS}`;
+    const all = await Promise.all([0, 1].map((ordinal) => site.start(ordinal + 1, `shop-${ordinal}`, code)));
+    await all[0]!.says(/^coterie: .*shop-0\.shop\.test/m);
+    await all[0]!.says(/waits for quorum; missing: 2 \(shop-1\.shop\.test\)/);
+    site.publish({ 'shop-0.shop.test': [1], 'shop-1.shop.test': [2] });
+    await Promise.all(all.map((replica) => replica.says(/^ring 1 2$/m)));
+    assert.deepEqual(
+      all.flatMap((replica) => replica.all(/^node (\d)$/gm)),
+      ['1', '2'],
+    );
+  });
+});
