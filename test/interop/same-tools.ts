@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Cluster } from './cluster.js';
+import type { ClusterNode } from './nodes.js';
 import { runBeside, type Outcome, type Twins } from './twins.js';
 import { until } from './until.js';
 
@@ -31,7 +31,10 @@ const counted =
   /^(?!stats\.knet\.node\d+\.link\d\.(?:connected|enabled|mtu) )((?:stats\.|runtime\.services\.[^ ]+\.[rt]x )[^=]*)=.*$/gm;
 
 /** Returns an output without the parts that always differ between the two clusters. */
-export function comparable(cluster: Cluster, text: string): string {
+export function comparable(
+  cluster: { readonly nodes: readonly Pick<ClusterNode, 'id' | 'client'>[]; readonly folder: string },
+  text: string,
+): string {
   // The process ids of the traffic clients vary.
   for (const { id, client } of cluster.nodes) {
     const pid = client.self.split(':')[1]!;

@@ -35,7 +35,7 @@ const SHUTDOWN_TIMEOUT = 5000;
 /** The default of `totem.netmtu` in bytes. */
 const NET_MTU = 1500;
 /** The size in bytes of struct mcast. */
-const MESSAGE_HEADER = 31;
+const MESSAGE_HEADER = 45;
 /** The time in milliseconds between attempts to tell the others about a shutdown. */
 const RETRY = 20;
 
@@ -63,7 +63,7 @@ export class CfgEngine implements Engine {
     this.report =
       links !== undefined && nodelist.local.links !== undefined
         ? new SeveralLinks(nodelist, links)
-        : new SingleLink(cluster, nodelist, links, (address) => this.mtu(address));
+        : new SingleLink(cluster, nodelist, links, () => this.mtu());
     this.keys = keyChange && new KeyRollover(keyChange, this.ring(), timers, log);
     const patience = () => this.number('cfg.shutdown_timeout') ?? SHUTDOWN_TIMEOUT;
     this.goodbye = timers.timer(() => this.shutDown());
@@ -218,10 +218,9 @@ export class CfgEngine implements Engine {
     };
   }
 
-  /** The room in a packet behind the headers of IP and UDP and of two messages of totem (totemsrp_net_mtu_adjust). */
-  private mtu(address: string): number {
-    const udp = address.includes(':') ? 48 : 28;
-    return (this.number('totem.netmtu') || NET_MTU) - udp - 2 * MESSAGE_HEADER;
+  /** The room in a packet behind the headers of two messages of totem (totemsrp_net_mtu_adjust), with IPv4 and IPv6 alike. */
+  private mtu(): number {
+    return (this.number('totem.netmtu') || NET_MTU) - 2 * MESSAGE_HEADER;
   }
 
   private number(key: string): number | undefined {

@@ -13,12 +13,12 @@ export interface LinkReport {
 
 /** The only link of udp and udpu. A node is connected if it is in the ring (totemudpu_nodestatus_get). */
 export class SingleLink implements LinkReport {
-  /** @param mtu returns the number of bytes of a message that fit into a packet to this address */
+  /** @param mtu returns the number of bytes of a message that fit into a packet */
   constructor(
     private readonly cluster: Pick<Cluster, 'view'>,
     private readonly nodelist: Nodelist,
     private readonly links: Links | undefined,
-    private readonly mtu: (address: string) => number,
+    private readonly mtu: () => number,
   ) {}
 
   rings(): readonly Ring[] {
@@ -31,7 +31,7 @@ export class SingleLink implements LinkReport {
     const reachable = this.cluster.view.members.includes(node);
     // The address of the node is in the field where knet has this node's address, as in corosync.
     const source = this.addressOf(found);
-    const link = { link: 0, connected: reachable, mtu: this.mtu(source), source };
+    const link = { link: 0, connected: reachable, mtu: this.mtu(), source };
     return { reachable, links: [{ ...link, destination: '' }] };
   }
 

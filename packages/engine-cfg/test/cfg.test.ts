@@ -75,7 +75,7 @@ describe('cfg', () => {
     assert.deepEqual([bytes.readInt32LE(24), bytes.readUInt32LE(28), bytes[32]], [1, 2, 1]);
     assert.deepEqual(
       [bytes[40], bytes[41], bytes.readUInt32LE(44), text(bytes, 48), text(bytes, 304)],
-      [1, 1, 1390, 'fd00::1:2', ''],
+      [1, 1, 1410, 'fd00::1:2', ''],
     );
     const absent = status(3);
     assert.deepEqual(

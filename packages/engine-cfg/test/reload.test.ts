@@ -170,6 +170,18 @@ describe('a reload of the cluster', () => {
     assert.equal((await outcome)[0], CsError.TIMEOUT);
   });
 
+  it('does not time out while the files are being applied', async () => {
+    const { nodes, timers } = cluster(fine, fine);
+    let announced = false;
+    nodes[0]!.connect(() => (announced = true));
+    const outcome = begin(nodes[0]!);
+    await new Promise(setImmediate);
+    assert.ok(announced);
+    for (const timer of timers) if (timer.running) timer.expire();
+    await nodes[0]!.apply(true);
+    assert.equal((await outcome)[0], CsError.OK);
+  });
+
   it('waits for room in the send queue', async () => {
     const { nodes, world, timers, applied } = cluster(fine, fine);
     world.room = false;

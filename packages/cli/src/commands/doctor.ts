@@ -3,6 +3,7 @@ import type { Configuration } from '@coterie/core';
 import { CoterieError, describeError } from '@coterie/sdk';
 import { Flags } from '@oclif/core';
 import { DaemonCommand } from '../command.js';
+import { withOwnAddresses } from '../doctor/addresses.js';
 import * as checks from '../doctor/checks.js';
 import { configurationOf } from '../doctor/configuration-file.js';
 import { checkLinks } from '../doctor/links.js';
@@ -132,7 +133,7 @@ async function readFile(
       what: formatProblem(problem),
       hint: remedyOf(problem.code),
     }));
-    return { configuration, found };
+    return { configuration: configuration && (await withOwnAddresses(configuration)), found };
   } catch (error) {
     if (!(error instanceof CoterieError)) throw error;
     const found: Finding = { severity: 'error', what: error.message, hint: remedyOf(error.code) };

@@ -5,7 +5,7 @@ import type { Machine } from './machine.js';
 
 /** Checks that each link of this node has its own interface, and that the interface carries its packets. */
 export function checkLinks({ local, transportSettings }: NetworkSettings, machine: Machine): Finding[] {
-  // The daemon resolves names when it starts, so this check leaves them out.
+  // The check of the file reports a name that has no address.
   const links = (local.links ?? [])
     .filter(({ address }) => isIP(address) !== 0)
     .map(({ link, address }) => ({ link, address, device: machine.interfaceOf(address) }));

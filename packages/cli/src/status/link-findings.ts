@@ -1,5 +1,5 @@
 import type { Finding } from './findings.js';
-import type { LinkStatus, Snapshot } from './snapshot.js';
+import type { LinkStatus, NodeStatus, Snapshot } from './snapshot.js';
 
 /** Bytes that a packet carries with the smallest MTU of IPv6, 1280. If a path carries fewer, its MTU is wrong somewhere. */
 const SMALLEST_USUAL = 1100;
@@ -9,6 +9,7 @@ type Path = LinkStatus & { readonly peer: number };
 /** Finds the problems of this node's links. Paths with the same problem on the same link are one finding. */
 export function linkFindings(now: Snapshot): Finding[] {
   const found = now.links.filter(({ peer, up }) => peer === undefined && !up).map((own) => closed(own, now));
+  found.push(...onLoopback(now));
   if (now.transport !== 'knet') return [...found, ...lostPaths(now)];
   const others = nodesWithOtherKey(now);
   if (others.length > 0) found.push(otherKeys(others, now));
@@ -32,6 +33,22 @@ export function nodesWithOtherKey({ links }: Snapshot): number[] {
     peer !== undefined && !up && /\bkey\b.*\bdiffers\b/.test(reason ?? '') ? [peer] : [],
   );
   return [...new Set(nodes)].sort((a, b) => a - b);
+}
+
+/** Finds links on which this node's name has led it to the loopback interface, while nodes on other machines are missing. */
+function onLoopback({ links, nodes, node }: Snapshot): Finding[] {
+  const isLoopback = (address: string): boolean => /^(127\.|::1$|localhost$)/.test(address);
+  const own = nodes.find(({ nodeId }) => nodeId === node);
+  const isRemote = ({ nodeId, address }: NodeStatus): boolean =>
+    !isLoopback(links.find(({ peer }) => peer === nodeId)?.address ?? address);
+  if (!nodes.some((other) => !other.member && other.address !== own?.address && isRemote(other))) return [];
+  return links
+    .filter(({ peer, address }) => peer === undefined && isLoopback(address))
+    .map(({ link, address }) => ({
+      severity: 'warning',
+      what: `Link ${link} of this node is at the loopback address ${address}, which other machines cannot reach.`,
+      hint: `Correct ring${link}_addr of this node, or the address of that name in /etc/hosts. Then restart the daemon.`,
+    }));
 }
 
 function closed({ link, address, reason = 'no reason given' }: LinkStatus, { links }: Snapshot): Finding {

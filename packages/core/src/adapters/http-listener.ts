@@ -1,5 +1,5 @@
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import type {
   HttpAddress,
   HttpAnswer,
@@ -8,6 +8,7 @@ import type {
   HttpRequest,
   HttpServer,
 } from '@coterie/sdk';
+import { hostNames } from '@coterie/sdk/transport';
 
 const MAX_CONNECTIONS = 4;
 /** Connections that the system keeps for the next turn of the event loop. More than these wait until their client tries again. */
@@ -22,11 +23,13 @@ export class SystemHttpListener implements HttpListener {
   async listen({ host, port }: HttpAddress, answer: HttpHandler): Promise<HttpServer> {
     // Most daemons do not need it.
     const { createServer } = await import('node:http');
+    // Node.js would resolve a name in its thread pool, where a silent name server delays the exit.
+    const [address] = isIP(host) === 0 ? await hostNames.lookUp(host, 'ipv4-6').addresses : [host];
     const server = createServer({ maxHeaderSize: MAX_HEADERS }, responder(answer));
     const sockets = limitConnections(server);
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
-      server.listen({ host, port, backlog: BACKLOG }, resolve);
+      server.listen({ host: address, port, backlog: BACKLOG }, resolve);
     });
     server.removeAllListeners('error').on('error', () => undefined);
     return {
