@@ -135,8 +135,9 @@ function text(declaration) {
 
 /** Constructors are printed even if they are private, because that tells that other code cannot create such objects. */
 function isHidden(node) {
-  if (!ts.isClassElement(node) || ts.isConstructorDeclaration(node)) return false;
+  if (!ts.isClassElement(node)) return false;
   const internal = ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal');
+  if (ts.isConstructorDeclaration(node)) return internal;
   return internal || (ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Private) !== 0;
 }
 

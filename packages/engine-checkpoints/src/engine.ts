@@ -99,6 +99,7 @@ export class CheckpointsEngine implements Engine {
 
   onSynchronised(): void {
     this.complete = true;
+    this.followers.tell(this.stale);
     // The message that told when these end may have got lost with its ring.
     for (const record of this.tables.unsettled) this.retain(record);
   }
@@ -339,9 +340,9 @@ export class CheckpointsEngine implements Engine {
     this.tables.retain(table, closed, until);
   }
 
-  /** True: another part of the cluster may have changed the tables. */
+  /** True: another part of the cluster may have changed the tables. Quorum can come back before their state does. */
   private get stale(): boolean {
-    return !this.cluster.quorate;
+    return !this.cluster.quorate || this.cluster.synchronising || !this.complete;
   }
 
   /**
