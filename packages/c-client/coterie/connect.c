@@ -1,12 +1,14 @@
 /* Finds the daemon, connects to it and ends connections. */
 #include <errno.h>
 #include <poll.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
@@ -17,6 +19,12 @@ enum { HELLO_ID = -1, STREAM_VERSION = 1 };
 enum { JOINING = 10000, PAUSE = 50 };
 /* No daemon needs longer frames. */
 enum { LARGEST_FRAME = 64 * 1024 * 1024 };
+
+#define SYSTEM_RUN_DIR "/run/coterie"
+#define SOCKET_NAME "coteried.sock"
+
+/* A process stays with the daemon that it has reached by default, so that a restart does not move it to another cluster. */
+static _Atomic enum { NEITHER, OWN, SYSTEM } reached;
 
 struct hello {
 	struct request_header header;
@@ -50,16 +58,37 @@ static const char *temporary_folder(void)
 /* Writes the path of the daemon's socket. Returns its length, which is too large if the path does not fit. */
 static int find_socket(const char *run_dir, char *path, size_t size)
 {
-	static const char name[] = "coteried.sock";
+	static const char name[] = SOCKET_NAME;
 	if (run_dir == NULL)
 		run_dir = variable("COTERIE_RUN_DIR");
 	if (run_dir == NULL && getuid() == 0)
-		run_dir = "/run/coterie";
+		run_dir = SYSTEM_RUN_DIR;
 	if (run_dir != NULL)
 		return snprintf(path, size, "%s/%s", run_dir, name);
 	if (variable("XDG_RUNTIME_DIR") != NULL)
 		return snprintf(path, size, "%s/coterie/%s", variable("XDG_RUNTIME_DIR"), name);
 	return snprintf(path, size, "%s/coterie-%u/%s", temporary_folder(), (unsigned int)getuid(), name);
+}
+
+/* Whether a daemon of this user listens there. Any user can make the folder in /tmp, and a killed daemon leaves its socket. */
+static bool own_daemon_listens(const struct sockaddr_un *address)
+{
+	struct stat status;
+	if (stat(address->sun_path, &status) != 0 || (status.st_uid != 0 && status.st_uid != getuid()))
+		return false;
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	if (fd < 0)
+		return true;
+	bool refused = connect(fd, (const struct sockaddr *)address, sizeof *address) != 0 && errno == ECONNREFUSED;
+	close(fd);
+	return !refused;
+}
+
+static bool prefers_system(const struct sockaddr_un *own)
+{
+	if (reached != NEITHER)
+		return reached == SYSTEM;
+	return access(SYSTEM_RUN_DIR "/" SOCKET_NAME, F_OK) == 0 && !own_daemon_listens(own);
 }
 
 static coterie_error_t error_of(int error)
@@ -215,9 +244,15 @@ coterie_error_t coterie_connect(const char *run_dir, uint32_t service, coterie_t
 	*connection = NULL;
 	if (find_socket(run_dir, address.sun_path, sizeof address.sun_path) >= (int)sizeof address.sun_path)
 		return COTERIE_ERR_NAME_TOO_LONG;
+	bool by_default = run_dir == NULL && variable("COTERIE_RUN_DIR") == NULL && getuid() != 0;
+	bool of_system = by_default && prefers_system(&address);
+	if (of_system)
+		find_socket(SYSTEM_RUN_DIR, address.sun_path, sizeof address.sun_path);
 	coterie_error_t error = open_socket(&address, service, &fd, &welcome);
 	if (error != COTERIE_OK)
 		return error;
+	if (by_default)
+		reached = of_system ? SYSTEM : OWN;
 	*connection = make_connection(fd, &welcome);
 	return *connection == NULL ? COTERIE_ERR_NO_RESOURCES : COTERIE_OK;
 }

@@ -62,7 +62,7 @@ typedef struct coterie_message {
 } coterie_message_t;
 
 /*
- * Connects to the daemon with this run folder. NULL means $COTERIE_RUN_DIR or the default folder, as for all clients.
+ * Connects to the daemon with this run folder. NULL means $COTERIE_RUN_DIR, else this user's daemon, else the system's.
  * If the daemon has not joined its ring yet, this waits for up to ten seconds.
  */
 coterie_error_t coterie_connect(const char *run_dir, uint32_t service, coterie_t **connection);

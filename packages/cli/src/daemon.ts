@@ -1,6 +1,6 @@
-import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { SOCKET_NAME, defaultRunDir, membersRunDir } from '@coterie/sdk/client';
+import { SOCKET_NAME, SYSTEM_RUN_DIR, defaultRunDir, membersRunDir } from '@coterie/sdk/client';
 import { CoterieError } from '@coterie/sdk';
 import { runningCluster, type RunningCluster } from './dev/running-cluster.js';
 
@@ -15,8 +15,8 @@ export interface DaemonChoice {
 
 /**
  * Finds the run folder of the daemon that a command talks to. It is the first of: `runDir`; $COTERIE_RUN_DIR; that of the
- * first running node in the development cluster of the project at or above `from`; that of the machine's daemon; that of a
- * program of this user that is a member.
+ * first running node in the development cluster of the project at or above `from`; that of this user's daemon; that of a
+ * program of this user that is a member; that of the system's daemon.
  * @throws CoterieError COTERIE_E_USAGE
  */
 export function runDirOf({ runDir, node }: DaemonChoice, from: string, skipped?: OnSkipped): string {
@@ -37,14 +37,25 @@ export function runDirOf({ runDir, node }: DaemonChoice, from: string, skipped?:
 /** @throws CoterieError COTERIE_E_USAGE if there is no daemon, and several members run */
 function daemonOrMember(): string {
   const daemon = defaultRunDir();
-  if (existsSync(join(daemon, SOCKET_NAME))) return daemon;
-  const members = runningMembers();
-  if (members.length <= 1) return members[0] ?? daemon;
+  const system =
+    !process.env['COTERIE_RUN_DIR'] &&
+    daemon !== SYSTEM_RUN_DIR &&
+    existsSync(join(SYSTEM_RUN_DIR, SOCKET_NAME));
+  // Neither the socket of a killed daemon nor one that another user has put into /tmp may hide the system's daemon.
+  const usable = (runDir: string): boolean => !system || (isRunning(runDir) && isOwn(runDir));
+  if (existsSync(join(daemon, SOCKET_NAME)) && usable(daemon)) return daemon;
+  const members = runningMembers().filter(usable);
+  if (members.length <= 1) return members[0] ?? (system ? SYSTEM_RUN_DIR : daemon);
   const choices = members.map((runDir) => `\n  --run-dir ${runDir}  (process ${pidIn(runDir)})`);
   throw new CoterieError(
     'COTERIE_E_USAGE',
     `several members run on this machine; choose one:${choices.join('')}`,
   );
+}
+
+function isOwn(runDir: string): boolean {
+  const owner = statSync(join(runDir, SOCKET_NAME), { throwIfNoEntry: false })?.uid;
+  return owner === 0 || owner === process.getuid?.();
 }
 
 function runningMembers(): readonly string[] {

@@ -1,7 +1,9 @@
 import { Flags } from '@oclif/core';
 import { DaemonCommand } from '../command.js';
+import { Access } from '../dashboard/access.js';
 import { DatabaseReader } from '../dashboard/database.js';
 import { DashboardServer } from '../dashboard/server.js';
+import { tellsOwners } from '../dashboard/socket-owner.js';
 import { Watcher } from '../dashboard/watcher.js';
 import { interruption } from '../interruption.js';
 import { readRing } from '../status/read.js';
@@ -11,7 +13,7 @@ const LOOPBACK = '127.0.0.1';
 export default class Dashboard extends DaemonCommand {
   static override summary = 'Show the cluster in a web browser, until Ctrl-C';
   static override description =
-    'The page shows the ring with its links, its changes, charts of the traffic, the engines with their programs, and the database. It cannot change anything. To see it from another machine, type there: ssh -L 8405:127.0.0.1:8405 NODE';
+    'The page shows the ring with its links, its changes, charts of the traffic, the engines with their programs, and the database. It cannot change anything, and refuses the users of this machine whom the daemon would refuse. To see it from another machine, type there: ssh -L 8405:127.0.0.1:8405 NODE';
   static override flags = {
     port: Flags.integer({
       summary: 'TCP port of the page; 0: any that is free',
@@ -20,7 +22,8 @@ export default class Dashboard extends DaemonCommand {
       max: 65_535,
     }),
     host: Flags.string({
-      summary: 'Address at which the page is. Everybody who reaches it can read the database',
+      summary:
+        'Address at which the page is. Everybody who reaches it from another machine can read the database',
       default: LOOPBACK,
       helpValue: 'ADDRESS',
     }),
@@ -39,13 +42,16 @@ export default class Dashboard extends DaemonCommand {
     const failed = new Promise<never>((_, reject) => (fail = reject));
     const watcher = new Watcher(runDir, fail);
     const database = new DatabaseReader(runDir);
+    const access = tellsOwners() ? new Access(runDir) : undefined;
+    if (access === undefined)
+      this.warn('Without /proc/net/tcp, every user of this machine can read the page.');
     await using server = await DashboardServer.listen(
       {
         listen: (listener) => watcher.listen(listener),
         since: (time) => watcher.since(time),
         database: () => database.read(),
       },
-      { host: flags.host, port: flags.port },
+      { host: flags.host, port: flags.port, refusal: access && ((socket) => access.refusal(socket)) },
     );
     this.log(`The dashboard is at ${server.url} until Ctrl-C.`);
     try {

@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import { isIP, type AddressInfo } from 'node:net';
+import { isIP, type AddressInfo, type Socket } from 'node:net';
 import { CoterieError } from '@coterie/sdk';
 import { printable } from '../paint.js';
 import type { Listing, Update } from '../../page/update.js';
@@ -28,6 +28,8 @@ export interface DashboardPlace {
   readonly port: number;
   /** Milliseconds for a request to arrive, and for a browser to go on reading. */
   readonly patience?: number;
+  /** Resolves to the reason why the peer of this connection may not look, or to undefined. */
+  readonly refusal?: ((socket: Socket) => Promise<string | undefined>) | undefined;
 }
 
 /** What the server tells the page. */
@@ -48,10 +50,11 @@ export class DashboardServer implements AsyncDisposable {
     private readonly source: Source,
     private readonly host: string,
     private readonly patience: number,
+    private readonly refusal: DashboardPlace['refusal'],
   ) {
     const limits = { maxHeaderSize: MAX_HEADERS, headersTimeout: patience, requestTimeout: patience };
     this.server = createServer({ ...limits, connectionsCheckingInterval: patience }, (request, response) =>
-      this.answer(request, response),
+      this.admit(request, response),
     );
     this.server.maxConnections = MAX_CONNECTIONS;
   }
@@ -59,9 +62,9 @@ export class DashboardServer implements AsyncDisposable {
   /** @throws CoterieError COTERIE_E_USAGE if the address cannot be used */
   static async listen(
     source: Source,
-    { host, port, patience = 5000 }: DashboardPlace,
+    { host, port, patience = 5000, refusal }: DashboardPlace,
   ): Promise<DashboardServer> {
-    const dashboard = new DashboardServer(source, host.toLowerCase(), patience);
+    const dashboard = new DashboardServer(source, host.toLowerCase(), patience, refusal);
     const { server } = dashboard;
     await new Promise<void>((resolve, reject) => {
       server.once('error', ({ message, code }: NodeJS.ErrnoException) => {
@@ -84,8 +87,22 @@ export class DashboardServer implements AsyncDisposable {
     await closed;
   }
 
-  private answer(request: IncomingMessage, response: ServerResponse): void {
+  private admit(request: IncomingMessage, response: ServerResponse): void {
     for (const [name, value] of Object.entries(headers)) response.setHeader(name, value);
+    if (this.refusal === undefined) return this.answer(request, response);
+    this.refusal(request.socket).then(
+      (reason) => {
+        // A reader that has gone meanwhile would never be released.
+        if (request.socket.destroyed) return;
+        if (reason === undefined) return this.answer(request, response);
+        response.setHeader('Connection', 'close');
+        this.refuse(response, 403, reason);
+      },
+      () => response.destroy(),
+    );
+  }
+
+  private answer(request: IncomingMessage, response: ServerResponse): void {
     const [path = ''] = (request.url ?? '').split('?');
     const file = this.files.get(path);
     if (!this.isOwn(request.headers.host)) {
@@ -97,10 +114,10 @@ export class DashboardServer implements AsyncDisposable {
     } else if (request.method !== 'GET' && request.method !== 'HEAD') {
       response.setHeader('Allow', 'GET, HEAD');
       this.refuse(response, 405, 'The dashboard only shows. Only GET and HEAD work here.');
+    } else if (file === undefined ? isForeign(request) : isForeignScript(request)) {
+      this.refuse(response, 403, 'Only the page of the dashboard gets this.');
     } else if (file !== undefined) {
       this.send(response, 200, file.type, file.body);
-    } else if (isForeign(request)) {
-      this.refuse(response, 403, 'Only the page of the dashboard gets this.');
     } else if (path === '/updates') this.tell(request, response);
     else if (path === '/database') void this.list(response);
     else this.refuse(response, 404, 'There is no such page.');
@@ -164,8 +181,19 @@ export class DashboardServer implements AsyncDisposable {
 }
 
 /** Is the request from a page elsewhere? It could not read the answer, but it could keep the daemon busy. */
-function isForeign({ headers: { 'sec-fetch-site': site = 'none' } }: IncomingMessage): boolean {
-  return site !== 'same-origin' && site !== 'none';
+function isForeign(request: IncomingMessage): boolean {
+  const { 'sec-fetch-site': site = 'none' } = request.headers;
+  return (site !== 'same-origin' && site !== 'none') || hasForeignOrigin(request);
+}
+
+/** Links from elsewhere may lead to the page. Its own modules come with an Origin, which behind a proxy is the proxy's. */
+function isForeignScript(request: IncomingMessage): boolean {
+  return hasForeignOrigin(request) && request.headers['sec-fetch-site'] !== 'same-origin';
+}
+
+/** Browsers send Sec-Fetch-Site only to localhost and over TLS, but Origin everywhere. */
+function hasForeignOrigin({ headers: { origin, host = '' } }: IncomingMessage): boolean {
+  return origin !== undefined && origin.toLowerCase().replace(/^https?:\/\//, '') !== host.toLowerCase();
 }
 
 /** Texts of users without control characters. */

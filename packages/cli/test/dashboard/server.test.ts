@@ -106,6 +106,19 @@ describe('The server of the dashboard', () => {
     assert.equal(told.listeners.size, 0);
   });
 
+  it('refuses another Origin, also from browsers that send no Sec-Fetch-Site', async () => {
+    const { origin: own } = new URL(server.url);
+    for (const path of ['/', '/updates', '/database']) {
+      for (const origin of ['http://example.com', 'null', 'http://127.0.0.1:1', `${own}.example.com`])
+        assert.equal((await ask(path, { origin })).statusCode, 403, `${path} from ${origin}`);
+    }
+    assert.equal(told.listeners.size, 0);
+    told.trouble = 'none';
+    for (const path of ['/', '/database']) assert.equal((await ask(path, { origin: own })).statusCode, 200);
+    const proxied = { origin: 'https://proxy.example', 'sec-fetch-site': 'same-origin' };
+    assert.equal((await ask('/main.js', proxied)).statusCode, 200);
+  });
+
   it('says why the daemon does not answer', async () => {
     const response = await ask('/database');
     assert.deepEqual([response.statusCode, await textOf(response)], [503, 'the daemon has gone\n']);

@@ -1,8 +1,8 @@
-import { chmodSync, lstatSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, lstatSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { CoterieError, type Peer, type PeerCredentials } from '@coterie/sdk';
-import type { StreamSocket } from '@coterie/sdk/client';
+import { SYSTEM_RUN_DIR, type StreamSocket } from '@coterie/sdk/client';
 import { makeFolderSync } from '@coterie/sdk/internal';
 import type { ByteStream, ByteStreamEvents, StreamListener } from '../ipc/stream.js';
 
@@ -34,7 +34,11 @@ export class UnixListener implements StreamListener {
     try {
       if (Buffer.byteLength(this.path) > LONGEST_PATH)
         throw new Error(`the path is over ${LONGEST_PATH} bytes long`);
-      makeFolderSync(dirname(this.path));
+      const folder = dirname(this.path);
+      const isNew = !existsSync(folder);
+      makeFolderSync(folder);
+      // Whatever the umask, the users of `readers` and `uidgid` must reach the system's daemon.
+      if (isNew && folder === SYSTEM_RUN_DIR) chmodSync(folder, 0o755);
       await makeWay(this.path);
       this.server = await listen(this.path, (socket) =>
         serve(socket, credentials?.available ? peerOf(socket, credentials) : UNKNOWN_PEER, accepted),

@@ -3,8 +3,9 @@ import { setTimeout } from 'node:timers/promises';
 import { CsError } from '../cs-error.js';
 import { CoterieError } from '../coterie-error.js';
 import { Connection } from './connection.js';
-import { SOCKET_NAME, defaultRunDir } from './frames.js';
-import { shakeHands, type Refusal } from './handshake.js';
+import { SOCKET_NAME } from './frames.js';
+import { shakeHands, type Greeted, type Refusal } from './handshake.js';
+import { localSockets, rememberSocket } from './local-daemon.js';
 import type { RequestNames } from './request-name.js';
 import { ServiceError } from './service-error.js';
 import type { StreamSocket } from './stream-socket.js';
@@ -20,7 +21,7 @@ export interface DaemonOptions {
   readonly path?: string;
   /** Opens a stream to a node that runs in this process, in place of a socket. A `Member` of `@coterie/member` has it. */
   readonly open?: () => StreamSocket;
-  /** The daemon's run folder. Default: that of `defaultRunDir`. */
+  /** The daemon's run folder. Default: `defaultRunDir`, or `SYSTEM_RUN_DIR` if no daemon listens there. */
   readonly runDir?: string;
   /**
    * Milliseconds to wait for a daemon that is starting. Default: 10,000 if the daemon listens already and has yet to
@@ -49,22 +50,64 @@ export interface ConnectOptions extends DaemonOptions, ServiceOptions {}
  */
 export async function connect(options: ConnectOptions): Promise<Connection> {
   const { service, requests, path, runDir, wait, signal, open } = options;
-  const at = open ? 'this process' : (path ?? join(runDir ?? defaultRunDir(), SOCKET_NAME));
+  const named = open
+    ? 'this process'
+    : (path ?? (runDir === undefined ? undefined : join(runDir, SOCKET_NAME)));
   const patience = wait ?? JOINING;
   const deadline = performance.now() + patience;
   for (;;) {
     signal?.throwIfAborted();
+    const sockets = named === undefined ? localSockets() : [named];
+    let at = '';
     try {
-      const { socket, reader, welcome } = await shakeHands(at, service, signal, open);
+      const { socket, reader, welcome } = await firstListening(sockets, (next) =>
+        shakeHands((at = next), service, signal, open),
+      );
+      if (named === undefined) rememberSocket(at);
       return new Connection(socket, reader, welcome.nodeId, welcome.maxMessageSize, at, requests);
     } catch (error) {
-      const awaited = whatIsMissing(error, wait !== undefined);
+      // The system's daemon does not want this user, whose own daemon may be starting.
+      const ownIsDue = wait !== undefined && at !== sockets[0] && isForbidden(error);
+      if (ownIsDue && performance.now() + PAUSE > deadline) throw error;
+      const awaited = ownIsDue ? 'daemon' : whatIsMissing(error, wait !== undefined);
       if (awaited === undefined || patience <= 0) throw error;
       if (performance.now() + PAUSE > deadline) throw inVain(error as CoterieError, awaited, at, patience);
     }
     // An aborted pause throws another error than the signal's reason.
     await setTimeout(PAUSE, undefined, signal && { signal }).catch(() => undefined);
   }
+}
+
+async function firstListening(
+  sockets: readonly string[],
+  greet: (path: string) => Promise<Greeted>,
+): Promise<Greeted> {
+  let absent: CoterieError | undefined;
+  for (const path of sockets) {
+    try {
+      return await greet(path);
+    } catch (error) {
+      // A user's own run folder is another user's after su, which keeps $XDG_RUNTIME_DIR.
+      const skipped = [
+        'COTERIE_E_CLIENT_ABSENT',
+        ...(path === sockets.at(-1) ? [] : ['COTERIE_E_CLIENT_ACCESS']),
+      ];
+      if (sockets.length === 1 || !(error instanceof CoterieError) || !skipped.includes(error.code))
+        throw error;
+      absent = error;
+    }
+  }
+  const remedy = 'start coteried, or name the run folder it uses (COTERIE_RUN_DIR)';
+  throw new CoterieError(
+    'COTERIE_E_CLIENT_ABSENT',
+    `no daemon listens at ${sockets.join(' or ')}: ${remedy}`,
+    { cause: absent?.cause },
+  );
+}
+
+function isForbidden(error: unknown): boolean {
+  if (error instanceof ServiceError) return error.csError === CsError.ACCESS;
+  return error instanceof CoterieError && error.code === 'COTERIE_E_CLIENT_ACCESS';
 }
 
 /** What the daemon still has to do before it can answer. Undefined: waiting does not help. */

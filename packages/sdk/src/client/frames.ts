@@ -50,15 +50,18 @@ export const Welcome = message({
 /** The daemon's socket in its run folder. */
 export const SOCKET_NAME = 'coteried.sock';
 
+/** The run folder of the system's daemon. Clients of all users try it if their own has no daemon. */
+export const SYSTEM_RUN_DIR = '/run/coterie';
+
 /**
- * The default run folder of daemon and clients: $COTERIE_RUN_DIR if it is set; /run/coterie for root; `coterie` in
+ * The run folder of this user's daemon: $COTERIE_RUN_DIR if it is set; /run/coterie for root; `coterie` in
  * $XDG_RUNTIME_DIR if that is set; otherwise `coterie-<uid>` in the folder for temporary files.
  */
 export function defaultRunDir(): string {
   const { COTERIE_RUN_DIR, XDG_RUNTIME_DIR } = process.env;
   if (COTERIE_RUN_DIR) return COTERIE_RUN_DIR;
   const uid = process.getuid?.() ?? -1;
-  if (uid === 0) return '/run/coterie';
+  if (uid === 0) return SYSTEM_RUN_DIR;
   if (XDG_RUNTIME_DIR) return join(XDG_RUNTIME_DIR, 'coterie');
   return join(tmpdir(), `coterie-${uid}`);
 }

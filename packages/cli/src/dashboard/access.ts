@@ -1,0 +1,75 @@
+import { execFile } from 'node:child_process';
+import { stat } from 'node:fs/promises';
+import type { Socket } from 'node:net';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { SOCKET_NAME } from '@coterie/sdk/client';
+import { readKeys } from '../status/read.js';
+import { ownerOfPeer } from './socket-owner.js';
+
+/** The lists of the daemon's database that let a user or a group connect. */
+const LISTS = ['uidgid', 'uidgid.config', 'readers'] as const;
+/** Milliseconds for which a verdict on a user holds, so that a refused one cannot keep the daemon busy. */
+const FRESH = 1000;
+/** Milliseconds for the system to name a user's group. */
+const LOOKUP = 5000;
+const OTHERS_MAY_WRITE = 0o002;
+
+/** Keeps out the users of this machine whom the daemon would refuse. */
+export class Access {
+  private readonly owners = new WeakMap<Socket, ReturnType<typeof ownerOfPeer>>();
+  private readonly verdicts = new Map<number, Promise<string | undefined>>();
+
+  constructor(private readonly runDir: string) {}
+
+  /** Resolves to the reason for a refusal, or to undefined. */
+  async refusal(socket: Socket): Promise<string | undefined> {
+    if (!this.owners.has(socket)) this.owners.set(socket, ownerOfPeer(socket));
+    const uid = await this.owners.get(socket)!;
+    if (uid === 'unknown') return 'The dashboard cannot find out which user this connection belongs to.';
+    // Other machines reach the page only after --host.
+    if (uid === 'remote' || isOwner(uid)) return undefined;
+    if (!this.verdicts.has(uid)) {
+      const forget = (): void => void setTimeout(() => this.verdicts.delete(uid), FRESH).unref();
+      this.verdicts.set(uid, this.judge(uid).finally(forget));
+    }
+    return this.verdicts.get(uid);
+  }
+
+  private async judge(uid: number): Promise<string | undefined> {
+    try {
+      if (await this.daemonAdmits(uid)) return undefined;
+      return `User ${uid} may not connect to the daemon. The section readers of corosync.conf admits users.`;
+    } catch {
+      return `The daemon does not answer, so the dashboard cannot find out whether user ${uid} may connect.`;
+    }
+  }
+
+  private async daemonAdmits(uid: number): Promise<boolean> {
+    const socket = await stat(join(this.runDir, SOCKET_NAME));
+    if (uid === socket.uid) return true;
+    const gid = await primaryGroup(uid);
+    // A daemon that cannot identify its clients leaves the decision to the permissions of its socket.
+    if ((socket.mode & OTHERS_MAY_WRITE) === 0) return gid === socket.gid;
+    if (gid === 0) return true;
+    const keys = await readKeys(this.runDir, ['uidgid.', 'readers.']);
+    const names = gid === undefined ? [`uid.${uid}`] : [`uid.${uid}`, `gid.${gid}`];
+    return LISTS.some((list) => names.some((name) => keys.get(`${list}.${name}`)?.value === 1));
+  }
+}
+
+/** Root, and whoever has started the dashboard, also through sudo. */
+function isOwner(uid: number): boolean {
+  return uid === 0 || uid === process.getuid?.() || `${uid}` === process.env['SUDO_UID'];
+}
+
+/** The kernel does not tell the group of a TCP socket. Undefined: the user has no account. */
+async function primaryGroup(uid: number): Promise<number | undefined> {
+  try {
+    const { stdout } = await promisify(execFile)('getent', ['passwd', `${uid}`], { timeout: LOOKUP });
+    const gid = /^[^:]*:[^:]*:\d+:(\d+):/.exec(stdout)?.[1];
+    return gid === undefined ? undefined : Number(gid);
+  } catch {
+    return undefined;
+  }
+}
