@@ -1,6 +1,6 @@
 /** Test files that run many schedules of faults, or large ones, on the simulated cluster. */
 const schedules =
-  'broken-connections|campaign|damaged-files|exhaustive|large-rings|link-campaign|long-messages|pool|replicate-entries|results|schedules|sim|simulated-ring|wrap-around';
+  'broken-connections|campaign|cut-off|damaged-files|differing-nodelists|exhaustive|large-rings|link-campaign|long-messages|pool|replicate-entries|results|schedules|sim|simulated-ring|wrap-around';
 /** Test files that start daemons and other processes of packages, and wait for them. */
 const processes =
   'class-of-service|coteried|development-cluster|full-disk|level-store|lifetime|member|netns|processes|register|renamed|slow-disk|supervise|unusable-paths';

@@ -1,4 +1,5 @@
 export * from './check/checker.js';
+export { CutOffChecker, type Circumstances } from './check/cut-off-checker.js';
 export { DaemonChecker } from './check/daemon-checker.js';
 export { DeliveryChecker } from './check/delivery-checker.js';
 export { GroupChecker } from './check/group-checker.js';
@@ -40,6 +41,7 @@ export { describeRun } from './campaign/describe.js';
 export { Pool, type Answer, type PoolOptions, type WorkerMessage } from './campaign/pool.js';
 export * from './campaign/exhaustive.js';
 export { runSchedule, runScript, type Outcome, type RunOptions } from './campaign/schedule.js';
+export { watchCutOff } from './campaign/watch-cut-off.js';
 export type { Run } from './campaign/run.js';
 export {
   describeScript,

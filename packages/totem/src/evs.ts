@@ -1,4 +1,4 @@
-import type { NodeId, RingId } from '@coterie/sdk';
+import type { NodeId, QuorumForecast, RingId } from '@coterie/sdk';
 
 /** A configuration of the ring, as the layer above gets it. Node ids are in ascending order (unsigned). */
 export interface Configuration {
@@ -29,6 +29,8 @@ export interface TotemUpcalls {
   stateChanged(state: RingState, reason: string): void;
   /** A join has come from another node; `goodbye`: it is a LEAVE. For the history. */
   joinHeard?(from: NodeId, goodbye: boolean): void;
+  /** What the quorum provider expects of the next ring; undefined if there is no provider. */
+  quorum?(): QuorumForecast | undefined;
   /** This node cannot go on: it could not store a ring sequence, or its state contradicts itself. The daemon has to stop. */
   fatal(error: Error): void;
 }

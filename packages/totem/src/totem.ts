@@ -51,7 +51,8 @@ export interface PacketObserver {
 }
 
 export interface TotemPorts {
-  readonly transport: Pick<Transport, 'broadcast' | 'unicast' | 'flush' | 'drain'>;
+  readonly transport: Pick<Transport, 'broadcast' | 'unicast' | 'flush' | 'drain'> &
+    Partial<Pick<Transport, 'links'>>;
   readonly ringIds: RingIdStore;
   readonly clock: Clock;
   readonly timers: Timers;

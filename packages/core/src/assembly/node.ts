@@ -105,7 +105,7 @@ export function buildNode(
   const history: HistoryRecorder = new HistoryRecorder(clock, ports.history, () => totem);
   const followers: MembershipFollower[] = [recorder, history];
   if (ports.observer !== undefined) followers.push(ports.observer);
-  const watchers = { followers, observations, history, stable: () => stable };
+  const watchers = { followers, observations, history, state, stable: () => stable };
   const totem: Totem = createRing(configuration, transport, watchers, ports, events);
   const stable = new StableMessages(totem);
   const watch = new HandlerWatch(clock, () => events.configuration().totem.token * HANDLER_SHARE);
@@ -211,14 +211,14 @@ function clusterState({ keys, local, nodes }: Configuration, log: Logger): Clust
   return state;
 }
 
-interface RingWatchers extends Pick<NodeParts, 'followers' | 'observations' | 'history'> {
+interface RingWatchers extends Pick<NodeParts, 'followers' | 'observations' | 'history' | 'state'> {
   stable(): StableMessages;
 }
 
 function createRing(
   { totem }: Configuration,
   transport: Transport,
-  { followers, observations, history, stable }: RingWatchers,
+  { followers, observations, history, stable, state: cluster }: RingWatchers,
   { clock, timers, random, ringIds, logs, observer, startSeq }: ExecutivePorts,
   { configuration, ringChanged, tokenForwarded, missed, fail }: NodeEvents,
 ): Totem {
@@ -242,6 +242,7 @@ function createRing(
         for (const follower of followers) follower.state?.(state, reason);
         observations.stateChanged(state, reason);
       },
+      quorum: () => cluster.outlook,
       fatal: fail,
     },
   );

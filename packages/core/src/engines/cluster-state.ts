@@ -3,6 +3,7 @@ import {
   sameRing,
   type NodeId,
   type QuorumControl,
+  type QuorumForecast,
   type RingId,
   type RingStall,
   type View,
@@ -27,6 +28,8 @@ export class ClusterState implements QuorumControl {
   reason = '';
   /** Called when this node finds the ring quorate and has not heard so from another member. */
   quorumFound: () => void = () => undefined;
+  /** For the ring. Undefined if there is no provider. */
+  outlook: QuorumForecast | undefined;
   private readonly changed = new Set<(quorate: boolean) => void>();
   private readonly spoken = new Set<() => void>();
   /** The sequence of the ring about which the provider has spoken last. */
@@ -50,7 +53,26 @@ export class ClusterState implements QuorumControl {
     this.provided = true;
     // There is no quorum before the provider has given its first verdict.
     this.verdict = false;
+    this.outlook = {
+      possible: (nodes) => {
+        const { members } = this.view;
+        return 2 * members.filter((id) => nodes.includes(id)).length >= members.length;
+      },
+      resign: () => undefined,
+    };
     return true;
+  }
+
+  forecast(forecast: QuorumForecast): void {
+    if (!this.provided) return;
+    this.outlook = {
+      possible: (nodes) => {
+        let possible = true;
+        this.tell(() => (possible = forecast.possible(nodes)));
+        return possible;
+      },
+      resign: (nodes) => this.tell(() => forecast.resign(nodes)),
+    };
   }
 
   /** For engines: see `Cluster.quorate`. */

@@ -13,6 +13,7 @@ import { conclude, type Run } from './run.js';
 import type { FaultTarget } from './fault-target.js';
 import type { Script, Setting, Step } from './script.js';
 import { applyFault } from './apply.js';
+import { watchCutOff } from './watch-cut-off.js';
 import { Workload } from './workload.js';
 
 /** Mixed into the seed, so that schedule and cluster draw different numbers. */
@@ -91,7 +92,10 @@ function setting(
   const { totem, quorum } = options.config ?? {};
   const { max_messages, send_join, window_size } = totem ?? {};
   const number = (setting: unknown) => (setting === undefined ? undefined : Number(setting));
-  if (!forgetful) watch(trace, mostMessages(number(max_messages), number(window_size)));
+  if (!forgetful) {
+    watch(trace, mostMessages(number(max_messages), number(window_size)));
+    watchCutOff(world);
+  }
   if (quorum?.wait_for_all === 1) trace.attach(new WaitForAllChecker(world.ids.length));
   watchRest(trace);
   network.latency = latency;

@@ -2,6 +2,7 @@ import type { NodeId } from '@coterie/sdk';
 import { watch, watchRest } from '../check/watch.js';
 import { cluster, type SimulatedCluster } from '../simulation/cluster.js';
 import type { SocketTransportName } from '../simulation/socket-transports.js';
+import { watchCutOff } from './watch-cut-off.js';
 import { Workload } from './workload.js';
 
 /** Token timeout of the scenarios, milliseconds. */
@@ -30,6 +31,7 @@ export class SmallCluster {
     this.world = cluster({ nodes, seed: nodes, config, ...wiring });
     const { trace, network } = this.world;
     watch(trace);
+    watchCutOff(this.world);
     watchRest(trace);
     network.latency = 1;
     network.jitter = 0.5;

@@ -43,6 +43,7 @@ export const scheduleProperties = {
   F2: 'no message is sent in a packet longer than netmtu',
   Q6: 'programs do not hear the same verdict twice',
   Q7: 'with wait_for_all there is no quorum before all nodes were there at once',
+  Q8: 'a running node that is cut off tells its programs that quorum is lost before the others are told that they have it',
   F1: 'a visit of the token sends at most max_messages messages, or the window without the share of another node',
   alive: 'no daemon ends by an error of its own but for want of storage',
 } as const;

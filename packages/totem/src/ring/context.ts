@@ -17,6 +17,7 @@ import { Disturbances } from './disturbances.js';
 import type { GatherReason } from './gather-reasons.js';
 import { Hearing } from './hearing.js';
 import { LateToken } from './late-token.js';
+import { Lease } from './lease.js';
 import type { NodeSet } from './node-set.js';
 import { Progress } from './progress.js';
 import { RingSequences } from './ring-sequences.js';
@@ -223,6 +224,7 @@ export class RingContext {
 
   readonly timers: Readonly<Record<RingTimer, Timer>>;
   readonly lateToken: LateToken;
+  readonly lease: Lease;
   readonly progress = new Progress(this);
   readonly withdrawal: Withdrawal;
   readonly counters = new RingCounters();
@@ -259,6 +261,7 @@ export class RingContext {
       consensus: timers.timer(expire.consensus),
     };
     this.lateToken = new LateToken(this);
+    this.lease = new Lease(this);
     this.withdrawal = new Withdrawal(this);
   }
 

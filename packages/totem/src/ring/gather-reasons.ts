@@ -21,6 +21,7 @@ export const gatherReasons = {
 const ownReasons = {
   tooManyToRecover: 'too many messages to recover',
   withdrawal: 'this node holds the ring up',
+  cutOff: 'this node does not reach enough nodes for quorum',
   apart: 'two nodes do not reach each other',
 } as const;
 

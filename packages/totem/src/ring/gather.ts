@@ -17,6 +17,7 @@ import { chooseSide, isDoubtful } from './sides.js';
  */
 export function enterGather(r: RingContext, reason: GatherReason): void {
   const { membership, timers } = r;
+  if (r.state === 'operational' || r.state === 'recovery') r.lease.begin();
   if (r.recovery !== undefined) abandonRecovery(r, r.recovery);
   // Another node can end the attempt long before its token counts as lost.
   if (r.state === 'commit' && r.ports.clock.now() - r.committedAt < r.settings.token / 2)
@@ -107,7 +108,8 @@ export function processJoin(r: RingContext, join: Join): void {
         membership.failed = [];
         return r.transitions.commit(createCommitToken(r, [r.me]));
       }
-      if (without(membership.proc, membership.failed)[0] === r.me) return proposeRing(r);
+      if (without(membership.proc, membership.failed)[0] === r.me && !r.lease.holdsBack)
+        return proposeRing(r);
     }
   } else if (
     !(isSubset(proc, membership.proc) && isSubset(failed, membership.failed)) &&
@@ -130,7 +132,10 @@ function learn(r: RingContext, from: NodeId, proc: NodeSet, failed: NodeSet): bo
     return false;
   const before = membership.proc.length + membership.failed.length;
   membership.proc = union(membership.proc, proc);
-  if (failed.includes(me)) membership.failed = union(membership.failed, [from]);
+  if (failed.includes(me)) {
+    membership.failed = union(membership.failed, [from]);
+    r.lease.givenUp();
+  }
   // Only members of this ring know which of its nodes have failed.
   else if (membership.members.includes(from)) {
     const believed = failed.filter((id) => !isDoubtful(r, id, from));
@@ -162,6 +167,10 @@ export function consensusTimedOut(r: RingContext): void {
     return;
   }
   const silent = without(membership.proc, membership.failed).filter((id) => !membership.consensus.has(id));
+  // A join has begun this round, so a member that is cut off may not even have missed the token yet.
+  const lease = r.lease.protects(silent);
+  if (lease > 0) return r.timers.consensus.start(lease);
   membership.failed = union(membership.failed, silent);
+  r.lease.gaveUp(silent);
   r.transitions.gather('consensusTimeout');
 }

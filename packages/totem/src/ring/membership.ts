@@ -54,7 +54,7 @@ export function receiveJoin(
       if (concernsRing(r, join)) processJoin(r, join);
       return;
     case 'commit':
-      if (concernsNewRing(r, join) || outgrowsNewRing(r, join)) {
+      if (concernsNewRing(r, join) || outgrowsNewRing(r, join) || leavesOut(r, join)) {
         processJoin(r, join);
         // The join may have begun a round already, which counts once.
         if (isState(r, 'commit')) r.transitions.gather('joinInCommit');
@@ -107,6 +107,19 @@ function concernsNewRing({ membership, ring }: RingContext, join: Join): boolean
  */
 function outgrowsNewRing({ membership }: RingContext, { systemFrom, proc }: Join): boolean {
   return membership.newMembers.includes(systemFrom) && !isSubset(proc, membership.proc);
+}
+
+/**
+ * Has a member given this node up since the last ring? A node that receives but cannot send sees all agree, and commits to a ring
+ * that nobody else knows of. corosync waits here until the token timeout, and keeps its quorum meanwhile.
+ */
+function leavesOut(
+  { me, membership, oldRing }: RingContext,
+  { systemFrom, failed, ringSequence }: Join,
+): boolean {
+  const { members, newMembers } = membership;
+  const isMember = members.includes(systemFrom) && newMembers.includes(systemFrom);
+  return isMember && failed.includes(me) && ringSequence >= oldRing.sequence;
 }
 
 /**

@@ -4,6 +4,7 @@ import { MAX_NODES } from '../wire/header.js';
 import { decodeMcastHeader, MCAST_ENCAPSULATED } from '../wire/mcast.js';
 import type { McastHeader } from '../wire/mcast.js';
 import { decodeMergeDetect, encodeMergeDetect, MERGE_DETECT_SIZE } from '../wire/merge-detect.js';
+import type { MergeDetect } from '../wire/merge-detect.js';
 import { seqLt } from '../wire/sequence.js';
 import type { RingContext } from './context.js';
 import { union } from './node-set.js';
@@ -28,7 +29,7 @@ export function receiveMcast(
   if (reason === undefined) {
     r.counters.mcast_rx++;
     const ours = header.representative === r.ring.representative && header.ringSequence === r.ring.sequence;
-    if (!ours) return hearForeignRing(r, header.systemFrom, header.ringSequence, 'foreignMessage');
+    if (!ours) return hearForeignRing(r, header, 'foreignMessage');
     reason = refusal(r, header);
   }
   if (reason !== undefined) return dropMcast(r, reason, slab, offset, length);
@@ -92,7 +93,7 @@ export function receiveMergeDetect(r: RingContext, view: DataView, offset: numbe
   if (reason !== undefined) return r.counters.drop(reason);
   r.counters.memb_merge_detect_rx++;
   const ours = packet.representative === r.ring.representative && packet.ringSequence === r.ring.sequence;
-  if (!ours) return hearForeignRing(r, packet.systemFrom, packet.ringSequence, 'foreignRing');
+  if (!ours) return hearForeignRing(r, packet, 'foreignRing');
   const report = decodeGapReport(view, offset, length);
   if (report !== undefined) r.progress.heard(packet.systemFrom, report);
 }
@@ -100,13 +101,13 @@ export function receiveMergeDetect(r: RingContext, view: DataView, offset: numbe
 /** The sender is on another ring: this node looks for a ring with both of them. */
 function hearForeignRing(
   r: RingContext,
-  from: NodeId,
-  sequence: number,
+  { systemFrom: from, representative, ringSequence: sequence }: McastHeader | MergeDetect,
   reason: 'foreignMessage' | 'foreignRing',
 ): void {
   const { membership } = r;
   if (isUnlisted(r.settings, from)) return r.counters.drop('foreign_unlisted');
   r.strangers.heard(from, r.ports.clock.now());
+  r.lease.heardOn(from, representative, sequence);
   if (r.state === 'operational') {
     // Ring sequences only grow, so a member's packet from a lower ring is an old one that was delayed.
     if (from === r.me || (membership.members.includes(from) && sequence < r.ring.sequence)) return;

@@ -62,6 +62,7 @@ function startRing(r: RingContext, recovery: Recovery): void {
   r.hearing.ringFormed(membership.newMembers);
   r.strangers.ringFormed(membership.newMembers);
   r.sides.clear();
+  r.lease.end();
   membership.proc = membership.newMembers;
   membership.failed = [];
   r.oldRing = r.ring;

@@ -186,6 +186,7 @@ export class Ring {
     r.left = true;
     this.pause.stop();
     r.lateToken.stop();
+    r.lease.end();
     r.withdrawal.stop();
     for (const timer of Object.values(r.timers)) timer.stop();
   }

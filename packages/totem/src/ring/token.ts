@@ -80,6 +80,7 @@ function noteRotation(r: RingContext): void {
     const rotation = now - state.lastAt;
     state.meanRotation += (rotation - state.meanRotation) / 16;
   }
+  r.lease.renew(state.lastAt);
   state.lastAt = now;
   r.lateToken.came(now);
 }

@@ -1,0 +1,11 @@
+import { CutOffChecker } from '../check/cut-off-checker.js';
+import type { SimulatedCluster } from '../simulation/cluster.js';
+
+/** Attaches the checker of Q8, which has to know the network and the processes. It judges what a `QuorumProgram` hears. */
+export function watchCutOff(world: SimulatedCluster): void {
+  const checker = new CutOffChecker({
+    cut: (from, to) => !world.network.passes(from, to, world.links),
+    pausedSince: (node, at) => world.node(node).process.pausedUntil >= at,
+  });
+  world.trace.attach(checker);
+}

@@ -1,0 +1,68 @@
+import { formatRing, type NodeId } from '@coterie/sdk';
+import type { TraceEvent } from '../trace/event.js';
+import type { Checker, Report } from './checker.js';
+
+type Quorum = Extract<TraceEvent, { kind: 'quorum' }>;
+
+/** What the trace does not tell. */
+export interface Circumstances {
+  /** Does no packet of `from` reach `to`? */
+  cut(from: NodeId, to: NodeId): boolean;
+  /** Has the process of the node stood still at any time since then? */
+  pausedSince(node: NodeId, at: number): boolean;
+}
+
+/** The present life of a node. */
+interface Life {
+  /** What its programs were told last. */
+  verdict?: Quorum;
+  /** When it was operational last; Infinity while it is. */
+  workedAt: number;
+  /** For each node, the sequence of the last ring that it shared with this one. */
+  readonly shared: Map<NodeId, number>;
+}
+
+/**
+ * Checks the order on which watchdog fencing and locks depend (Q8): when programs are told that a ring is quorate, no running node
+ * that is cut off from this ring still lets its programs believe in the quorum of an older one. A node is cut off if none of its
+ * packets reaches the ring, whatever it receives.
+ *
+ * Two cases are beyond any timeout, and left to fencing: the node was paused after it worked last, or no member of the new ring
+ * remembers it, because all that shared its ring have restarted.
+ */
+export class CutOffChecker implements Checker {
+  private readonly lives = new Map<NodeId, Life>();
+
+  constructor(private readonly circumstances: Circumstances) {}
+
+  observe(event: TraceEvent, report: Report): void {
+    const { node } = event;
+    if (event.kind === 'start') this.lives.set(node, { workedAt: event.at, shared: new Map() });
+    else if (event.kind === 'fail' || event.kind === 'cut') this.lives.delete(node);
+    const life = this.lives.get(node);
+    if (life === undefined) return;
+    if (event.kind === 'regular') for (const id of event.members) life.shared.set(id, event.ring.sequence);
+    else if (event.kind === 'state')
+      life.workedAt = event.state === 'operational' ? Infinity : Math.min(life.workedAt, event.at);
+    else if (event.kind === 'quorum') {
+      life.verdict = event;
+      if (event.quorate) this.acts(event, report);
+    }
+  }
+
+  finish(): void {}
+
+  private acts(event: Quorum, report: Report): void {
+    const { members, ring } = event;
+    for (const [id, { verdict, workedAt }] of this.lives) {
+      if (!verdict?.quorate || members.includes(id) || verdict.ring.sequence >= ring.sequence) continue;
+      if (!members.every((member) => this.circumstances.cut(id, member))) continue;
+      if (this.circumstances.pausedSince(id, Math.min(workedAt, event.at))) continue;
+      const remembers = (member: NodeId): boolean =>
+        (this.lives.get(member)?.shared.get(id) ?? 0) >= verdict.ring.sequence;
+      if (!members.some(remembers)) continue;
+      const late = `${id}.${verdict.life} is cut off and still quorate on ring ${formatRing(verdict.ring)}`;
+      report('Q8', `ring ${formatRing(ring)} is quorate, but ${late}`, event);
+    }
+  }
+}

@@ -1,0 +1,207 @@
+import assert from 'node:assert/strict';
+import type { NodeId } from '@coterie/sdk';
+import {
+  CpgProgram,
+  QuorumProgram,
+  cluster,
+  watchCutOff,
+  type ClusterOptions,
+  type SimulatedCluster,
+} from '@coterie/testkit';
+
+/** corosync's default timeouts. */
+const DEFAULTS = { token: 3000, token_coefficient: 650 };
+
+/** A cluster with a program on each node that watches quorum. */
+class Watched {
+  readonly world: SimulatedCluster;
+  readonly token: number;
+  private readonly programs = new Map<NodeId, QuorumProgram>();
+
+  constructor({ config, ...options }: ClusterOptions) {
+    this.world = cluster({ ...options, config: { ...config, totem: { ...DEFAULTS, ...config?.totem } } });
+    this.token = DEFAULTS.token + (this.world.ids.length - 2) * DEFAULTS.token_coefficient;
+    watchCutOff(this.world);
+  }
+
+  /** @param phase share of the token timeout to wait afterwards: faults strike at different places of the token */
+  async form(phase = 0.3, ids = this.world.ids): Promise<this> {
+    const { world } = this;
+    world.start(...ids);
+    await world.settled();
+    assert.ok(await world.runUntil(() => world.nodes.every(({ executive }) => executive.dump().quorate)));
+    for (const node of world.nodes) this.programs.set(node.id, new QuorumProgram(world, node));
+    await world.run((1 + phase) * this.token);
+    return this;
+  }
+
+  /** Keeps the token moving. */
+  talk(id: NodeId): void {
+    const program = new CpgProgram(this.world, this.world.node(id), 'g', 1000);
+    const say = (): void => {
+      program.say(10);
+      this.world.schedule.after(20, say);
+    };
+    say();
+  }
+
+  /** Waits until the others are quorate without these nodes, which must have lost quorum by then. */
+  async goesOnWithout(out: readonly NodeId[], what: string, timeouts = 2.3): Promise<void> {
+    const acts = ({ verdict }: QuorumProgram): boolean =>
+      verdict?.quorate === true && !verdict.members.some((id) => out.includes(id));
+    const programs = [...this.programs.values()];
+    assert.ok(await this.world.runUntil(() => programs.some(acts), timeouts * this.token), `${what}: stuck`);
+    for (const id of out) assert.equal(this.programs.get(id)!.verdict?.quorate, false, `${what}: node ${id}`);
+    assert.deepEqual(this.world.trace.finish(), [], what);
+  }
+
+  /** How often programs on these nodes were told that there is no quorum. */
+  losses(ids: readonly NodeId[]): number {
+    return this.world.trace.events.filter((e) => e.kind === 'quorum' && !e.quorate && ids.includes(e.node))
+      .length;
+  }
+}
+
+const cuts: Record<string, (world: SimulatedCluster, id: NodeId) => void> = {
+  'cannot send': ({ network }, id) => network.mute(id),
+  'cannot receive': ({ network }, id) => network.deafen(id),
+  'is unplugged': ({ network }, id) => {
+    network.mute(id);
+    network.deafen(id);
+  },
+};
+
+// The simulation's own transport broadcasts, as udp does.
+for (const transport of [undefined, 'udpu', 'knet'] as const) {
+  const wiring = transport === undefined ? {} : { transport };
+
+  describe(`a node that is cut off, over ${transport ?? 'broadcasts'}`, function () {
+    this.timeout(300_000);
+
+    for (const [what, cut] of Object.entries(cuts)) {
+      it(`loses quorum before the others act if it ${what}`, async () => {
+        for (const nodes of [3, 5]) {
+          for (let id = 1; id <= nodes; id++) {
+            const trial = await new Watched({ nodes, seed: id, ...wiring }).form(id / 17);
+            cut(trial.world, id);
+            await trial.goesOnWithout([id], `node ${id} of ${nodes}`, what === 'cannot receive' ? 3.5 : 2.3);
+          }
+        }
+      });
+
+      it(`does so if it ${what} while another node joins, which makes the others gather early`, async () => {
+        for (const id of [1, 3]) {
+          const trial = await new Watched({ nodes: 5, ...wiring }).form(0.3, [1, 2, 3, 4]);
+          cut(trial.world, id);
+          trial.world.start(5);
+          await trial.goesOnWithout([id], `node ${id}`, 3.5);
+        }
+      });
+    }
+
+    it('does so in a busy ring', async () => {
+      for (const id of [1, 2, 4]) {
+        const trial = await new Watched({ nodes: 4, ...wiring }).form();
+        trial.talk(3);
+        await trial.world.run(100);
+        trial.world.network.mute(id);
+        await trial.goesOnWithout([id], `node ${id}`);
+      }
+    });
+
+    it('does so among 16 nodes', async () => {
+      const id = transport === 'knet' ? 7 : 1;
+      const trial = await new Watched({ nodes: 16, ...wiring }).form();
+      trial.world.network.mute(id);
+      await trial.goesOnWithout([id], `node ${id}`);
+    });
+
+    it('does so together with another one, which it still reaches', async () => {
+      for (const out of [
+        [1, 2],
+        [3, 5],
+      ]) {
+        const trial = await new Watched({ nodes: 5, ...wiring }).form();
+        const { network, ids } = trial.world;
+        for (const from of out) for (const to of ids) if (!out.includes(to)) network.cutOneWay(from, to);
+        await trial.goesOnWithout(out, `nodes ${out.join(' ')}`);
+      }
+    });
+
+    it('does so if its disk is too slow for a new ring', async () => {
+      for (const cut of [cuts['cannot send']!, cuts['is unplugged']!]) {
+        const trial = await new Watched({ nodes: 3, ...wiring }).form();
+        trial.world.disk(2).latency = trial.token / 2;
+        cut(trial.world, 2);
+        await trial.goesOnWithout([2], 'node 2');
+      }
+    });
+
+    it('does so if it misses the joins that give it up', async () => {
+      const trial = await new Watched({ nodes: 3, ...wiring }).form();
+      const { world, token } = trial;
+      world.network.mute(3);
+      await world.run(1.8 * token);
+      world.network.losses.push({ rate: 1, kinds: ['join'], to: 3 });
+      await trial.goesOnWithout([3], 'node 3');
+    });
+
+    it('does so with a tie-breaker, and with dynamic voting', async () => {
+      for (const quorum of [{ auto_tie_breaker: 1 }, { provider: 'corosync_ykd' }]) {
+        for (const cut of [cuts['cannot send']!, cuts['is unplugged']!]) {
+          const trial = await new Watched({ nodes: 2, config: { quorum }, ...wiring }).form();
+          cut(trial.world, 2);
+          await trial.goesOnWithout([2], JSON.stringify(quorum));
+        }
+      }
+    });
+  });
+
+  describe(`quorum over ${transport ?? 'broadcasts'}`, function () {
+    this.timeout(300_000);
+
+    const survived: Record<string, (world: SimulatedCluster, token: number) => Promise<void> | void> = {
+      'a crash': (world) => world.crash(5),
+      'a second crash just before the first one is noticed': async (world, token) => {
+        world.crash(5);
+        await world.run(2 * token);
+        world.crash(4);
+      },
+      'the restart of the majority, one after the other': async (world) => {
+        for (const id of [3, 4, 5]) {
+          world.restart(id);
+          await world.run(20);
+        }
+      },
+      'an outage of the whole network for 1.5 token timeouts': async (world, token) => {
+        world.partition();
+        await world.run(1.5 * token);
+        world.heal();
+      },
+      'a long pause of all nodes, which resume one after the other': (world, token) => {
+        for (const { id, process } of world.nodes) process.pause((5 + id / 5) * token);
+      },
+    };
+    for (const [what, fault] of Object.entries(survived)) {
+      it(`survives ${what}`, async () => {
+        const trial = await new Watched({ nodes: 5, ...wiring }).form();
+        await fault(trial.world, trial.token);
+        await trial.world.run(9 * trial.token);
+        assert.ok(trial.world.stable);
+        assert.equal(trial.losses([1, 2]), 0);
+      });
+    }
+
+    it('is lost with one event, which has the new ring, when the network splits', async () => {
+      const trial = await new Watched({ nodes: 5, ...wiring }).form();
+      const { world } = trial;
+      const since = world.trace.events.length;
+      world.partition([1, 2], [3, 4, 5]);
+      await world.run(4 * trial.token);
+      const told = world.trace.events
+        .slice(since)
+        .flatMap((e) => (e.kind === 'quorum' && e.node === 2 ? [[e.quorate, e.members]] : []));
+      assert.deepEqual(told, [[false, [1, 2]]]);
+    });
+  });
+}

@@ -1,0 +1,176 @@
+import type { NodeId, QuorumForecast, RingId, Timer } from '@coterie/sdk';
+import type { RingContext } from './context.js';
+import { union, without, type NodeSet } from './node-set.js';
+
+/** A lease ends so many checks early: one to notice it, one to form a ring, and one for the loss of quorum to reach programs. */
+const MARGIN = 3;
+/** At least so many checks in a token timeout, so that the margin is a small part of it. */
+const CHECKS_PER_TOKEN = 30;
+
+/**
+ * Makes a node that is cut off lose quorum before the others go on without it. Each visit of the token is a lease on membership for
+ * the token and consensus timeouts. The others give up no member before its lease has ended. Shortly before that, a node that does not
+ * reach enough of them for quorum gives them up itself, however many attempts to form a ring it has begun since.
+ *
+ * Without a quorum provider there is nothing to lose, and none of this applies.
+ */
+export class Lease {
+  private readonly timer: Timer;
+  /** The ring whose token came last. */
+  private ring: RingId | undefined;
+  /** Every member has had the token at this time or later. All times are milliseconds of the clock. */
+  private confirmedAt = -Infinity;
+  /** When this node began to gather. */
+  private gatheringSince = 0;
+  /** Until then silence means nothing, because this node has not listened for long enough. */
+  private listensUntil = 0;
+  private checkedAt = 0;
+  /** This node forms no ring before then. */
+  private heldUntil = -Infinity;
+  /** The last check found that the next ring cannot be quorate. */
+  private hopeless = false;
+  private resigned = false;
+  /** Members that were heard on a later ring than this node's, with the id of that ring. */
+  private readonly movedOn = new Map<NodeId, string>();
+  /** The provider's last answer: the question seldom changes between two checks. */
+  private answer: { readonly nodes: string; readonly possible: boolean } | undefined;
+
+  constructor(private readonly r: RingContext) {
+    this.timer = r.ports.timers.timer(() => r.transitions.resume(() => this.check()));
+  }
+
+  /** The token has come. It proves that all members have had it since its visit before, at `lastAt`. */
+  renew(lastAt: number): void {
+    if (this.ring === this.r.ring) this.confirmedAt = lastAt;
+    else this.ring = this.r.ring;
+  }
+
+  /** Milliseconds until this node may give up these nodes; 0 or less: now. */
+  protects(nodes: NodeSet): number {
+    const { membership, token, ports } = this.r;
+    if (this.quorum === undefined || !nodes.some((id) => membership.members.includes(id))) return 0;
+    return token.lastAt + this.duration - ports.clock.now();
+  }
+
+  /**
+   * This node has given these up. If it is quorate alone, as with a tie-breaker, it could act before its join has reached them.
+   * So it forms its ring only when it repeats the join.
+   */
+  gaveUp(nodes: NodeSet): void {
+    const { alive, r } = this;
+    if (this.timer.running && alive.length === 1 && this.possible(alive) && !this.possible(nodes))
+      this.heldUntil = r.ports.clock.now() + r.settings.join / 2;
+  }
+
+  get holdsBack(): boolean {
+    return this.r.ports.clock.now() < this.heldUntil;
+  }
+
+  /** This node has lost the token, or given it up. */
+  begin(): void {
+    const { r } = this;
+    if (this.quorum === undefined || r.membership.members.length < 2) return;
+    const now = r.ports.clock.now();
+    const { join, sendJoin, consensus, token } = r.settings;
+    this.gatheringSince = this.checkedAt = now;
+    const paused = now - r.token.lastAt > r.tokenLossTimeout + token / 2;
+    this.listensUntil = now + (paused ? consensus : Math.min(consensus, 2 * join + sendJoin));
+    this.timer.start(this.interval);
+  }
+
+  /** A ring is installed, or this node leaves. */
+  end(): void {
+    this.timer.stop();
+    this.hopeless = this.resigned = false;
+    this.answer = undefined;
+    this.movedOn.clear();
+  }
+
+  /** A join has given this node up: the others are about to go on. */
+  givenUp(): void {
+    if (this.timer.running && !this.possible(this.alive)) this.resign(this.alive);
+  }
+
+  /** A packet of another ring has come. If members are quorate there, this node has missed the joins that gave it up. */
+  heardOn(from: NodeId, representative: NodeId, sequence: number): void {
+    const { ring, membership, me } = this.r;
+    if (!this.timer.running || from === me || sequence <= ring.sequence || !membership.members.includes(from))
+      return;
+    const theirs = `${representative}.${sequence}`;
+    if (this.movedOn.get(from) === theirs) return;
+    this.movedOn.set(from, theirs);
+    const gone = membership.members.filter((id) => this.movedOn.get(id) === theirs);
+    const left = without(this.alive, gone);
+    // A member that has restarted is on a ring of its own for a moment, and comes back.
+    if (this.possible(gone) && !this.possible(left)) this.resign(left);
+  }
+
+  private check(): void {
+    const { r, alive } = this;
+    const now = r.ports.clock.now();
+    // If all nodes were paused, none of them is cut off.
+    if (now - this.checkedAt > r.settings.token / 2) this.listensUntil = now + r.settings.consensus;
+    this.checkedAt = now;
+    this.timer.start(this.interval);
+    if (!this.possible(alive)) {
+      // Mostly the new ring is there before the next check, and programs get its members along with the loss.
+      if (this.hopeless) this.resign(alive);
+      this.hopeless = true;
+      return;
+    }
+    this.hopeless = false;
+    const ends = this.confirmedAt + this.duration - MARGIN * this.interval;
+    if (r.state === 'recovery' || now < Math.max(ends, this.listensUntil)) return;
+    const lost = this.unreached(without(alive, [r.me]), now);
+    if (lost.length === 0 || this.possible(without(alive, lost))) return;
+    r.membership.failed = union(r.membership.failed, lost);
+    this.hopeless = true;
+    r.transitions.gather('cutOff');
+  }
+
+  /** Those that are silent, and those that do not answer the transport. Joins alone do not show that their sender hears this node. */
+  private unreached(nodes: NodeSet, now: number): NodeSet {
+    const { disturbances, settings, ports } = this.r;
+    const margin = MARGIN * this.interval;
+    // A node that waits for a commit token to come round sends no joins for a token timeout.
+    const patience = Math.max(settings.consensus - margin, settings.token + margin);
+    const within = Math.min(patience, now - this.gatheringSince);
+    const peers = ports.transport.links?.().flatMap((link) => link.peers ?? []) ?? [];
+    const down = new Set(peers.map(({ nodeId }) => nodeId));
+    for (const { nodeId, up } of peers) if (up) down.delete(nodeId);
+    return nodes.filter((id) => down.has(id) || !disturbances.isHeard(id, now, within));
+  }
+
+  private possible(nodes: NodeSet): boolean {
+    const key = nodes.join();
+    if (this.answer?.nodes !== key)
+      this.answer = { nodes: key, possible: this.quorum?.possible(nodes) ?? true };
+    return this.answer.possible;
+  }
+
+  private resign(left: NodeSet): void {
+    if (this.resigned) return;
+    this.resigned = true;
+    this.quorum?.resign(left);
+  }
+
+  private get quorum(): QuorumForecast | undefined {
+    return this.r.upcalls.quorum?.();
+  }
+
+  /** The nodes that the next ring may have. */
+  private get alive(): NodeSet {
+    const { membership, me } = this.r;
+    return union(without(membership.proc, membership.failed), [me]);
+  }
+
+  private get duration(): number {
+    return this.r.tokenLossTimeout + this.r.settings.consensus;
+  }
+
+  /** Milliseconds between two checks. */
+  private get interval(): number {
+    const { join, token } = this.r.settings;
+    return Math.min(join, token / CHECKS_PER_TOKEN);
+  }
+}
