@@ -5,11 +5,14 @@ import {
   Config,
   CsError,
   Delivery,
+  HybridClock,
+  Logger,
   Outbox,
   Request,
   ServiceEngine,
   Sessions,
   Stability,
+  Storage,
   empty,
   inject,
   replicateEntries,
@@ -72,10 +75,13 @@ export class CheckpointsEngine implements Engine {
     @inject(AgreedTime) private readonly time: AgreedTime,
     @inject(Clock) private readonly clock: Clock,
     @inject(Config) private readonly config: Config<{ memory: number }>,
+    @inject(Storage) storage: Storage,
+    @inject(Logger) log: Logger,
   ) {
+    const versions = new HybridClock({ name: 'checkpoints', since: 2, cluster, clock, storage, log });
     this.tables = new Tables(
       time,
-      () => cluster.view.ring,
+      () => versions.now,
       (record) => this.retain(record),
     );
     sessions.onEnd((ended, only) => {
@@ -83,7 +89,7 @@ export class CheckpointsEngine implements Engine {
       this.uploads.end(ended, only);
     });
     cluster.onQuorum(() => this.followers.tell(this.stale));
-    this.sync = replicateEntries(StateEntry, {
+    const replication = replicateEntries(StateEntry, {
       entries: () => this.tables.entries(),
       clear: () => {
         this.complete = false;
@@ -91,6 +97,7 @@ export class CheckpointsEngine implements Engine {
       },
       add: (entry) => this.tables.add(entry),
     });
+    this.sync = versions.around(replication);
   }
 
   onView(): void {

@@ -11,11 +11,8 @@ import { Openers } from './openers.js';
 import type { DeleteMessage, ExpireMessage, OpenMessage, WriteMessage } from './ring-messages.js';
 import { text, type Section, type StateEntry } from './state-entry.js';
 import { Table, type TableHead, type Usage } from './table.js';
+import { firstVersion } from './version.js';
 import { NEVER, WriteFlag } from './wire.js';
-
-/** Changes on one ring have numbers from here on, times the sequence of the ring. So they are higher than those of all earlier rings. */
-const CHANGES = 2 ** 20;
-const LAST_SEQUENCE = 2 ** 33 - 1;
 
 /** All tables: the state that the members share. Its methods are called in the agreed order only. */
 export class Tables implements ReplicatedEntries<StateEntry> {
@@ -28,7 +25,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
   private readonly ending: Deadlines<Table>;
 
   /**
-   * @param ring returns the present ring
+   * @param ring returns the value of the hybrid clock on the present ring
    * @param closed is called when nobody has a table open any more that stays for a while
    */
   constructor(
@@ -200,7 +197,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
   /** The number of a change. It is higher than that of all changes before, also of those on earlier rings that got lost. */
   private count(): number {
     const { sequence } = this.ring();
-    return (this.last = Math.max(this.last + 1, Math.min(sequence, LAST_SEQUENCE) * CHANGES));
+    return (this.last = Math.max(this.last + 1, firstVersion(sequence)));
   }
 
   private replace(table: Table, old: Section | undefined, section: Section): void {

@@ -1,20 +1,25 @@
 import {
   Clients,
+  Clock,
   Cluster,
   Counters,
   CsError,
   Delivery,
+  HybridClock,
+  Logger,
   Outbox,
   Request,
   ServiceEngine,
   Sessions,
   Stability,
+  Storage,
   inject,
   replicate,
   type Client,
   type Engine,
   type Infer,
   type NodeId,
+  type Synchroniser,
 } from '@coterie/sdk';
 import { AndThen } from './and-then.js';
 import { LockTable, type Claim, type ClaimListener } from './lock-table.js';
@@ -45,14 +50,9 @@ const ALL_FLAGS = Flag.ifAvailable | Flag.keep | Flag.steal;
 @ServiceEngine({ name: 'locks', service: SERVICE, onFailure: 'restart' })
 export class LocksEngine implements Engine, ClaimListener {
   readonly table: LockTable = new LockTable(this);
-  readonly sync = new AndThen(
-    replicate(State, {
-      snapshot: () => this.table.snapshot(),
-      restore: (state) => this.table.restore(state),
-    }),
-    () => this.table.renumber(this.cluster.view.ring),
-  );
+  readonly sync: Synchroniser;
 
+  private readonly fences: HybridClock;
   private readonly programs: Programs;
   private readonly watches: Watches;
 
@@ -63,7 +63,16 @@ export class LocksEngine implements Engine, ClaimListener {
     @inject(Outbox) private readonly outbox: Outbox,
     @inject(Stability) private readonly stability: Stability,
     @inject(Counters) counters: Counters,
+    @inject(Clock) clock: Clock,
+    @inject(Storage) storage: Storage,
+    @inject(Logger) log: Logger,
   ) {
+    this.fences = new HybridClock({ name: 'locks', since: 2, cluster, clock, storage, log });
+    const replication = replicate(State, {
+      snapshot: () => this.table.snapshot(),
+      restore: (state) => this.table.restore(state),
+    });
+    this.sync = new AndThen(this.fences.around(replication), () => this.table.renumber(this.fences.now));
     this.programs = new Programs(
       clients,
       sessions,
@@ -75,7 +84,7 @@ export class LocksEngine implements Engine, ClaimListener {
       (name) => (this.counts ? this.table.holder(name) : undefined),
       ({ owner }, client) => sessions.client(owner) === client,
     );
-    sessions.onEnd((ended, only) => this.table.end(ended, cluster.view.ring, only));
+    sessions.onEnd((ended, only) => this.table.end(ended, this.fences.now, only));
     cluster.onQuorum((quorate) => this.quorumChanged(quorate));
   }
 
@@ -150,18 +159,17 @@ export class LocksEngine implements Engine, ClaimListener {
   claimed({ name: bytes, ...claim }: Infer<typeof Claimed>, from: NodeId): void {
     const name = textOf(bytes);
     if (claim.owner.node !== from || claimError(claim.mode, claim.flags, name) !== undefined) return;
-    this.table.claim({ ...claim, name, fence: 0n, orphan: false }, this.cluster.view.ring);
+    this.table.claim({ ...claim, name, fence: 0n, orphan: false }, this.fences.now);
   }
 
   @Delivery(RingMessage.released, Released)
   released({ name, owner, number, keep }: Infer<typeof Released>, from: NodeId): void {
-    if (owner.node === from)
-      this.table.release(textOf(name), owner, number, keep !== 0, this.cluster.view.ring);
+    if (owner.node === from) this.table.release(textOf(name), owner, number, keep !== 0, this.fences.now);
   }
 
   @Delivery(RingMessage.purged, Purged)
   purged({ name }: Infer<typeof Purged>): void {
-    this.table.purge(textOf(name), this.cluster.view.ring);
+    this.table.purge(textOf(name), this.fences.now);
   }
 
   granted(claim: Claim): void {

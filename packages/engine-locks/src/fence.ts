@@ -6,7 +6,7 @@ import type { RingId } from '@coterie/sdk';
  */
 const RING_SHIFT = 36n;
 /**
- * From here on, rings are numbered by the clock, as those of members without a folder. There are more of them, but each stands for
+ * From here on, the numbers of rings follow the wall clock: see `HybridClock` of the SDK. There are more of them, but each stands for
  * a moment only, so it needs fewer numbers: 2 ** 26.
  */
 const FIRST_BY_CLOCK = 2 ** 26;

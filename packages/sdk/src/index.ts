@@ -37,6 +37,7 @@ export * from './codec/struct.js';
 
 // State that all members share
 export { BySession } from './by-session.js';
+export { HybridClock, type HybridClockOptions } from './replication/hybrid-clock.js';
 export { LastWriter } from './replication/last-writer.js';
 export { replicate, type ReplicatedState } from './replication/replicate.js';
 export { replicateEntries, type ReplicatedEntries } from './replication/replicate-entries.js';

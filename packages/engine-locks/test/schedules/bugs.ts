@@ -1,11 +1,14 @@
 import {
   Clients,
+  Clock,
   Cluster,
   Counters,
+  Logger,
   Outbox,
   ServiceEngine,
   Sessions,
   Stability,
+  Storage,
   inject,
   type Injectable,
 } from '@coterie/sdk';
@@ -32,9 +35,22 @@ function plant({ cluster, sessions, table = LockTable }: Planted): Injectable<Lo
       @inject(Outbox) outbox: Outbox,
       @inject(Stability) stability: Stability,
       @inject(Counters) counters: Counters,
+      @inject(Clock) clock: Clock,
+      @inject(Storage) storage: Storage,
+      @inject(Logger) log: Logger,
     ) {
       const ring = cluster?.(realCluster) ?? realCluster;
-      super(ring, clients, sessions?.(realSessions) ?? realSessions, outbox, stability, counters);
+      super(
+        ring,
+        clients,
+        sessions?.(realSessions) ?? realSessions,
+        outbox,
+        stability,
+        counters,
+        clock,
+        storage,
+        log,
+      );
     }
   }
   return PlantedEngine;

@@ -1,0 +1,164 @@
+import type { Infer } from '../codec/codec.js';
+import { f64, safeU64, u32 } from '../codec/scalars.js';
+import { struct } from '../codec/struct.js';
+import type { Cluster, SyncView, Synchroniser } from '../ports/cluster.js';
+import type { Clock, Logger } from '../ports/runtime.js';
+import type { Storage } from '../ports/storage.js';
+import type { NodeId, RingId } from '../ring.js';
+
+const READING = 0xfff1;
+const Reading = struct({ sequence: safeU64, remembered: safeU64, wall: f64, listed: u32 });
+type Reading = Infer<typeof Reading>;
+
+/** The scale of the ring ids of members without a folder: 32 ticks a second since the beginning of 2026. */
+const BEGINNING = 1_767_225_600_000;
+const TICK = 1000 / 32;
+const LAST_TICK = 2 ** 36;
+/** Ring sequences from here on come from some node's wall clock. Lower ones are counted. */
+const FIRST_BY_CLOCK = 2 ** 26;
+/** Covers the rings whose value had not reached the disk, if the wall clock does not. */
+const UNSAVED = 1024;
+/** Milliseconds by which a clock may differ without a warning. A slow synchronisation adds to what is measured. */
+const MOST_SKEW = 10_000;
+
+export interface HybridClockOptions {
+  /** Its file in the state folder is `NAME_NODE.clock`. */
+  readonly name: string;
+  /** The first version of the engine's messages that has this clock. Under an earlier one it shows the ring's id. */
+  readonly since: number;
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+  readonly storage: Storage;
+  readonly log: Logger;
+}
+
+/**
+ * A hybrid logical clock that advances once per ring, from which an engine derives fencing tokens and versions. The members
+ * agree on a value above all that any of them remembers, in memory or in its folder, and not below the median of their wall
+ * clocks. So it never falls as long as one member remembers or the clocks are right, and one wrong clock does not move it.
+ */
+export class HybridClock {
+  private readonly file: string;
+  private remembered: number;
+  private saved: number | undefined;
+  /** Undefined: the members have not agreed on a value. */
+  private agreed: RingId | undefined;
+  private view: SyncView | undefined;
+  private sent = false;
+  private readonly readings = new Map<NodeId, Reading>();
+  private readonly skewed = new Set<NodeId>();
+
+  constructor(private readonly options: HybridClockOptions) {
+    const { name, storage, cluster } = options;
+    this.file = `${name}_${cluster.nodeId}.clock`;
+    this.saved = numberIn(storage.read(this.file));
+    // Earlier releases derived their numbers from the ring id.
+    this.remembered = this.saved ?? numberIn(storage.read(`ringid_${cluster.nodeId}`)) ?? 0;
+  }
+
+  /** Takes the place of the ring's id: `sequence` is the value. The same on all members at each place in the order. */
+  get now(): RingId {
+    return this.agreed ?? this.options.cluster.view.ring;
+  }
+
+  /** Returns a synchroniser that also advances this clock, before `inner` is activated. It uses delivery 0xfff1. */
+  around(inner: Synchroniser): Synchroniser {
+    const deliver = (reading: unknown, from: NodeId) => {
+      if ((reading as Reading).sequence === this.view?.ring.sequence)
+        this.readings.set(from, reading as Reading);
+    };
+    return {
+      deliveries: [...(inner.deliveries ?? []), { fn: READING, codec: Reading, deliver }],
+      connect: (cluster) => inner.connect?.(cluster),
+      delivered: () => inner.delivered?.(),
+      init: (view) => {
+        if (this.view === undefined) this.coverUnsaved();
+        this.view = view;
+        this.sent = false;
+        this.readings.clear();
+        inner.init(view);
+      },
+      process: () => (this.tell() ? inner.process() : 'again'),
+      activate: () => {
+        this.advance();
+        inner.activate();
+      },
+      abort: () => inner.abort(),
+    };
+  }
+
+  private coverUnsaved(): void {
+    const { remembered: known, options } = this;
+    const isBehind = known >= FIRST_BY_CLOCK && ticks(options.clock.wall()) <= known;
+    if (isBehind) this.remembered += UNSAVED;
+  }
+
+  /** The barrier of the synchronisation follows in the same order, so all members have all readings when they activate. */
+  private tell(): boolean {
+    const { cluster, clock, since } = this.options;
+    if (this.sent || cluster.wire < since) return true;
+    const { sequence } = this.view!.ring;
+    const listed = cluster.nodes?.length ?? 0;
+    const reading = { sequence, remembered: this.remembered, wall: clock.wall(), listed };
+    return (this.sent = cluster.multicast(READING, Reading, reading));
+  }
+
+  private advance(): void {
+    const { ring, members } = this.view!;
+    if (this.options.cluster.wire < this.options.since) {
+      this.agreed = undefined;
+      return this.remember(Math.max(this.remembered, ring.sequence));
+    }
+    const readings = [...this.readings.values()];
+    const median = lowerMedian(readings.map(({ wall }) => wall));
+    // In a minority, a node with a wrong clock may be alone.
+    const isMajority = readings.every(({ listed }) => 2 * members.length > listed);
+    const sequence = Math.max(
+      ...readings.map(({ remembered }) => remembered + 1),
+      ring.sequence < FIRST_BY_CLOCK ? ring.sequence : 0,
+      isMajority ? ticks(median) : 0,
+    );
+    this.agreed = { ...ring, sequence: Math.min(sequence, LAST_TICK) };
+    this.remember(this.agreed.sequence);
+    this.warnOfSkew(median);
+  }
+
+  private remember(value: number): void {
+    this.remembered = value;
+    // The file with the ring id has the lower values.
+    if (this.saved !== undefined && value < FIRST_BY_CLOCK) return;
+    this.saved = value;
+    const { storage, log } = this.options;
+    const bytes = new Uint8Array(8);
+    safeU64.encode(value, new DataView(bytes.buffer), 0);
+    storage.save(this.file, bytes).catch((error: Error) => log.warn(error.message));
+  }
+
+  private warnOfSkew(median: number): void {
+    if (median === 0) return;
+    for (const [node, { wall }] of this.readings) {
+      const skew = wall - median;
+      if (Math.abs(skew) <= MOST_SKEW) this.skewed.delete(node);
+      else if (!this.skewed.has(node)) {
+        this.skewed.add(node);
+        const how = `${Math.round(Math.abs(skew) / 1000)} s ${skew > 0 ? 'ahead of' : 'behind'}`;
+        this.options.log.warn(`the clock of node ${node} is ${how} the cluster's, and is ignored: check NTP`);
+      }
+    }
+  }
+}
+
+function ticks(wall: number): number {
+  return Math.max(0, Math.ceil((wall - BEGINNING) / TICK));
+}
+
+/** Of the clocks that have been set at all, or 0. Of two the earlier one counts: a jump ahead cannot be taken back. */
+function lowerMedian(walls: readonly number[]): number {
+  const set = walls.filter((wall) => wall > BEGINNING).sort((a, b) => a - b);
+  return set[(set.length - 1) >> 1] ?? 0;
+}
+
+function numberIn(bytes: Uint8Array | undefined): number | undefined {
+  const decoded = bytes && safeU64.decode(new DataView(bytes.buffer, bytes.byteOffset), 0, bytes.length);
+  return decoded?.ok && decoded.value <= LAST_TICK ? decoded.value : undefined;
+}
