@@ -48,10 +48,10 @@ export class SamEngine implements Engine {
     @inject(Storage) storage: Storage,
     @inject(Logger) private readonly log: Logger,
   ) {
-    this.ledger = new Ledger(database, clock);
+    this.ledger = new Ledger(database, clock, timers);
     const ports = { processes, timers, clock, log, quorate: () => cluster.quorate, awaitsProgram: true };
     this.programs = new DaemonPrograms(ports, this.ledger, new Survivors(storage, log), log);
-    this.registrations = new Registrations(clients, this.ledger);
+    this.registrations = new Registrations(clients, this.ledger, clock, log);
   }
 
   check(): readonly ConfigurationFault[] {
@@ -64,6 +64,9 @@ export class SamEngine implements Engine {
       this.registrations.quorum(quorate);
     });
     this.config.onReload((section) => this.reload(section));
+    this.ledger.onLibsamFailure((id) =>
+      this.log.error(`the program that process ${id} supervises with libsam has failed`),
+    );
     this.programs.begin(this.config.section);
   }
 

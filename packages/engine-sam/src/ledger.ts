@@ -1,6 +1,8 @@
-import { ValueType, value, type Clock, type Database, type DatabaseValue } from '@coterie/sdk';
+import { ValueType, value, type Clock, type Database, type DatabaseValue, type Timers } from '@coterie/sdk';
+import { Streaks } from './streaks.js';
 
 const PREFIX = 'resources.process.';
+const STATE_KEY = /^resources\.process\.([^.]+)\.state$/;
 /** The most programs in a list. Clients can write these keys too, so there must be a limit. */
 const MOST_LISTED = 1000;
 
@@ -29,10 +31,15 @@ export interface Entry {
 
 /** The keys `resources.process.ID.*` of the database. The first four are libsam's (sam_cmap_update_key in lib/sam.c). */
 export class Ledger {
+  private readonly streaks: Streaks;
+
   constructor(
     private readonly database: Database,
     private readonly clock: Clock,
-  ) {}
+    timers: Timers,
+  ) {
+    this.streaks = new Streaks(timers, clock, (id) => this.forgetFailures(id));
+  }
 
   has(id: string): boolean {
     return this.database.get(`${PREFIX}${id}.state`) !== undefined;
@@ -45,6 +52,7 @@ export class Ledger {
   write(entry: Omit<Entry, 'lastUpdated'> & { readonly pause?: number }): void {
     const { pause = 0 } = entry;
     const { id, state, recovery, pollPeriod, supervisor, name, pid, instance, restarts, reason } = entry;
+    this.countFailures(entry);
     this.put(id, 'recovery', value.string(recovery));
     this.put(id, 'poll_period', value.u64(pollPeriod));
     this.put(id, 'supervisor', value.string(supervisor));
@@ -58,25 +66,33 @@ export class Ledger {
     this.put(id, 'state', value.string(state));
   }
 
+  /** Calls `listener` when a supervisor of libsam, which writes its keys itself, gives a program up. */
+  onLibsamFailure(listener: (id: string) => void): void {
+    this.database.track(PREFIX, true, ({ key, value: now }) => {
+      const id = text(now) === 'failed' ? STATE_KEY.exec(key)?.[1] : undefined;
+      if (id !== undefined && this.read(id).supervisor === 'libsam') listener(id);
+    });
+  }
+
   /** Records a sign of life. */
   alive(id: string): void {
     this.put(id, 'last_updated', value.u64(BigInt(Math.round(this.clock.now() * 1000)) * 1000n));
   }
 
   state(id: string, state: string, reason: string): void {
+    this.forgetFailures(id);
     this.put(id, 'reason', value.string(reason));
     this.put(id, 'state', value.string(state));
   }
 
   forget(id: string): void {
+    this.streaks.ended(id);
     for (const key of this.database.keys(`${PREFIX}${id}.`)) this.database.delete(key);
   }
 
   /** Lists all programs with a state, by id. */
   list(): Entry[] {
-    const ids = this.database
-      .keys(PREFIX)
-      .flatMap((key) => /^resources\.process\.([^.]+)\.state$/.exec(key)?.[1] ?? []);
+    const ids = this.database.keys(PREFIX).flatMap((key) => STATE_KEY.exec(key)?.[1] ?? []);
     return ids.slice(0, MOST_LISTED).map((id) => this.read(id));
   }
 
@@ -98,6 +114,26 @@ export class Ledger {
       restarts: number(held('restarts')),
       reason: text(held('reason')),
     };
+  }
+
+  /** Keeps `failures` and `last_failure`, which also show while a program runs between two failures. */
+  private countFailures(entry: Omit<Entry, 'lastUpdated'> & { readonly pause?: number }): void {
+    const { id, pid, restarts, reason, pause = 0, supervisor, state } = entry;
+    const held = (key: string): number => number(this.database.get(`${PREFIX}${id}.${key}`));
+    if (pid !== 0) {
+      if (held('failures') > 0) this.streaks.runs(id);
+    } else if (pause > 0 || (supervisor === 'client' && state === 'stopped')) {
+      if (restarts <= held('restarts')) return;
+      this.streaks.ended(id);
+      this.put(id, 'last_failure', value.string(reason));
+      this.put(id, 'failures', value.u32(Math.min(held('failures') + 1, restarts)));
+    } else this.forgetFailures(id);
+  }
+
+  private forgetFailures(id: string): void {
+    this.streaks.ended(id);
+    this.put(id, 'failures', undefined);
+    this.put(id, 'last_failure', undefined);
   }
 
   private put(id: string, key: string, held: DatabaseValue | undefined): void {

@@ -1,4 +1,4 @@
-import { CsError, empty, type Client, type Clients, type Infer } from '@coterie/sdk';
+import { CsError, empty, type Client, type Clients, type Clock, type Infer, type Logger } from '@coterie/sdk';
 import {
   Quorum,
   SamEvent,
@@ -10,6 +10,9 @@ import {
 } from './client-wire.js';
 import type { Ledger } from './ledger.js';
 
+/** The shortest time in milliseconds between two warnings about the restarts of one program. */
+const WARNING_INTERVAL = 10_000;
+
 /** The program that a connection supervises, as it has reported it. */
 interface Registration {
   readonly id: string;
@@ -18,6 +21,8 @@ interface Registration {
   readonly pollPeriod: bigint;
   /** The clients that wait for the end of the program. */
   readonly stoppers: Set<Client>;
+  /** The restarts that the latest warning has named, and its time. */
+  warned: { readonly restarts: number; readonly at: number };
 }
 
 /** The programs of this node that other processes supervise and report on. */
@@ -25,6 +30,8 @@ export class Registrations {
   constructor(
     private readonly clients: Clients,
     private readonly ledger: Ledger,
+    private readonly clock: Clock,
+    private readonly log: Logger,
   ) {}
 
   /** Registers a program. EXIST: this connection, or another one for the same process, has done so before. */
@@ -39,6 +46,7 @@ export class Registrations {
       recovery: policy,
       pollPeriod: BigInt(interval),
       stoppers: new Set(),
+      warned: { restarts: 0, at: -Infinity },
     } satisfies Registration;
     return CsError.OK;
   }
@@ -49,6 +57,9 @@ export class Registrations {
     if (registration === undefined) return CsError.BAD_HANDLE;
     if (recorded === undefined || !fitsDatabase(rest.reason)) return CsError.INVALID_PARAM;
     const { id, name, recovery, pollPeriod, stoppers } = registration;
+    if (over !== 0 && recorded === 'failed')
+      this.log.error(`${title(registration)}: not started again: ${rest.reason}`);
+    else if (over === 0 && recorded === 'stopped' && rest.pid === 0) this.restarting(registration, rest);
     if (over !== 0) {
       client.state = undefined;
       answer(stoppers, CsError.OK);
@@ -69,6 +80,7 @@ export class Registrations {
     if (registration === undefined) return;
     if (this.ledger.has(registration.id)) {
       this.ledger.state(registration.id, 'failed', 'its supervisor has gone without a word');
+      this.log.warn(`${title(registration)}: its supervisor has disconnected, so its state is unknown`);
     }
     answer(registration.stoppers, CsError.FAILED_OPERATION);
   }
@@ -90,10 +102,25 @@ export class Registrations {
     }
   }
 
+  private restarting(
+    registration: Registration,
+    { restarts, reason }: Pick<Infer<typeof Report>, 'restarts' | 'reason'>,
+  ): void {
+    const { warned } = registration;
+    const at = this.clock.now();
+    if (restarts <= warned.restarts || at - warned.at < WARNING_INTERVAL) return;
+    registration.warned = { restarts, at };
+    this.log.warn(`${title(registration)}: ${reason}; it is started again (restart ${restarts})`);
+  }
+
   private find(id: string): Client | undefined {
     for (const client of this.clients) if (registrationOf(client)?.id === id) return client;
     return undefined;
   }
+}
+
+function title({ name, id }: Registration): string {
+  return `${name}, supervised by process ${id}`;
 }
 
 /** The database does not accept text with a NUL. */

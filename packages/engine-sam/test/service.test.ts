@@ -105,6 +105,69 @@ describe('the service', () => {
     assert.deepEqual(states, ['restarting', 'stopped', 'stopped', 'restarting']);
   });
 
+  describe('with a program that keeps failing under another supervisor', () => {
+    const reason = 'it ended with exit code 3';
+    const streak = () =>
+      ['failures', 'last_failure'].map((key) => database().get(`resources.process.4711.${key}`)?.value);
+    const logged = () =>
+      c.node(1).log.flatMap((line) => /^\S+ (.*mine, supervised by process 4711.*)/.exec(line)?.[1] ?? []);
+    let supervisor: Speaker;
+
+    async function failAndRun(restarts: number, time: number): Promise<void> {
+      await supervisor.ask(SamRequest.report, Report, { ...report, state: 0, pid: 0, restarts, reason });
+      await supervisor.ask(SamRequest.report, Report, { ...report, restarts });
+      await c.runUntil(() => false, time);
+    }
+
+    beforeEach(async () => {
+      supervisor = connect();
+      await supervisor.ask(SamRequest.register, Register, registration);
+    });
+
+    it('counts its failures in a row until it has run for a minute', async () => {
+      for (const restarts of [1, 2, 3]) await failAndRun(restarts, 50_000);
+      assert.deepEqual(streak(), [3, reason]);
+      await c.runUntil(() => false, 11_000);
+      assert.deepEqual(streak(), [undefined, undefined]);
+      await failAndRun(4, 1);
+      assert.deepEqual(streak(), [1, reason]);
+    });
+
+    it('logs its restarts at most every ten seconds, and that the supervisor gives up', async () => {
+      for (let restarts = 1; restarts <= 6; restarts++) await failAndRun(restarts, 3000);
+      await supervisor.ask(SamRequest.report, Report, {
+        ...report,
+        state: 3,
+        over: 1,
+        pid: 0,
+        restarts: 6,
+        reason,
+      });
+      assert.deepEqual(logged(), [
+        `warn mine, supervised by process 4711: ${reason}; it is started again (restart 1)`,
+        `warn mine, supervised by process 4711: ${reason}; it is started again (restart 5)`,
+        `error mine, supervised by process 4711: not started again: ${reason}`,
+      ]);
+      assert.deepEqual(streak(), [undefined, undefined]);
+    });
+
+    it('logs that its supervisor has gone', async () => {
+      await failAndRun(1, 1);
+      supervisor.client.disconnect();
+      await c.runUntil(() => logged().length === 2, 1000);
+      assert.match(logged()[1] ?? '', /^warn .*its supervisor has disconnected/);
+    });
+  });
+
+  it('logs that a program of libsam has failed', () => {
+    for (const state of ['running', 'failed'])
+      database().set('resources.process.99.state', value.string(state));
+    assert.equal(
+      c.node(1).log.filter((line) => /error .*process 99 supervises with libsam/.test(line)).length,
+      1,
+    );
+  });
+
   it('lists any number of keys of any type without an error', async () => {
     database().set('resources.process.1.state', value.u8(1));
     database().set('resources.process.2.state', value.string('ü'.repeat(5000)));
