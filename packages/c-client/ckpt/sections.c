@@ -25,6 +25,15 @@ static SaAisErrorT error_of_write(SaAisErrorT error)
 	return error == SA_AIS_ERR_TOO_BIG || error == SA_AIS_ERR_NAME_TOO_LONG ? SA_AIS_ERR_INVALID_PARAM : error;
 }
 
+/* Asks before a long value is uploaded. An older daemon does not know the request, and refuses the value later. */
+static SaAisErrorT check_room(const struct checkpoint *checkpoint, const SaCkptSectionIdT *section, uint64_t size)
+{
+	struct room room = { checkpoint->table, size, section->idLen };
+	struct iovec body[] = { { &room, sizeof room }, { section->id, section->idLen } };
+	SaAisErrorT error = (SaAisErrorT)coterie_call(instance_of(checkpoint)->connection, REQUEST_ROOM, body, 2, NULL);
+	return error == SA_AIS_ERR_INVALID_PARAM ? SA_AIS_OK : error;
+}
+
 /*
  * Writes all pieces once. `terms` has the fields that are not about the key and the data. The daemon puts the pieces of a whole
  * value together. A long part of a value becomes several changes, so others can read it half written.
@@ -63,6 +72,8 @@ static SaAisErrorT write_section(const struct checkpoint *checkpoint, const SaCk
 		return SA_AIS_ERR_INVALID_PARAM;
 	if (checkpoint->limits.value_size > 0 && size > checkpoint->limits.value_size)
 		return SA_AIS_ERR_INVALID_PARAM;
+	if (size > PIECE_MAX && !(terms->flags & WRITE_PART) && (error = check_room(checkpoint, section, size)) != SA_AIS_OK)
+		return error_of_write(error);
 	do {
 		if (size > PIECE_MAX)
 			pthread_mutex_lock(&ckpt->writing);

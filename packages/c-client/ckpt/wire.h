@@ -19,7 +19,8 @@ enum {
 	REQUEST_LIST,
 	REQUEST_NEXT,
 	REQUEST_END,
-	REQUEST_CATCH_UP
+	REQUEST_CATCH_UP,
+	REQUEST_ROOM
 };
 
 enum { OPEN_CREATE = 1 };
@@ -55,6 +56,12 @@ struct opened {
 	uint64_t table;
 	uint32_t created;
 };
+
+struct room {
+	uint64_t table;
+	uint64_t size;
+	uint32_t key_size;
+} __attribute__((packed));
 
 struct keep {
 	uint64_t table;

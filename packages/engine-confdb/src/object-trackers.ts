@@ -25,7 +25,7 @@ interface Tracker {
 
 /** Tells clients about changes of the objects that they track, and of the keys of these objects. */
 export class ObjectTrackers {
-  private trackers: readonly Tracker[] = [];
+  private readonly trackers = new Map<Client, Tracker[]>();
   private stop: (() => void) | undefined;
 
   constructor(
@@ -37,7 +37,7 @@ export class ObjectTrackers {
   ) {}
 
   of(client: Client): number {
-    return this.trackers.filter((tracker) => tracker.client === client).length;
+    return this.trackers.get(client)?.length ?? 0;
   }
 
   /** Starts to track the database, until {@link end}. */
@@ -54,11 +54,13 @@ export class ObjectTrackers {
   }
 
   add(client: Client, object: TreeObject, recursive: boolean): void {
-    this.trackers = [...this.trackers, { client, object, recursive }];
+    const own = this.trackers.get(client) ?? [];
+    own.push({ client, object, recursive });
+    this.trackers.set(client, own);
   }
 
   remove(client: Client): void {
-    this.trackers = this.trackers.filter((tracker) => tracker.client !== client);
+    this.trackers.delete(client);
   }
 
   created(object: TreeObject): void {
@@ -80,7 +82,7 @@ export class ObjectTrackers {
     const { counts } = this.tree;
     const first = change.kind === 'add' ? (counts?.add(change.key) ?? []) : [];
     const last = change.kind === 'delete' ? (counts?.remove(change.key) ?? []) : [];
-    if (this.trackers.length === 0) return;
+    if (this.trackers.size === 0) return;
     const { object, name } = this.tree.owner(change.key);
     for (const path of first) if (!this.tree.isCreated(path)) this.created(this.tree.at(path));
     this.notify(change, object, name);
@@ -114,14 +116,19 @@ export class ObjectTrackers {
     const failed = this.database.get('config.reload_status')?.value !== CsError.OK;
     const end = failed ? ReloadPhase.failed : ReloadPhase.end;
     const phase = value?.value === 1 ? ReloadPhase.start : end;
-    for (const { client, object } of this.trackers) {
+    for (const { client, object } of this.all()) {
       if (object.handle === ROOT) client.dispatch(ObjectsEvent.reload, ReloadEvent, { phase });
     }
   }
 
+  /** A copy, because an event can disconnect its client. */
+  private all(): Tracker[] {
+    return [...this.trackers.values()].flat();
+  }
+
   /** The trackers of the object, and recursive trackers of the objects above it. */
   private concerned({ path }: TreeObject): Tracker[] {
-    return this.trackers.filter(
+    return this.all().filter(
       ({ object, recursive }) => object.path === path || (recursive && isBelow(object.path, path)),
     );
   }

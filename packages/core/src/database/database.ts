@@ -39,11 +39,12 @@ interface Follower {
 export class MemoryDatabase implements Database {
   private readonly values = new Map<string, DatabaseValue>();
   private readonly sorted = new SortedKeys();
+  private readonly trackers = new Set<Tracker>();
   /**
-   * A listener that comes or goes replaces its array. A notice goes to the listeners in the array at the time of the
-   * change.
+   * A notice goes to the listeners at the time of the change, so these arrays are replaced and never changed. Trackers can be
+   * many: theirs is made only when a change needs it.
    */
-  private trackers: readonly Tracker[] = [];
+  private tracking: readonly Tracker[] | undefined;
   private followers: readonly Follower[] = [];
   /** The keys that {@link change} has changed so far. Undefined: it is not running. */
   private changing: Set<string> | undefined;
@@ -103,10 +104,12 @@ export class MemoryDatabase implements Database {
 
   track(key: string, prefix: boolean, listener: Tracker['listener']): () => void {
     const tracker: Tracker = { key, prefix, listener, active: true };
-    this.trackers = [...this.trackers, tracker];
+    this.trackers.add(tracker);
+    this.tracking = undefined;
     return () => {
       tracker.active = false;
-      this.trackers = this.trackers.filter((other) => other !== tracker);
+      this.trackers.delete(tracker);
+      this.tracking = undefined;
     };
   }
 
@@ -142,7 +145,7 @@ export class MemoryDatabase implements Database {
   }
 
   private changed(change: DatabaseChange): void {
-    const { trackers } = this;
+    const trackers = (this.tracking ??= [...this.trackers]);
     if (trackers.length > 0) {
       this.notify(() => {
         for (const tracker of trackers) {

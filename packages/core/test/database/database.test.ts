@@ -280,3 +280,22 @@ describe('MemoryDatabase', () => {
     );
   });
 });
+
+describe('the trackers of a database', () => {
+  it('come and go in linear time', function () {
+    this.timeout(120_000);
+    /** Microseconds of CPU time for 40,000 trackers, of which so many exist at a time. */
+    const cost = (together: number): number => {
+      const db = database();
+      const before = process.cpuUsage();
+      for (let done = 0; done < 40_000; done += together) {
+        const stops = Array.from({ length: together }, () => db.track('some.key', false, () => undefined));
+        for (const stop of stops) stop();
+      }
+      const { user, system } = process.cpuUsage(before);
+      return user + system;
+    };
+    const [few, many] = [cost(100), cost(40_000)];
+    assert.ok(many < 30 * few, `${many} µs with 40,000 at a time, ${few} µs with 100`);
+  });
+});
