@@ -169,7 +169,11 @@ export default defineConfig({
     },
     ...Object.entries(arrows).map(([name, allowed]) => ({
       files: [`packages/${name}/src/**/*.ts`],
-      rules: imports(outsideOwnPackage, onlyOurs(allowed), ...(plugins.test(name) ? [noHttp] : [])),
+      rules: imports(
+        outsideOwnPackage,
+        onlyOurs(allowed, name === 'member'),
+        ...(plugins.test(name) ? [noHttp] : []),
+      ),
     })),
     {
       // As anybody's: examples may import what a plugin or a program of a user imports.

@@ -70,6 +70,31 @@ describe('Programs with members on one host', function () {
     assert.equal(leaders().at(-1), owners().at(-1));
   });
 
+  it('are ready with all state, and can be forced on after a loss', async () => {
+    const members = onPorts(await freePorts(3));
+    const code = (node: number): string => `${joining({ members, node })}
+      member.onDiscarded(console.log);
+      process.on('SIGUSR2', () => setInterval(() => void member.force(), 500));
+      console.log('joined');
+      await member.ready;
+      console.log('ready', (await member.health()).ready);`;
+    const stays = 'setInterval(() => {}, 1000);';
+    const all = [1, 2, 3].map((node) => app.start(code(node) + stays));
+    await Promise.all(all.map((each) => each.says(/^ready/m)));
+    for (const each of all) each.child.kill(each === all[0] ? 'SIGSTOP' : 'SIGKILL');
+    // A majority without memory cannot tell this from a first start, unless it is told to wait for all.
+    const patient = (node: number): string =>
+      code(node).replace('"settings":{', '"settings":{"quorum":{"founding_timeout":0},');
+    const [second, third] = [app.start(patient(2) + stays), app.start(patient(3))];
+    await second.says(/waits/);
+    await third.says(/joined/);
+    assert.doesNotMatch(second.said, /^ready/m);
+    second.child.kill('SIGUSR2');
+    await second.says(/^ready/m);
+    // The listener does not keep a program running.
+    assert.equal(await third.ended(), 0, third.said);
+  });
+
   it('answer coterie status and why, and have metrics', async () => {
     const members = onPorts(await freePorts(2));
     const metrics =

@@ -21,6 +21,7 @@ import { sameKey } from './config/shared-key.js';
 import type { MemoryDatabase } from './database/database.js';
 import type { RunningEngine } from './engines/running-engine.js';
 import type { Ending, ExecutivePorts } from './executive-ports.js';
+import { TokenKeys } from './observe/token-keys.js';
 import type { LoadedPlugin } from './plugins/plugin-package.js';
 
 /** Milliseconds that the last messages of the engines may take to go out. */
@@ -37,6 +38,7 @@ export class Executive {
   private readonly failures: EngineFailures;
   private readonly started: StartedParts;
   private readonly silentMembers: SilentMembers;
+  private readonly tokens: TokenKeys;
   private becomeReady!: () => void;
   private end!: (ending: Ending) => void;
   private leaving = false;
@@ -73,6 +75,7 @@ export class Executive {
     });
     const { database, clientRouter, plugins: built, counters, totem, state, synchronisation } = this.node;
     state.quorumFound = () => synchronisation.tellQuorum(state.view.ring);
+    this.tokens = synchronisation.tokens = new TokenKeys(database, () => this.configuration.totem.token);
     this.silentMembers = new SilentMembers(
       timers,
       () => this.configuration.nodes,
@@ -262,6 +265,7 @@ export class Executive {
       this.engines.viewChanged({ ...state.view, joined, left: this.left });
     } else {
       this.left = change.left;
+      this.tokens.left(change.left);
       if (change.left.length > 0) this.log.info(`members left: ${change.left.join(' ')}`);
     }
     synchronisation.configuration(change);

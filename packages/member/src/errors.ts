@@ -35,6 +35,11 @@ export const errors = declareErrors({
       'The event loop of the program was blocked for longer than stallTimeout, so its locks were released.',
     remedy: 'Move long computations to a worker thread, or raise stallTimeout.',
   },
+  COTERIE_W_MEMBER_TOKEN: {
+    meaning:
+      'The ring has formed again without a change, beside a node that does not tell its token timeout, as corosync does not. The timeouts may differ.',
+    remedy: 'Give the members the token timeout of that node: settings: { totem: { token } }.',
+  },
   COTERIE_W_MEMBER_WAITING: {
     meaning:
       'The member has waited for some seconds: for quorum, for its name or for a node id. The message says for whom.',

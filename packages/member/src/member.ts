@@ -4,6 +4,7 @@ import type { StreamSocket } from '@coterie/sdk/client';
 import { ended } from './ended.js';
 import { askMonitor } from './monitor-client.js';
 import { PortStream } from './port-stream.js';
+import { force, valuesOf } from './state-client.js';
 
 /** Milliseconds. Kubernetes and Prometheus wait as long by default. */
 const PROBE_PATIENCE = 1000;
@@ -31,29 +32,63 @@ export interface Readiness {
  */
 export class Member implements AsyncDisposable {
   /** For the clients: opens a stream to the node. @throws CoterieError COTERIE_E_MEMBER_ENDED */
-  readonly open = (): StreamSocket => {
-    if (this.end !== undefined) throw this.end;
-    const { port1, port2 } = new MessageChannel();
-    this.seat.connect(port2);
-    return new PortStream(port1);
-  };
+  readonly open = (): StreamSocket => this.connect();
 
   /** Resolves when this program is no member any more: with the reason, or with undefined after {@link close}. */
   readonly closed: Promise<CoterieError | undefined>;
 
   private end: CoterieError | undefined;
+  private readonly ending = new AbortController();
+  private becomingReady: Promise<void> | undefined;
 
   /** Programs get a member from `join`. */
   constructor(private readonly seat: Seat) {
     this.closed = seat.left.then((reason) => {
       this.end =
         reason?.code === 'COTERIE_E_MEMBER_ENDED' ? reason : ended(reason?.message ?? 'it was closed');
+      this.ending.abort();
       return reason;
     });
   }
 
   get nodeId(): NodeId {
     return this.seat.nodeId;
+  }
+
+  /**
+   * Resolves when this replica first has quorum and all replicated state. {@link health} tells how it is later.
+   * @throws CoterieError COTERIE_E_MEMBER_ENDED
+   */
+  get ready(): Promise<void> {
+    this.becomingReady ??= (async () => {
+      for await (const ready of valuesOf({ open: this.open }, 'runtime.state.ready', this.ending.signal))
+        if (ready === 1) return;
+      throw this.end!;
+    })();
+    return this.becomingReady;
+  }
+
+  /** Goes on with the best state that the present members have, after others are lost for good. Their last writes are lost too. */
+  force(): Promise<void> {
+    return force({ open: this.open });
+  }
+
+  /**
+   * Calls `listener` when this replica's state has given way to that of a cluster that was founded earlier, also if that was
+   * before this call. Returns the function that removes it. It does not keep the program running.
+   */
+  onDiscarded(listener: (reason: string) => void): () => void {
+    const removed = new AbortController();
+    const signal = AbortSignal.any([removed.signal, this.ending.signal]);
+    const open = (): StreamSocket => this.connect().unref();
+    void (async () => {
+      let last: unknown;
+      for await (const event of valuesOf({ open }, 'runtime.state.discarded', signal)) {
+        if (typeof event === 'string' && event !== last) listener(event.replace(/^\d+: /, ''));
+        last = event;
+      }
+    })();
+    return () => removed.abort();
   }
 
   /** What `/readyz?quorate` of a daemon says. It does not reject, and takes a second at most. */
@@ -79,5 +114,12 @@ export class Member implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  private connect(): PortStream {
+    if (this.end !== undefined) throw this.end;
+    const { port1, port2 } = new MessageChannel();
+    this.seat.connect(port2);
+    return new PortStream(port1);
   }
 }

@@ -109,6 +109,7 @@ export class MemberNode {
       timers,
       random: systemRandom,
       storage,
+      volatile: options.folder === undefined,
       logs,
       processes: systemProcesses,
       httpListener: new Monitoring(options.listens ? new SystemHttpListener() : undefined),

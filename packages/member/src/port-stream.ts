@@ -16,6 +16,12 @@ export class PortStream extends Duplex implements StreamSocket {
     port.on('close', () => this.destroy());
   }
 
+  /** The program does not wait for this stream when it ends. */
+  unref(): this {
+    this.port.unref();
+    return this;
+  }
+
   destroySoon(): void {
     this.end(() => this.destroy());
   }

@@ -61,7 +61,8 @@ export function discover(project: string, files: PackageFiles): Discovered {
 /**
  * Finds the plugins among a project's dependencies by path, as Node finds packages: a package that hides its
  * package.json behind `exports`, or is linked, is found too. Packages without a `coterie` key are no plugins. Those with
- * `"coterie": { "plugins": "dependencies" }` stand for the plugins among their own dependencies.
+ * `"coterie": { "plugins": "dependencies" }` stand for the plugins among their own dependencies, which `from` may
+ * place in one of their folders.
  */
 function discoverIn(project: string, files: PackageFiles): Discovered {
   const problems: PluginProblem[] = [];
@@ -91,7 +92,9 @@ function discoverIn(project: string, files: PackageFiles): Discovered {
     const json = parse(files.readFile(join(found, 'package.json')) ?? '');
     if (standsForDependencies(json)) {
       // The project's own choice of a package comes first.
-      for (const name of dependencies(json)) if (!wanted.has(name)) wanted.set(name, found);
+      const { from: inner } = json.coterie as { from?: unknown };
+      const home = typeof inner === 'string' ? join(found, inner) : found;
+      for (const name of dependencies(json)) if (!wanted.has(name)) wanted.set(name, home);
       continue;
     }
     const plugin = readPackage(packageName, found, json, files, report);

@@ -26,6 +26,8 @@ const STABLE_SIZE = 48;
 const SERVICE_BUILD_SIZE = SERVICES + 4 * MAX_SERVICES;
 /** After the ring and a u32 count come the entries: u32 service, u8 min, u8 max, u8 active, padding. */
 const OFFERS = 40;
+/** A u32 in the padding before the entries, which earlier releases leave 0. */
+const TOKEN = 36;
 const OFFER_SIZE = 8;
 const MAX_OFFERS = 1024;
 
@@ -34,7 +36,7 @@ export type SyncMessage =
   | { readonly kind: 'quorum'; readonly ring: RingId }
   | { readonly kind: 'stable'; readonly ring: RingId; readonly line: StableLine }
   | { readonly kind: 'services'; readonly ring: RingId; readonly services: readonly number[] }
-  | { readonly kind: 'wire'; readonly ring: RingId; readonly offers: WireOffers };
+  | { readonly kind: 'wire'; readonly ring: RingId; readonly offers: WireOffers; readonly token?: number };
 
 /** For each service, the versions of its messages that a node speaks. */
 export type WireOffers = ReadonlyMap<number, WireOffer>;
@@ -68,10 +70,11 @@ export function encodeServices(ring: RingId, services: readonly number[]): Uint8
   return bytes;
 }
 
-/** Names the versions that the engines of this node speak. */
-export function encodeWire(ring: RingId, offers: WireOffers): Uint8Array {
+/** Names the versions that the engines of this node speak. @param token its token timeout in milliseconds; 0 tells none */
+export function encodeWire(ring: RingId, offers: WireOffers, token: number = 0): Uint8Array {
   const { bytes, view } = header(WIRE, OFFERS + OFFER_SIZE * offers.size, ring);
   view.setUint32(COUNT, offers.size, true);
+  view.setUint32(TOKEN, token, true);
   let at = OFFERS;
   for (const [service, { min, max, active }] of offers) {
     view.setUint32(at, service, true);
@@ -116,7 +119,8 @@ function decodeWire(bytes: DataView, offset: number, length: number, ring: RingI
     if (min === 0 || min > max) return `versions ${min} to ${max}`;
     offers.set(bytes.getUint32(at, true), { min, max, active: bytes.getUint8(at + 6) !== 0 });
   }
-  return { kind: 'wire', ring, offers };
+  const token = bytes.getUint32(offset + TOKEN, true);
+  return { kind: 'wire', ring, offers, ...(token > 0 && { token }) };
 }
 
 function header(id: number, size: number, ring: RingId) {

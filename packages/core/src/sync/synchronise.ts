@@ -3,6 +3,7 @@ import type { Configuration, Totem } from '@coterie/totem';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
 import type { Participation } from '../engines/participation.js';
+import type { TokenKeys } from '../observe/token-keys.js';
 import {
   decodeSync,
   encodeBarrier,
@@ -150,6 +151,8 @@ export class Synchronisation {
   private unsent: { group: string; bytes: Uint8Array }[] = [];
   /** Ignored messages: those of another ring, those from nodes that are not members, and invalid ones. */
   readonly ignored = { ring: 0, sender: 0, malformed: 0 };
+  /** Exchanges the token timeouts of the members. */
+  tokens: Pick<TokenKeys, 'own' | 'heard'> | undefined;
 
   constructor(
     private readonly totem: Pick<Totem, 'join' | 'multicast' | 'contributed' | 'synchronised'>,
@@ -251,7 +254,7 @@ export class Synchronisation {
       const offers = this.foreign.filter(({ participation }) => !participation.disabled);
       for (const { participation } of offers) round.offered.add(participation);
       const versions = new Map([[EXECUTIVE, OWN_OFFER], ...offers.map(offerOf)]);
-      this.send(FOREIGN_SYNC_GROUP, encodeWire(ring, versions));
+      this.send(FOREIGN_SYNC_GROUP, encodeWire(ring, versions, this.tokens?.own()));
       this.send(FOREIGN_SYNC_GROUP, encodeServices(ring, services.filter(isForeignService)));
     }
     const gate = this.foreign.length > 0 ? [FOREIGN_GATE] : [];
@@ -302,6 +305,7 @@ export class Synchronisation {
     }
     if (message.kind === 'wire') {
       if (foreign && round.list === undefined) round.offers.add(from, message.offers);
+      if (foreign && message.token !== undefined) this.tokens?.heard(from, message.token);
     } else if (message.kind === 'services') this.announced(round, foreign, from, message.services);
     else if (foreign) round.foreignList?.barrier(from);
     else this.barrier(round, from);
