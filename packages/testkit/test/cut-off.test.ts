@@ -146,6 +146,28 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       await trial.goesOnWithout([3], 'node 3');
     });
 
+    it('does so if it stops receiving, too, while the others gather', async () => {
+      for (const id of [1, 3]) {
+        for (const after of [1.1, 1.4, 1.8]) {
+          const trial = await new Watched({ nodes: 3, ...wiring }).form();
+          trial.world.network.mute(id);
+          await trial.world.run(after * trial.token);
+          trial.world.network.deafen(id);
+          await trial.goesOnWithout([id], `node ${id}, after ${after}`);
+        }
+      }
+    });
+
+    it('does so if only one of the others tells it', async () => {
+      const trial = await new Watched({ nodes: 3, ...wiring }).form();
+      const { world } = trial;
+      world.network.mute(2);
+      assert.ok(await world.runUntil(() => world.node(3).state === 'gather'));
+      await world.run(1.19 * trial.token);
+      world.network.cut(2, 3);
+      await trial.goesOnWithout([2], 'node 2');
+    });
+
     it('does so with a tie-breaker, and with dynamic voting', async () => {
       for (const quorum of [{ auto_tie_breaker: 1 }, { provider: 'corosync_ykd' }]) {
         for (const cut of [cuts['cannot send']!, cuts['is unplugged']!]) {
@@ -167,6 +189,12 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
         await world.run(2 * token);
         world.crash(4);
       },
+      'a crash while the other survivors are too busy to send joins for a second': async (world, token) => {
+        world.crash(5);
+        await world.run(1.9 * token);
+        for (const id of [3, 4]) world.node(id).process.pause(1000);
+      },
+      'a broken connection on the way of the token': (world) => world.network.cutOneWay(4, 5),
       'the restart of the majority, one after the other': async (world) => {
         for (const id of [3, 4, 5]) {
           world.restart(id);
@@ -187,8 +215,11 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
         const trial = await new Watched({ nodes: 5, ...wiring }).form();
         await fault(trial.world, trial.token);
         await trial.world.run(9 * trial.token);
-        assert.ok(trial.world.stable);
-        assert.equal(trial.losses([1, 2]), 0);
+        const { nodes } = trial.world;
+        assert.ok(
+          nodes.every(({ view, synchronised }) => synchronised && view?.members.length === nodes.length),
+        );
+        assert.equal(trial.losses(nodes.filter(({ life }) => life === 1).map(({ id }) => id)), 0);
       });
     }
 

@@ -96,6 +96,30 @@ for (const [name, transport, totem] of wirings) {
       assertRing(world, world.ids);
     });
 
+    it('take the node in if the reload comes while it is being refused', async () => {
+      for (const state of ['gather', 'commit', 'recovery']) {
+        const { world } = await visited(4, [1]);
+        assert.ok(await world.runUntil(() => world.node(3).state === state));
+        world.list(world.ids);
+        world.reload({}, 2, 3);
+        await world.settled(DEFAULTS.token);
+      }
+    });
+
+    it('keep the new node when one with an old file returns, and take that one in after its reload', async () => {
+      const world = cluster({ nodes: 4, transport, config });
+      world.list([1, 2, 3], 3);
+      world.start(1, 2, 4);
+      await world.settled();
+      world.start(3);
+      const { longestGap } = await talk(world, [1, 2, 4], MINUTE / 2);
+      assert.ok(longestGap < 2 * TALK, `no message for ${longestGap} ms`);
+      assertRing(world, [1, 2, 4]);
+      world.list(world.ids);
+      world.reload({}, 3);
+      await world.settled(MINUTE);
+    });
+
     it('let the others work when the node restarts again and again', async () => {
       const { world, members } = await visited(4, [1]);
       for (let i = 1; i < 10; i++) world.schedule.after(i * 3000, () => world.restart(4));

@@ -18,6 +18,8 @@ interface Life {
   verdict?: Quorum;
   /** When it was operational last; Infinity while it is. */
   workedAt: number;
+  /** The nodes whose packets reached it then, while its own did not reach them. */
+  heard: readonly NodeId[];
   /** For each node, the sequence of the last ring that it shared with this one. */
   readonly shared: Map<NodeId, number>;
 }
@@ -27,8 +29,9 @@ interface Life {
  * that is cut off from this ring still lets its programs believe in the quorum of an older one. A node is cut off if none of its
  * packets reaches the ring, whatever it receives.
  *
- * Two cases are beyond any timeout, and left to fencing: the node was paused after it worked last, or no member of the new ring
- * remembers it, because all that shared its ring have restarted.
+ * Three cases are beyond any timeout, and left to fencing. The node was paused after it worked last. No member of the new ring
+ * remembers it, because all that shared its ring have restarted. Or it could not send but heard all of them gather, like a sound
+ * member, and a second fault has then kept their decision from it.
  */
 export class CutOffChecker implements Checker {
   private readonly lives = new Map<NodeId, Life>();
@@ -37,13 +40,12 @@ export class CutOffChecker implements Checker {
 
   observe(event: TraceEvent, report: Report): void {
     const { node } = event;
-    if (event.kind === 'start') this.lives.set(node, { workedAt: event.at, shared: new Map() });
+    if (event.kind === 'start') this.lives.set(node, { workedAt: event.at, heard: [], shared: new Map() });
     else if (event.kind === 'fail' || event.kind === 'cut') this.lives.delete(node);
     const life = this.lives.get(node);
     if (life === undefined) return;
     if (event.kind === 'regular') for (const id of event.members) life.shared.set(id, event.ring.sequence);
-    else if (event.kind === 'state')
-      life.workedAt = event.state === 'operational' ? Infinity : Math.min(life.workedAt, event.at);
+    else if (event.kind === 'state') this.changed(life, event);
     else if (event.kind === 'quorum') {
       life.verdict = event;
       if (event.quorate) this.acts(event, report);
@@ -52,12 +54,24 @@ export class CutOffChecker implements Checker {
 
   finish(): void {}
 
+  private changed(life: Life, { state, node, at }: Extract<TraceEvent, { kind: 'state' }>): void {
+    if (state === 'operational') life.workedAt = Infinity;
+    else if (life.workedAt === Infinity) {
+      life.workedAt = at;
+      const { circumstances: network } = this;
+      life.heard = [...this.lives.keys()].filter((id) => network.cut(node, id) && !network.cut(id, node));
+    }
+  }
+
   private acts(event: Quorum, report: Report): void {
     const { members, ring } = event;
-    for (const [id, { verdict, workedAt }] of this.lives) {
+    for (const [id, { verdict, workedAt, heard }] of this.lives) {
       if (!verdict?.quorate || members.includes(id) || verdict.ring.sequence >= ring.sequence) continue;
       if (!members.every((member) => this.circumstances.cut(id, member))) continue;
       if (this.circumstances.pausedSince(id, Math.min(workedAt, event.at))) continue;
+      const deafened = (member: NodeId): boolean =>
+        heard.includes(member) && this.circumstances.cut(member, id);
+      if (workedAt !== Infinity && members.every(deafened)) continue;
       const remembers = (member: NodeId): boolean =>
         (this.lives.get(member)?.shared.get(id) ?? 0) >= verdict.ring.sequence;
       if (!members.some(remembers)) continue;

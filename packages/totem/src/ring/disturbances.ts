@@ -4,8 +4,6 @@ import { MAX_NODES } from '../wire/header.js';
 /** Token timeouts until a node that was left out is tried again: at first, and at most. */
 const FIRST_WAIT = 4;
 const LONGEST_WAIT = 16;
-/** The same for a node that a nodelist keeps out. Nothing changes until a reload, and the reloaded node then begins by itself. */
-const REFUSED_WAIT = 256;
 
 /** A node that this one hears, although the ring had to leave it out. */
 interface Apart {
@@ -58,17 +56,17 @@ export class Disturbances {
   /**
    * There is a new ring. This node does not end it for those that are left out: the member that did not hear them begins as soon
    * as it does. Until then every attempt costs a token timeout, so there are fewer and fewer.
-   * @param refused nodes that a nodelist keeps out
+   * @param refused nodes that a nodelist keeps out, with the token timeouts that they wait
    * @returns those that the ring before did not leave out, with the members that gave them up
    */
   ringFormed(
     members: readonly NodeId[],
     now: number,
     token: number,
-    refused: readonly NodeId[],
+    refused: ReadonlyMap<NodeId, number>,
   ): readonly (readonly [id: NodeId, by: NodeId])[] {
     const before = this.apart;
-    const leftOut = [...this.leftOut].filter(([id]) => !members.includes(id) && !refused.includes(id));
+    const leftOut = [...this.leftOut].filter(([id]) => !members.includes(id) && !refused.has(id));
     this.apart = new Map();
     this.leftOut.clear();
     for (const [id] of leftOut) {
@@ -76,7 +74,7 @@ export class Disturbances {
       const wait = Math.min(FIRST_WAIT * 2 ** (rings - 1), LONGEST_WAIT);
       this.apart.set(id, { rings, until: now + wait * token });
     }
-    for (const id of refused) this.apart.set(id, { rings: 0, until: now + REFUSED_WAIT * token });
+    for (const [id, wait] of refused) this.apart.set(id, { rings: 0, until: now + wait * token });
     return leftOut.filter(([id]) => !before.has(id));
   }
 

@@ -50,7 +50,9 @@ export function scheduleJoin(r: RingContext): void {
 }
 
 export function broadcastJoin(r: RingContext): void {
-  sendJoin(r, ownJoin(r));
+  const join = ownJoin(r);
+  r.sides.refusals.told(r.me, join.unlisted ?? []);
+  sendJoin(r, join);
   r.joins.ownDue = true;
 }
 
@@ -95,12 +97,13 @@ export function processJoin(r: RingContext, join: Join): void {
   const from = join.systemFrom;
   const proc = nodeSet(join.proc);
   const failed = nodeSet(join.failed);
-  r.sides.refusals.heard(from, join.unlisted);
+  if (from !== r.me) r.sides.refusals.heard(from, join.unlisted);
   if (r.state === 'gather' && join.nodeId !== 0 && from !== r.me) chooseSide(r, join);
 
   if (sameSet(proc, membership.proc) && sameSet(failed, membership.failed)) {
     if (join.nodeId !== 0) membership.consensus.set(from, join.ringSequence);
     if (r.state === 'gather' && consensusAgreed(membership)) {
+      r.lease.silence.allAgree();
       if (membership.failedToReceive) {
         // Unlike in the paper, a node that cannot receive gives itself up and goes on alone.
         membership.failedToReceive = false;
@@ -134,7 +137,7 @@ function learn(r: RingContext, from: NodeId, proc: NodeSet, failed: NodeSet): bo
   membership.proc = union(membership.proc, proc);
   if (failed.includes(me)) {
     membership.failed = union(membership.failed, [from]);
-    r.lease.givenUp();
+    r.lease.givenUp(from, without(proc, failed));
   }
   // Only members of this ring know which of its nodes have failed.
   else if (membership.members.includes(from)) {

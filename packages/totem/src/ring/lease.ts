@@ -1,6 +1,7 @@
 import type { NodeId, QuorumForecast, RingId, Timer } from '@coterie/sdk';
 import type { RingContext } from './context.js';
 import { union, without, type NodeSet } from './node-set.js';
+import { Silence } from './silence.js';
 
 /** A lease ends so many checks early: one to notice it, one to form a ring, and one for the loss of quorum to reach programs. */
 const MARGIN = 3;
@@ -15,13 +16,12 @@ const CHECKS_PER_TOKEN = 30;
  * Without a quorum provider there is nothing to lose, and none of this applies.
  */
 export class Lease {
+  readonly silence: Silence;
   private readonly timer: Timer;
   /** The ring whose token came last. */
   private ring: RingId | undefined;
   /** Every member has had the token at this time or later. All times are milliseconds of the clock. */
   private confirmedAt = -Infinity;
-  /** When this node began to gather. */
-  private gatheringSince = 0;
   /** Until then silence means nothing, because this node has not listened for long enough. */
   private listensUntil = 0;
   private checkedAt = 0;
@@ -32,10 +32,13 @@ export class Lease {
   private resigned = false;
   /** Members that were heard on a later ring than this node's, with the id of that ring. */
   private readonly movedOn = new Map<NodeId, string>();
+  /** The rings that members have proposed without this node. */
+  private readonly proposals = new Map<NodeId, NodeSet>();
   /** The provider's last answer: the question seldom changes between two checks. */
   private answer: { readonly nodes: string; readonly possible: boolean } | undefined;
 
   constructor(private readonly r: RingContext) {
+    this.silence = new Silence(r);
     this.timer = r.ports.timers.timer(() => r.transitions.resume(() => this.check()));
   }
 
@@ -72,7 +75,8 @@ export class Lease {
     if (this.quorum === undefined || r.membership.members.length < 2) return;
     const now = r.ports.clock.now();
     const { join, sendJoin, consensus, token } = r.settings;
-    this.gatheringSince = this.checkedAt = now;
+    this.checkedAt = now;
+    this.silence.begin(now);
     const paused = now - r.token.lastAt > r.tokenLossTimeout + token / 2;
     this.listensUntil = now + (paused ? consensus : Math.min(consensus, 2 * join + sendJoin));
     this.timer.start(this.interval);
@@ -84,11 +88,14 @@ export class Lease {
     this.hopeless = this.resigned = false;
     this.answer = undefined;
     this.movedOn.clear();
+    this.proposals.clear();
   }
 
-  /** A join has given this node up: the others are about to go on. */
-  givenUp(): void {
-    if (this.timer.running && !this.possible(this.alive)) this.resign(this.alive);
+  /** A join has given this node up: its sender is about to go on with `others`. */
+  givenUp(by: NodeId, others: NodeSet): void {
+    if (!this.timer.running) return;
+    if (this.r.membership.members.includes(by)) this.proposals.set(by, others);
+    if (!this.possible(this.alive)) this.resign(this.alive);
   }
 
   /** A packet of another ring has come. If members are quorate there, this node has missed the joins that gave it up. */
@@ -99,7 +106,8 @@ export class Lease {
     const theirs = `${representative}.${sequence}`;
     if (this.movedOn.get(from) === theirs) return;
     this.movedOn.set(from, theirs);
-    const gone = membership.members.filter((id) => this.movedOn.get(id) === theirs);
+    const heard = membership.members.filter((id) => this.movedOn.get(id) === theirs);
+    const gone = union(heard, this.proposals.get(from) ?? []);
     const left = without(this.alive, gone);
     // A member that has restarted is on a ring of its own for a moment, and comes back.
     if (this.possible(gone) && !this.possible(left)) this.resign(left);
@@ -119,26 +127,15 @@ export class Lease {
       return;
     }
     this.hopeless = false;
-    const ends = this.confirmedAt + this.duration - MARGIN * this.interval;
+    const margin = MARGIN * this.interval;
+    const ends = this.confirmedAt + this.duration - margin;
     if (r.state === 'recovery' || now < Math.max(ends, this.listensUntil)) return;
-    const lost = this.unreached(without(alive, [r.me]), now);
+    const patience = Math.max(r.settings.consensus - margin, r.settings.token + margin);
+    const lost = this.silence.unreached(without(alive, [r.me]), now, patience);
     if (lost.length === 0 || this.possible(without(alive, lost))) return;
     r.membership.failed = union(r.membership.failed, lost);
     this.hopeless = true;
     r.transitions.gather('cutOff');
-  }
-
-  /** Those that are silent, and those that do not answer the transport. Joins alone do not show that their sender hears this node. */
-  private unreached(nodes: NodeSet, now: number): NodeSet {
-    const { disturbances, settings, ports } = this.r;
-    const margin = MARGIN * this.interval;
-    // A node that waits for a commit token to come round sends no joins for a token timeout.
-    const patience = Math.max(settings.consensus - margin, settings.token + margin);
-    const within = Math.min(patience, now - this.gatheringSince);
-    const peers = ports.transport.links?.().flatMap((link) => link.peers ?? []) ?? [];
-    const down = new Set(peers.map(({ nodeId }) => nodeId));
-    for (const { nodeId, up } of peers) if (up) down.delete(nodeId);
-    return nodes.filter((id) => down.has(id) || !disturbances.isHeard(id, now, within));
   }
 
   private possible(nodes: NodeSet): boolean {

@@ -37,6 +37,7 @@ export function receiveJoin(
   r.counters.memb_join_rx++;
   // After a pause the queues are full of old joins, each of which would begin a membership round.
   if (now < r.joins.ignoredUntil) return r.counters.drop('join_after_pause');
+  r.lease.silence.joinComes(join.systemFrom, now);
   r.disturbances.heard(join.systemFrom, now, join.nodeId === 0);
   if (r.state === 'operational') r.strangers.heard(join.systemFrom, now);
   else r.strangers.joined(join);

@@ -4,7 +4,7 @@ import { seqLt } from '../wire/sequence.js';
 import type { MessageOrder, Recovery, RingContext } from './context.js';
 import type { NodeSet } from './node-set.js';
 import { without } from './node-set.js';
-import { isUnlisted } from './nodelists.js';
+import { settleRefusals } from './nodelists.js';
 import { adoptRecovered } from './recovery.js';
 
 /**
@@ -44,18 +44,12 @@ function startRing(r: RingContext, recovery: Recovery): void {
   order.highDelivered = highest;
   order.queue.release(highest);
   r.token.lastAru = r.startSeq;
-  const refused = r.sides.refusals.ringFormed(membership.newMembers);
-  for (const [out, [id, by]] of refused)
-    r.ports.log.warn(
-      `node ${id} is not in the nodelist of node ${by}: the ring goes on without node ${out}. Give all nodes the same corosync.conf`,
-    );
-  // This node ignores those that it does not list, and takes them in right after a reload.
-  const waiting = [...refused.keys()].filter((id) => !isUnlisted(r.settings, id));
+  const refused = settleRefusals(r);
   const apart = r.disturbances.ringFormed(
     membership.newMembers,
     r.ports.clock.now(),
     r.settings.token,
-    waiting,
+    refused,
   );
   for (const [id, by] of apart)
     r.ports.log.warn(`node ${id} is heard here, but node ${by} has given it up: the ring goes on without it`);
