@@ -166,6 +166,13 @@ describeWith(needs, 'coteried and untrusted programs', function () {
       );
       for (const time of times) assert.ok(inTime(Number(time)), times.join());
       await nothingLeft();
+      assert.equal(
+        cluster
+          .node(node)
+          .log()
+          .match(/warning .*client disconnected: no handshake/g)?.length,
+        1,
+      );
     });
 
     it(`accepts programs while others do not complete their handshakes, by ${type} (P2)`, async () => {
@@ -173,6 +180,7 @@ describeWith(needs, 'coteried and untrusted programs', function () {
       // libqb itself reports EAGAIN while connections wait to be accepted.
       assert.match(await run(node, 'cpg', 'hoard', '300'), new RegExp(`^(${EAGAIN}x\\d+ )?0x1$`));
       await nothingLeft();
+      assert.match(cluster.node(node).log(), /warning .*client disconnected: too many handshakes/);
     });
 
     it(`decides by itself how long messages can be, by ${type} (P3)`, async () => {

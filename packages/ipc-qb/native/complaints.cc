@@ -17,10 +17,8 @@ std::mutex mutex;
 std::vector<Complaint> complaints;
 
 void Hear(int32_t, qb_log_callsite* site, timespec*, const char* text) {
-  const std::lock_guard<std::mutex> lock(mutex);
-  if (complaints.size() >= kMost) return;
   const char* file = strrchr(site->filename, '/');
-  complaints.push_back({std::string(file == nullptr ? site->filename : file + 1) + ":" + std::to_string(site->lineno), text});
+  Complain({std::string(file == nullptr ? site->filename : file + 1) + ":" + std::to_string(site->lineno), text});
 }
 
 }  // namespace
@@ -32,6 +30,11 @@ void HearComplaints(const Libqb* qb) {
   if (target < 0) return;
   qb->log_filter_ctl(target, QB_LOG_FILTER_ADD, QB_LOG_FILTER_FILE, "*", LOG_WARNING);
   qb->log_ctl(target, QB_LOG_CONF_ENABLED, QB_TRUE);
+}
+
+void Complain(Complaint complaint) {
+  const std::lock_guard<std::mutex> lock(mutex);
+  if (complaints.size() < kMost) complaints.push_back(std::move(complaint));
 }
 
 std::vector<Complaint> TakeComplaints() {

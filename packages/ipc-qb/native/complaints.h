@@ -16,6 +16,8 @@ struct Complaint {
 
 /** Starts to collect errors and warnings for TakeComplaints. Call this once in a process. */
 void HearComplaints(const Libqb* qb);
+/** Adds a complaint about what this addon makes libqb do. */
+void Complain(Complaint complaint);
 std::vector<Complaint> TakeComplaints();
 
 }  // namespace coterie

@@ -168,7 +168,10 @@ int32_t Server::DispatchAdd(qb_loop_priority, int32_t fd, int32_t events, void* 
   }
   Poller& poller = server->poller_;
   // The oldest handshakes are ended, so that programs that do not finish theirs cannot keep others out.
-  if (poller.handshakes() >= kMaxHandshakes) poller.EndHandshakes(poller.OldestHandshake());
+  if (poller.handshakes() >= kMaxHandshakes) {
+    Complain({"handshakes", "client disconnected: too many handshakes at a time"});
+    poller.EndHandshakes(poller.OldestHandshake());
+  }
   const int error = poller.Add(Poller::Use::kHandshake, fd, events, data, fn);
   if (error == 0) server->WatchHandshakes();
   return error;
@@ -453,7 +456,9 @@ void Server::WatchHandshakes() {
       handshakes_,
       [](uv_timer_t* handle) {
         auto* server = static_cast<Server*>(handle->data);
-        server->poller_.EndHandshakes(uv_now(server->loop_) - kHandshake);
+        const uint64_t late = uv_now(server->loop_) - kHandshake;
+        if (server->poller_.OldestHandshake() <= late) Complain({"handshake", "client disconnected: no handshake"});
+        server->poller_.EndHandshakes(late);
         if (server->running_ && server->poller_.handshakes() > 0) server->WatchHandshakes();
       },
       kHandshake - std::min(age, kHandshake), 0);
