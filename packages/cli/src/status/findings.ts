@@ -2,6 +2,7 @@ import { connectionFindings, nodesApart } from './connection-findings.js';
 import { linkFindings, nodesWithOtherKey } from './link-findings.js';
 import type { NodeStatus, Snapshot } from './snapshot.js';
 import { stallFindings } from './stall-findings.js';
+import { stateFindings } from './state-findings.js';
 
 /** A problem, and what to do about it. */
 export interface Finding {
@@ -15,7 +16,7 @@ export function findings(now: Snapshot): Finding[] {
   const absent = now.nodes.filter(({ member }) => !member);
   const found = stallFindings(now);
   if (!now.quorate) found.push(notQuorate(now, absent));
-  found.push(...linkFindings(now), ...connectionFindings(now));
+  found.push(...stateFindings(now), ...linkFindings(now), ...connectionFindings(now));
   if (
     (now.counters['firewall_enabled_or_nic_failure'] ?? 0) > 0 ||
     (now.counters['continuous_gather'] ?? 0) > 1

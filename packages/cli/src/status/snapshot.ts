@@ -128,6 +128,12 @@ export interface Snapshot {
   readonly stall: Stall | undefined;
   /** Why this node stays away from the others; undefined if it does not. */
   readonly withdrawn: string | undefined;
+  /** True: the ring has quorum, and all replicated state is complete and writable. Undefined: the daemon is of an older version. */
+  readonly ready: boolean | undefined;
+  /** Why the node is not ready. */
+  readonly waiting: string | undefined;
+  /** The last replicated state that this node has lost or discarded. */
+  readonly discarded: string | undefined;
   readonly aside: readonly SuspendedEngine[];
   readonly failing: readonly FailingProgram[];
   /** The counters below `stats.srp.`, under the rest of their keys. */
@@ -163,6 +169,9 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     broken: broken(keys),
     stall: stall(keys),
     withdrawn: text(keys, 'runtime.ring.withdrawn'),
+    ready: keys.has('runtime.state.ready') ? number(keys.get('runtime.state.ready')) === 1 : undefined,
+    waiting: text(keys, 'runtime.state.waiting'),
+    discarded: text(keys, 'runtime.state.discarded')?.replace(/^\d+: /, ''),
     aside: suspendedEngines(keys),
     failing: failingPrograms(keys),
     counters: Object.fromEntries(

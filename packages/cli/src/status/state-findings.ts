@@ -1,0 +1,25 @@
+import type { Finding } from './findings.js';
+import type { Snapshot } from './snapshot.js';
+
+/** Finds replicated state that is not ready although the ring has quorum, or that was lost. */
+export function stateFindings({ quorate, waiting, discarded, stall }: Snapshot): Finding[] {
+  const found: Finding[] = [];
+  if (quorate && waiting !== undefined && stall === undefined) {
+    const forNodes = /waits for (a )?nodes? /.test(waiting);
+    found.push({
+      severity: forNodes ? 'error' : 'warning',
+      what: `Not ready: ${waiting}.`,
+      hint: forNodes
+        ? 'Writes are refused until these nodes are back. If they are lost for good, type: coterie force'
+        : 'Wait until this node is ready before you stop another one.',
+    });
+  }
+  if (discarded !== undefined) {
+    found.push({
+      severity: 'warning',
+      what: `Replicated state was lost: ${discarded}.`,
+      hint: 'Check what the programs miss, and write it again. This warning stays until the daemon restarts.',
+    });
+  }
+  return found;
+}
