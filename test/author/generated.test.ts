@@ -61,6 +61,12 @@ describe('A generated project', function () {
       'gives a node that starts what the others have',
     ],
     [
+      'keeps the shorter of two boards',
+      'restore: (board)',
+      'merge: (one, other) => (one.said < other.said ? one : other), restore: (board)',
+      'keeps the changes of the side that had quorum',
+    ],
+    [
       'changes its state before it is delivered',
       'const sent =',
       'this.board = { ...this.board, said: 7 }; const sent =',

@@ -17,7 +17,10 @@
 #ifndef FOLDERS
 #define FOLDERS 0
 #endif
-/* Bounds: standings (epochs and steps), and restarts. */
+/* Bounds: standings (epochs and steps), restarts, and the nodes that restart or leave. */
+#ifndef MORTAL
+#define MORTAL ALL
+#endif
 #ifndef STEPS
 #define STEPS 4
 #endif
@@ -196,14 +199,16 @@ active proctype cluster() {
     EACH(i) { if :: IN(i, OLD) -> known[i] = 1; holds[i] = 1 :: else fi }
     remembers = OLD; unbroken = OLD; current = OLD;
     updated = (NEW == OLD -> ALL : ALL & ~OLD);
-    save(OLD)
+    save(OLD);
+    ring = OLD; live = OLD; loaded = OLD; voting = OLD; now = 1; data = 1;
+    dataCurrent = 1; begun = 1; writable = 1; confirmed = 1
   }
 end:
   do
   :: atomic {
        ring == 0 && restarts < RESTARTS;
        select(pick : 0 .. N - 1);
-       d_step { restart(pick); pick = 0 }
+       d_step { if :: IN(pick, MORTAL) -> restart(pick) :: else fi; pick = 0 }
      }
   :: atomic { ring == 0 && updated != ALL; choose(ALL & ~updated); updated = updated | pick; pick = 0 }
   /* A ring forms. Some members finish its synchronisation, and some of these get the whole state. */
@@ -269,7 +274,7 @@ end:
        writable && last < STEPS && restarts < RESTARTS;
        select(pick : 0 .. N * N - 1);
        if
-       :: IN(pick / N, live & voting & ~FOLDERS) && IN(pick % N, voting) && pick / N != pick % N ->
+       :: IN(pick / N, live & voting & MORTAL & ~FOLDERS) && IN(pick % N, voting) && pick / N != pick % N ->
           d_step {
             from = pick / N;
             step();

@@ -24,5 +24,7 @@ for (; run < count && !stopped; run++) {
   console.log(`seed ${from + run}: ${violations.slice(0, 3).join('\n')}`);
 }
 const seconds = Math.round((performance.now() - began) / 1000);
-console.log(`${run} schedules with ${acknowledged} acknowledged writes in ${seconds} s, ${failed} with a violation`);
+console.log(
+  `${run} schedules with ${acknowledged} acknowledged writes in ${seconds} s, ${failed} with a violation`,
+);
 process.exitCode = failed > 0 ? 1 : 0;

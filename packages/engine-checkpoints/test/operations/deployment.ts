@@ -41,7 +41,10 @@ export class Deployment {
   /** Waits until the ring is formed and these nodes, or all that run, are ready. */
   async ready(ids: readonly NodeId[] = this.c.nodes.map(({ id }) => id), limit = 8000): Promise<void> {
     const ready = await this.c.runUntil(() => this.c.stable && ids.every((id) => this.isReady(id)), limit, 5);
-    assert.ok(ready, `not ready: ${ids.map((id) => `${id}: ${String(this.key(id, 'state.waiting'))}`).join(', ')}`);
+    assert.ok(
+      ready,
+      `not ready: ${ids.map((id) => `${id}: ${String(this.key(id, 'state.waiting'))}`).join(', ')}`,
+    );
   }
 
   force(id: NodeId): void {
@@ -51,7 +54,10 @@ export class Deployment {
   /** Stops nodes in order, all at once. */
   async stop(...ids: readonly NodeId[]): Promise<void> {
     for (const id of ids) this.c.leave(id);
-    assert.ok(await this.c.runUntil(() => ids.every((id) => this.c.alive(id) === undefined)), 'a node does not stop');
+    assert.ok(
+      await this.c.runUntil(() => ids.every((id) => this.c.alive(id) === undefined)),
+      'a node does not stop',
+    );
   }
 
   /** Begins a write, unless the last one of this node has no answer yet. */

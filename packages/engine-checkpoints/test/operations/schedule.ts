@@ -52,7 +52,7 @@ class Operator {
     for (const id of this.list) this.start(id);
     await this.deployment.ready();
     // So much that a transfer takes a while.
-    const size = this.random.pick([1, 1, 60_000]);
+    const size = this.random.pick([1, 60_000]);
     for (let n = 0; n < 6; n++) await this.deployment.write(1, size);
   }
 
@@ -62,7 +62,8 @@ class Operator {
     const lot = random.below(14);
     if (lot < 2) this.kill([id]);
     else if (lot < 4) this.kill(c.nodes.map((node) => node.id).filter(() => random.chance(0.6)));
-    else if (lot < 7) await this.stop(id);
+    else if (lot < 6) await this.stop(id);
+    else if (lot === 6) await this.roll();
     else if (lot === 7) this.disturb(() => c.node(id).process.pause(random.pick([300, 3000])));
     else if (lot < 10) this.disturb(() => this.split());
     else if (lot === 10) this.disturb(() => c.network.losses.push({ rate: 0.1 }));
@@ -115,8 +116,19 @@ class Operator {
   /** In a calm network the node itself has to see to it that a member of its ring gets the data. */
   private async stop(id: NodeId): Promise<void> {
     const { c, calm, list } = this;
-    const heir = calm && c.stable && c.node(id).view!.members.some((other) => other !== id && list.includes(other));
+    const heir =
+      calm && c.stable && c.node(id).view!.members.some((other) => other !== id && list.includes(other));
     if (heir || this.survives([id])) await this.deployment.stop(id);
+  }
+
+  /** A rolling restart that takes the next node as soon as the last one is on the ring. */
+  private async roll(): Promise<void> {
+    const { c } = this;
+    for (const id of this.list) {
+      if (c.alive(id) !== undefined) await this.stop(id);
+      if (c.alive(id) === undefined) this.start(id);
+      await c.runUntil(() => c.stable, 1000);
+    }
   }
 
   private disturb(fault: () => void): void {
@@ -126,7 +138,10 @@ class Operator {
 
   private split(): void {
     const side = this.c.ids.filter(() => this.random.chance(0.5));
-    this.c.partition(side, this.c.ids.filter((id) => !side.includes(id)));
+    this.c.partition(
+      side,
+      this.c.ids.filter((id) => !side.includes(id)),
+    );
   }
 
   private heal(): void {
@@ -139,7 +154,10 @@ class Operator {
   private scale(): void {
     const { c, list, deployment } = this;
     const voters = (id: NodeId) => deployment.key(id, 'services.checkpoints.voters');
-    if (!c.nodes.every(({ id }) => list.includes(id) && !this.outdated.has(id) && voters(id) === list.join(' '))) return;
+    if (
+      !c.nodes.every(({ id }) => list.includes(id) && !this.outdated.has(id) && voters(id) === list.join(' '))
+    )
+      return;
     const next = firstNodes(this.random.pick(SIZES));
     if (!next.some((id) => deployment.hasEverything(id))) return;
     this.former = list;

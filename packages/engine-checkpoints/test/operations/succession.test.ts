@@ -9,7 +9,8 @@ const VOTERS = 'services.checkpoints.voters';
 for (const folders of [false, true]) {
   describe(`tables on nodes ${folders ? 'with' : 'without'} a folder`, function () {
     this.timeout(120_000);
-    const started = (nodes: number, ...ids: readonly NodeId[]) => Deployment.started({ nodes, folders, config }, ...ids);
+    const started = (nodes: number, ...ids: readonly NodeId[]) =>
+      Deployment.started({ nodes, folders, config }, ...ids);
 
     for (const nodes of [2, 3, 5]) {
       it(`survive when all but one of ${nodes} are killed while that one is paused`, async () => {
@@ -122,7 +123,10 @@ for (const folders of [false, true]) {
       d.c.heal();
       await d.intact();
       const event = String(d.key(2, 'state.discarded'));
-      assert.match(event, /checkpoints: this node discards its state, because its state, founded .* has met one/);
+      assert.match(
+        event,
+        /checkpoints: this node discards its state, because its state, founded .* has met one/,
+      );
       assert.ok(d.logged(2, /error this node discards/));
       const file = /to the file (\S+)/.exec(event)?.[1];
       assert.equal(file !== undefined && Buffer.from(d.c.disk(2).read(file)!).includes(younger), folders);

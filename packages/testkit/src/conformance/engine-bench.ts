@@ -23,6 +23,8 @@ export interface EngineSubject<E extends object> {
   state(engine: E): unknown;
   /** Asks for a change of the state; `n` is another number each time, from 1. */
   change(program: SimulatedClient, n: number): void;
+  /** As `change`, with a message of many packets, if the engine has such messages. */
+  longChange?(program: SimulatedClient, n: number): void;
 }
 
 /** Virtual milliseconds in which a change has been delivered everywhere, on a ring that is at rest. */
@@ -61,10 +63,11 @@ export class EngineBench<E extends object> {
     return new EngineBench(subject, plugin, earlier);
   }
 
-  /** A cluster on one ring. `instead`: what some nodes run in place of the plugin; it is asked at each of their starts. */
+  /** A cluster on one ring. `instead`: what some nodes run in place of the plugin; it is asked at each of their starts. `listed`: the nodes that run and are in the nodelist. */
   async cluster(
-    options: Pick<ClusterOptions, 'nodes' | 'seed'>,
+    options: Pick<ClusterOptions, 'nodes' | 'seed' | 'nodelist' | 'folders'>,
     instead: ReadonlyMap<NodeId, Partial<SimulatedPlugin>> = new Map(),
+    listed?: readonly NodeId[],
   ): Promise<SimulatedCluster> {
     const { settings = {} } = this.subject;
     const cluster = new SimulatedCluster({
@@ -72,7 +75,8 @@ export class EngineBench<E extends object> {
       plugins: (node) => [{ ...this.plugin, ...instead.get(node) }],
       config: this.plugin.schema === undefined ? {} : { [this.plugin.name]: settings },
     });
-    cluster.start();
+    if (listed !== undefined) cluster.list(listed);
+    cluster.start(...(listed ?? []));
     await cluster.settled();
     return cluster;
   }
@@ -94,9 +98,11 @@ export class EngineBench<E extends object> {
   }
 
   /** Asks for a change and lets no time pass; nodes that let no program in are left out. */
-  ask(cluster: SimulatedCluster, node: NodeId): void {
+  ask(cluster: SimulatedCluster, node: NodeId, long?: 'long'): void {
     const program = cluster.node(node).connect(this.identity.service);
-    if (program.connected) this.subject.change(program, ++this.changes);
+    if (!program.connected) return;
+    if (long && this.subject.longChange) this.subject.longChange(program, ++this.changes);
+    else this.subject.change(program, ++this.changes);
   }
 
   state(cluster: SimulatedCluster, node: NodeId): unknown {

@@ -19,6 +19,7 @@ import {
 import { Prng } from '../simulation/prng.js';
 import type { Demand } from './demand.js';
 import { EngineBench, type EngineSubject } from './engine-bench.js';
+import { longMessagesDuringJoin, operations, quorateSideWins, survives } from './operations.js';
 import { packageUnderTest } from './package-under-test.js';
 
 export type { EngineSubject } from './engine-bench.js';
@@ -47,6 +48,11 @@ export function engineConformance<E extends object>(subject: EngineSubject<E>): 
     on('does the same on every member, in the same order', sameEverywhere),
     on('lets members that were apart agree again', healed),
     on('gives a node that starts what the others have', restarted),
+    on('keeps the changes of the side that had quorum', quorateSideWins),
+    on('agrees when a node joins amid long messages', longMessagesDuringJoin),
+    ...Object.entries(operations).map(([title, operation]) =>
+      on(title, (bench) => survives(bench, operation)),
+    ),
     on('agrees whatever happens while it synchronises', unrest),
     on('agrees at each step while its nodes are upgraded', upgraded),
     on('goes on after requests that make no sense', hostileRequests),
