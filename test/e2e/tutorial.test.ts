@@ -19,7 +19,11 @@ describe('From an empty folder and a registry', function () {
 
   before(async () => {
     release = await Release.publish();
-    walkthrough = new Walkthrough(join(ROOT, 'docs/tutorial.md'), release.empty, release.environment);
+    // test/packaging/elsewhere.test.ts installs the git URL. Here the generator comes from the registry.
+    const page = join(release.folder, 'tutorial.md');
+    const text = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');
+    writeFileSync(page, text.replace('npm install git+URL', 'npm install @coterie/cli'));
+    walkthrough = new Walkthrough(page, release.empty, release.environment);
     typed = await walkthrough.walk();
     await walkthrough.end();
     await release.type(join(release.empty, 'my-daemon'), 'npm uninstall @acme/locks');
@@ -33,7 +37,7 @@ describe('From an empty folder and a registry', function () {
 
   it('docs/tutorial.md leads to an engine that works on a cluster of three', () => {
     const seconds = (some: readonly Typed[]): number => some.reduce((sum, { took }) => sum + took, 0) / 1000;
-    const installs = typed.filter(({ commands }) => /npm (install|create)/.test(commands));
+    const installs = typed.filter(({ commands }) => /npm install/.test(commands));
     const all = seconds(typed);
     const others = all - seconds(installs);
     console.log(`      ${all.toFixed(1)} s, ${others.toFixed(1)} s of them without the blocks that install`);

@@ -1,4 +1,4 @@
-/** The templates stand at the root of the repository; a packed package has them inside. */
+/** The templates stand at the root of the repository; a packed package has them inside. npm runs only `prepare` when it installs a folder. */
 import { cpSync, rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 

@@ -2,8 +2,8 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
 import { makeFolderSync } from '@coterie/sdk/internal';
-import { installCommand } from './install-command.js';
 import { writeKey } from './key-file.js';
+import { withLocalPackages } from './local-packages.js';
 import { KEY, decide, type Project, type Wishes } from './project.js';
 import { shellWord } from './shell-word.js';
 import { filesOf } from './templates.js';
@@ -29,7 +29,7 @@ export interface Generated {
  */
 export function generate(choices: Choices, from: string): Generated {
   const project = decide(choices, from);
-  const files = filesOf(project);
+  const files = withLocalPackages(filesOf(project), project.directory);
   const { directory, encrypt } = project;
   const paths = [...files.map(({ path }) => path), ...(encrypt ? [KEY] : [])].sort();
   const there = paths.filter((path) => existsSync(join(directory, path)));
@@ -52,5 +52,5 @@ export function generate(choices: Choices, from: string): Generated {
 
 function next({ directory }: Wishes, { kind, name }: Project): string[] {
   const last = kind === 'daemon' ? 'npm run dev' : 'npm test';
-  return [`cd ${shellWord(directory ?? name)}`, installCommand(), last];
+  return [`cd ${shellWord(directory ?? name)}`, 'npm install', last];
 }

@@ -4,7 +4,7 @@ import { askFor, type Wanted } from './ask.js';
 import { generate, type Generated } from './generate.js';
 import { KINDS } from './project.js';
 
-const USAGE = `Usage: npm create coterie@latest [${KINDS.join('|')}] [NAME] -- [options]
+const USAGE = `Usage: create-coterie [${KINDS.join('|')}] [NAME] [options]
 
 Writes an engine, a transport or a daemon of Coterie to begin with.
 

@@ -1,7 +1,6 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { installCommand } from './install-command.js';
 import { KEY, className, folderOf, tarball, type Project } from './project.js';
 import { unitValues } from './unit.js';
 
@@ -48,7 +47,6 @@ function filler(project: Project): (text: string) => string {
     Name: className(name),
     ...unitValues(project),
     service: `${service}`,
-    install: installCommand(),
     folder: folderOf(project),
     tarball: tarball(packageName, '0.1.0'),
     protection: protection(project).join('\n  '),

@@ -17,7 +17,7 @@ import { fileURLToPath } from 'node:url';
 import { CoterieError } from '@coterie/sdk';
 import { validateManifest } from '@coterie/sdk/manifest';
 import { KINDS, askFor, generate, type Asker } from 'create-coterie';
-import { installCommand } from '../dist/install-command.js';
+import { withLocalPackages } from '../dist/local-packages.js';
 
 const PROGRAM = fileURLToPath(new URL('../bin/create-coterie.js', import.meta.url));
 
@@ -139,32 +139,44 @@ describe('generate', () => {
   });
 });
 
-describe('The command that installs the dependencies of a new project', () => {
+describe('The dependencies of a new project', () => {
   let folder: string;
   beforeEach(() => (folder = join(mkdtempSync(join(tmpdir(), 'coterie-install-')), 'node_modules')));
   afterEach(() => rmSync(dirname(folder), { recursive: true }));
 
-  function installedFrom(resolved: string): string {
-    mkdirSync(folder, { recursive: true });
+  const PROJECT = { dependencies: { '@coterie/core': '^0.1.0', other: '^1.0.0' } };
+
+  function installedFrom(resolved: string): Record<string, string> {
     const lock = { packages: { 'node_modules/create-coterie': { resolved } } };
+    for (const [name, dependencies] of Object.entries({
+      core: { '@coterie/totem': '0.1.0' },
+      totem: {},
+      cli: {},
+    })) {
+      mkdirSync(join(folder, '@coterie', name), { recursive: true });
+      const json = JSON.stringify({ name: `@coterie/${name}`, dependencies });
+      writeFileSync(join(folder, '@coterie', name, 'package.json'), json);
+    }
     writeFileSync(join(folder, '.package-lock.json'), JSON.stringify(lock));
-    return installCommand(folder);
+    const files = [{ path: 'package.json', text: JSON.stringify(PROJECT) }];
+    const written = withLocalPackages(files, join(folder, '../project'), folder);
+    return Object.fromEntries(written.map(({ path, text }) => [path, text]));
   }
 
-  it('uses the registry from which the generator came', () => {
+  it('come from the registry from which the generator came', () => {
     const address = 'https://registry.example/create-coterie/-/create-coterie-0.1.0.tgz';
-    assert.equal(installedFrom(address), 'npm install');
+    assert.deepEqual(installedFrom(address), { 'package.json': JSON.stringify(PROJECT) });
   });
 
-  it('uses the packages beside the generator if it came from anywhere else', () => {
-    const beside = `npm install --no-save --install-links ${folder}/@coterie/* ${folder}/create-coterie`;
-    assert.equal(installCommand(folder), beside);
-    assert.equal(installedFrom('file:../create-coterie-0.1.0.tgz'), beside);
-    assert.equal(installedFrom('https://releases.example/0.1.0/create-coterie-0.1.0.tgz'), beside);
-    assert.equal(
-      installCommand('/a clone/packages'),
-      "npm install --no-save $(npm pack --silent '/a clone/packages'/*)",
-    );
+  it('are the folders beside the generator if it came from anywhere else, with what they need', () => {
+    for (const address of ['file:../a.tgz', 'https://releases.example/0.1.0/create-coterie-0.1.0.tgz']) {
+      const files = installedFrom(address);
+      assert.match(files['.npmrc']!, /^install-links=true$/m);
+      assert.deepEqual(JSON.parse(files['package.json']!), {
+        dependencies: { '@coterie/core': 'file:../node_modules/@coterie/core', other: '^1.0.0' },
+        devDependencies: { '@coterie/totem': 'file:../node_modules/@coterie/totem' },
+      });
+    }
   });
 });
 
@@ -211,7 +223,7 @@ describe('The program create-coterie', () => {
     assert.deepEqual(readdirSync(folder), []);
     const { status, stdout } = create('engine', 'my-engine', '--yes', '--service', '1027');
     assert.equal(status, 0);
-    const next = ['cd my-engine', installCommand(), 'npm test'];
+    const next = ['cd my-engine', 'npm install', 'npm test'];
     assert.ok(stdout.endsWith(`\nNext:\n${next.map((line) => `  ${line}\n`).join('')}`), stdout);
     assert.match(readFileSync(join(folder, 'my-engine/src/messages.ts'), 'utf8'), /SERVICE = 1027;/);
   });
@@ -242,7 +254,7 @@ describe('The program create-coterie', () => {
     const { status, stderr } = create('engine');
     assert.equal(status, 1);
     assert.match(stderr, /the name of the engine/);
-    assert.match(create('--help').stdout, /^Usage: npm create coterie@latest/);
+    assert.match(create('--help').stdout, /^Usage: create-coterie/);
   });
 
   it('writes a project without encryption on request', () => {
