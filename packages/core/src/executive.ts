@@ -19,7 +19,7 @@ import type { Configuration, Problem } from './config/configuration.js';
 import type { Reload } from './config/reload.js';
 import { sameKey } from './config/shared-key.js';
 import type { MemoryDatabase } from './database/database.js';
-import type { RunningEngine } from './engines/running-engine.js';
+import { closeFollowers, loadFollowers, type RunningEngine } from './engines/running-engine.js';
 import type { Ending, ExecutivePorts } from './executive-ports.js';
 import { TokenKeys } from './observe/token-keys.js';
 import type { LoadedPlugin } from './plugins/plugin-package.js';
@@ -124,6 +124,7 @@ export class Executive {
         );
       }
       for (const running of engines) {
+        await this.load(running);
         await this.begin(
           `engine ${running.identity.name}`,
           () => running.engine.start?.(),
@@ -309,6 +310,16 @@ export class Executive {
     this.node.synchronisation.drop(running);
     this.engines.disable(running, reason);
     this.node.plugins.end(running);
+  }
+
+  /** Loads the durable state of an engine. */
+  private async load(running: RunningEngine): Promise<void> {
+    await this.begin(
+      `the store of ${running.identity.name}`,
+      () => undefined,
+      () => closeFollowers(running),
+    );
+    if (!this.leaving) await loadFollowers(running);
   }
 
   /** Starts a part, unless the executive was told to leave in the meantime. */

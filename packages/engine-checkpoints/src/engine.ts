@@ -23,6 +23,7 @@ import {
   type Infer,
   type RingId,
   type Session,
+  type StateSynchroniser,
   type Synchroniser,
 } from '@coterie/sdk';
 import { Followers } from './followers.js';
@@ -46,6 +47,9 @@ import {
 } from './wire.js';
 
 const MIB = 1024 * 1024;
+/** The version of the messages that has the hybrid clock and durable tables. */
+const SECOND_WIRE = 2;
+const IN_MEMORY = { durable: false };
 const NO_QUORUM: RingId = { sequence: 0, representative: 0 };
 
 /** What a program of this node uses. */
@@ -57,7 +61,7 @@ interface Program {
 
 type Accepted = Readonly<{ session: Session; accepted: RingId }>;
 
-/** Tables in the memory of all members. Programs read the copy of their node, and the ring carries the changes. */
+/** Tables in the memory of all members, and on their disks if they are durable. Programs read the copy of their node, and the ring carries the changes. */
 @ServiceEngine({ name: 'checkpoints', service: SERVICE, onFailure: 'restart' })
 export class CheckpointsEngine implements Engine {
   readonly tables: Tables;
@@ -65,6 +69,7 @@ export class CheckpointsEngine implements Engine {
   private readonly followers = new Followers();
   /** False: this node is still getting the tables of the other members. */
   private complete = true;
+  private readonly replication: StateSynchroniser;
   readonly sync: Synchroniser;
 
   constructor(
@@ -78,7 +83,14 @@ export class CheckpointsEngine implements Engine {
     @inject(Storage) storage: Storage,
     @inject(Logger) log: Logger,
   ) {
-    const versions = new HybridClock({ name: 'checkpoints', since: 2, cluster, clock, storage, log });
+    const versions = new HybridClock({
+      name: 'checkpoints',
+      since: SECOND_WIRE,
+      cluster,
+      clock,
+      storage,
+      log,
+    });
     this.tables = new Tables(
       time,
       () => versions.now,
@@ -89,15 +101,22 @@ export class CheckpointsEngine implements Engine {
       this.uploads.end(ended, only);
     });
     cluster.onQuorum(() => this.followers.tell(this.stale));
-    const replication = replicateEntries(StateEntry, {
-      entries: () => this.tables.entries(),
-      clear: () => {
-        this.complete = false;
-        this.tables.clear();
+    this.replication = replicateEntries(
+      StateEntry,
+      {
+        entries: () => this.tables.entries(),
+        clear: () => {
+          this.complete = false;
+          this.tables.clear();
+        },
+        add: (entry) => this.tables.add(entry),
+        keyed: () => this.tables.durable.keyed(),
+        track: (changed) => (this.tables.durable.report = changed),
+        partial: () => this.tables.partial(),
       },
-      add: (entry) => this.tables.add(entry),
-    });
-    this.sync = versions.around(replication);
+      { durable: true },
+    );
+    this.sync = versions.around(this.replication);
   }
 
   onView(): void {
@@ -122,8 +141,11 @@ export class CheckpointsEngine implements Engine {
     const { quorate, view } = this.cluster;
     // Others may have this table. A session that began here would end when this node meets them.
     if (!quorate && !this.tables.has(name)) return client.respond(CheckpointsRequest.open, CsError.TRY_AGAIN);
-    const create = flags & wire.OpenFlag.create;
-    if (create !== 0 && !this.tables.has(name) && !this.fits(TABLE_SIZE))
+    const durable = this.tables.isDurable(name) ? 0 : flags & wire.OpenFlag.durable;
+    const refusal = durable === 0 ? undefined : this.durabilityRefusal(true);
+    if (refusal !== undefined) return client.respond(CheckpointsRequest.open, refusal);
+    const create = flags & (wire.OpenFlag.create | wire.OpenFlag.durable);
+    if ((create & wire.OpenFlag.create) !== 0 && !this.tables.has(name) && !this.fits(TABLE_SIZE))
       return client.respond(CheckpointsRequest.open, CsError.NO_SPACE);
     const accepted = quorate ? view.ring : NO_QUORUM;
     const message = { session: this.sessions.of(client), accepted, limits, keepFor, create, name };
@@ -167,7 +189,7 @@ export class CheckpointsEngine implements Engine {
 
   @Request(CheckpointsRequest.unlink, wire.Name, { flowControl: true })
   unlink({ name }: Infer<typeof wire.Name>, client: Client): void {
-    const message = this.accept(client, CheckpointsRequest.unlink);
+    const message = this.accept(client, CheckpointsRequest.unlink, this.tables.isDurable(name));
     if (message !== undefined)
       this.send(client, CheckpointsRequest.unlink, RingMessage.unlink, ring.UnlinkMessage, {
         ...message,
@@ -177,14 +199,15 @@ export class CheckpointsEngine implements Engine {
 
   @Delivery(RingMessage.unlink, ring.UnlinkMessage)
   unlinked(message: Infer<typeof ring.UnlinkMessage>): void {
+    const durable = this.tables.durable.all.size > 0;
     const result = this.isAccepted(message) ? this.tables.unlink(message.name) : CsError.TRY_AGAIN;
-    this.answer(message.session, CheckpointsRequest.unlink, result);
+    this.answer(message.session, CheckpointsRequest.unlink, result, durable);
   }
 
   @Request(CheckpointsRequest.keep, wire.Keep, { flowControl: true })
   keep({ table, keepFor }: Infer<typeof wire.Keep>, client: Client): void {
     if (this.openTable(client, CheckpointsRequest.keep, table) === undefined) return;
-    const message = this.accept(client, CheckpointsRequest.keep);
+    const message = this.accept(client, CheckpointsRequest.keep, this.isDurable(table));
     if (message === undefined) return;
     const change = { ...message, table, keepFor };
     this.send(client, CheckpointsRequest.keep, RingMessage.keep, ring.KeepMessage, change);
@@ -194,7 +217,7 @@ export class CheckpointsEngine implements Engine {
   kept(message: Infer<typeof ring.KeepMessage>): void {
     const { table, keepFor, session } = message;
     const result = this.isAccepted(message) ? this.tables.keep(table, keepFor) : CsError.TRY_AGAIN;
-    this.answer(session, CheckpointsRequest.keep, result);
+    this.answer(session, CheckpointsRequest.keep, result, this.isDurable(table));
   }
 
   @Request(CheckpointsRequest.status, wire.Table, { readOnly: true })
@@ -219,7 +242,7 @@ export class CheckpointsEngine implements Engine {
     const discards = (flags & WriteFlag.more) !== 0 && size === 0 && key.length <= MAX_KEY;
     const refusal = discards ? undefined : this.refusal(client, table, key, size);
     if (refusal !== undefined) return refuse(refusal);
-    const message = this.accept(client, CheckpointsRequest.write);
+    const message = this.accept(client, CheckpointsRequest.write, table.record.durable);
     if (message === undefined) return;
     const times = { until: this.until(expires), updated: Math.max(0, this.clock.wall()) };
     const change = { ...request, ...message, ...times };
@@ -244,9 +267,10 @@ export class CheckpointsEngine implements Engine {
     if (data === undefined) return respond(CsError.TRY_AGAIN);
     const result = this.tables.write(message, data);
     if (client === undefined) return;
-    if (typeof result === 'number') this.answer(session, CheckpointsRequest.write, result, flags);
+    const durable = this.isDurable(message.table);
+    if (typeof result === 'number') this.answer(session, CheckpointsRequest.write, result, durable, flags);
     else if ((flags & WriteFlag.soon) !== 0) respond(result);
-    else this.whenStable(client, CheckpointsRequest.write, () => respond(result));
+    else this.whenStable(client, CheckpointsRequest.write, durable, () => respond(result));
   }
 
   @Request(CheckpointsRequest.room, wire.Room, { readOnly: true })
@@ -278,7 +302,7 @@ export class CheckpointsEngine implements Engine {
   @Request(CheckpointsRequest.expire, wire.Expire, { flowControl: true })
   expire(request: Infer<typeof wire.Expire>, client: Client): void {
     if (this.openTable(client, CheckpointsRequest.expire, request.table) === undefined) return;
-    const message = this.accept(client, CheckpointsRequest.expire);
+    const message = this.accept(client, CheckpointsRequest.expire, this.isDurable(request.table));
     if (message === undefined) return;
     const change = { ...request, ...message, until: this.until(request.expires) };
     this.send(client, CheckpointsRequest.expire, RingMessage.expire, ring.ExpireMessage, change);
@@ -287,13 +311,19 @@ export class CheckpointsEngine implements Engine {
   @Delivery(RingMessage.expire, ring.ExpireMessage)
   expirySet(message: Infer<typeof ring.ExpireMessage>): void {
     const result = this.isAccepted(message) ? this.tables.expire(message) : CsError.TRY_AGAIN;
-    this.answer(message.session, CheckpointsRequest.expire, result, message.flags);
+    this.answer(
+      message.session,
+      CheckpointsRequest.expire,
+      result,
+      this.isDurable(message.table),
+      message.flags,
+    );
   }
 
   @Request(CheckpointsRequest.delete, wire.Delete, { flowControl: true })
   delete(request: Infer<typeof wire.Delete>, client: Client): void {
     if (this.openTable(client, CheckpointsRequest.delete, request.table) === undefined) return;
-    const message = this.accept(client, CheckpointsRequest.delete);
+    const message = this.accept(client, CheckpointsRequest.delete, this.isDurable(request.table));
     if (message === undefined) return;
     const change = { ...request, ...message };
     this.send(client, CheckpointsRequest.delete, RingMessage.delete, ring.DeleteMessage, change);
@@ -302,7 +332,13 @@ export class CheckpointsEngine implements Engine {
   @Delivery(RingMessage.delete, ring.DeleteMessage)
   deleted(message: Infer<typeof ring.DeleteMessage>): void {
     const result = this.isAccepted(message) ? this.tables.delete(message) : CsError.TRY_AGAIN;
-    this.answer(message.session, CheckpointsRequest.delete, result, message.flags);
+    this.answer(
+      message.session,
+      CheckpointsRequest.delete,
+      result,
+      this.isDurable(message.table),
+      message.flags,
+    );
   }
 
   @Request(CheckpointsRequest.list, wire.List, { readOnly: true })
@@ -339,7 +375,7 @@ export class CheckpointsEngine implements Engine {
   @Delivery(RingMessage.catchUp, ring.CatchUpMessage)
   caughtUp(message: Infer<typeof ring.CatchUpMessage>): void {
     const result = this.isAccepted(message) ? CsError.OK : CsError.TRY_AGAIN;
-    this.answer(message.session, CheckpointsRequest.catchUp, result);
+    this.answer(message.session, CheckpointsRequest.catchUp, result, this.tables.durable.all.size > 0);
   }
 
   @Delivery(RingMessage.retain, ring.RetainMessage)
@@ -383,10 +419,23 @@ export class CheckpointsEngine implements Engine {
   }
 
   /** Only a quorate member takes a request that changes something. Undefined: it has refused this one. */
-  private accept(client: Client, request: number): Accepted | undefined {
-    if (this.cluster.quorate) return { session: this.sessions.of(client), accepted: this.cluster.view.ring };
-    client.respond(request, CsError.TRY_AGAIN);
+  private accept(client: Client, request: number, durable = false): Accepted | undefined {
+    const { quorate, view } = this.cluster;
+    const refusal = !quorate ? CsError.TRY_AGAIN : durable ? this.durabilityRefusal(false) : undefined;
+    if (refusal === undefined) return { session: this.sessions.of(client), accepted: view.ring };
+    client.respond(request, refusal);
     return undefined;
+  }
+
+  /** Why a durable table cannot change. A node without a store can use such a table, and cannot create one. */
+  private durabilityRefusal(creates: boolean): CsError | undefined {
+    const { disks } = this.replication;
+    if (this.cluster.wire < SECOND_WIRE || (creates && disks === 'missing')) return CsError.NOT_SUPPORTED;
+    return disks === 'failing' ? CsError.NO_SPACE : undefined;
+  }
+
+  private isDurable(table: number): boolean {
+    return this.tables.get(table)?.record.durable ?? false;
   }
 
   private isAccepted({ accepted }: Accepted): boolean {
@@ -404,24 +453,32 @@ export class CheckpointsEngine implements Engine {
     return table;
   }
 
-  private answer(session: Session, request: number, result: CsError, flags = 0): void {
+  private answer(session: Session, request: number, result: CsError, durable: boolean, flags = 0): void {
     const client = this.sessions.client(session);
     if (client === undefined) return;
     const respond = () => client.respond(request, result);
     if (result === CsError.TRY_AGAIN || (flags & WriteFlag.soon) !== 0) respond();
     // A refusal, such as a conflict, reveals earlier changes. It is true only if these cannot be lost any more.
     else
-      this.whenStable(client, request, respond, result === CsError.OK ? CsError.TIMEOUT : CsError.TRY_AGAIN);
+      this.whenStable(
+        client,
+        request,
+        durable,
+        respond,
+        result === CsError.OK ? CsError.TIMEOUT : CsError.TRY_AGAIN,
+      );
   }
 
   /** Calls `respond` when the change cannot be lost any more. Answers with `unstable` if that stays uncertain. */
   private whenStable(
     client: Client,
     request: number,
+    durable: boolean,
     respond: () => void,
     unstable: CsError = CsError.TIMEOUT,
   ): void {
-    this.stability.reached((stable) => (stable ? respond() : client.respond(request, unstable)));
+    const tell = (stable: boolean) => (stable ? respond() : client.respond(request, unstable));
+    this.stability.reached(tell, durable ? undefined : IN_MEMORY);
   }
 }
 

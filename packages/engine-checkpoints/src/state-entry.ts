@@ -3,6 +3,7 @@ import {
   bytes,
   f64,
   list,
+  rest,
   safeU64,
   struct,
   u32,
@@ -32,6 +33,8 @@ export interface TableRecord {
   readonly name: string | undefined;
   readonly limits: Infer<typeof Limits>;
   readonly keepFor: number;
+  /** True: it is on the disks, too. */
+  readonly durable: boolean;
   /** Once for each time that a program has opened it. */
   readonly openBy: readonly Session[];
   /** The number of the change with which the last program has closed it. */
@@ -62,6 +65,8 @@ const TableFields = struct({
   nameSize: u32,
   openBy: list(Session, 'opens'),
   name: bytes('nameSize'),
+  /** One byte for a durable table. Earlier releases neither send nor read it. */
+  durable: rest,
 });
 const SectionFields = struct({
   kind: u32,
@@ -104,14 +109,25 @@ function fieldsOf(entry: StateEntry): { codec: Codec<unknown>; value: unknown } 
   if ('last' in entry) return { codec: LastFields as Codec<unknown>, value: { ...entry, kind: Kind.last } };
   const { name } = entry;
   const named = name === undefined ? 0 : 1;
-  const value = { ...entry, kind: Kind.table, named, name: Buffer.from(name ?? '', 'latin1') };
+  const durable = new Uint8Array(entry.durable ? 1 : 0);
+  const value = { ...entry, kind: Kind.table, named, durable, name: Buffer.from(name ?? '', 'latin1') };
   return { codec: TableFields as Codec<unknown>, value };
 }
 
 function tableOf(decoded: Decoded<Infer<typeof TableFields>>): Decoded<TableRecord> {
   if (!decoded.ok) return decoded;
   const { id, named, limits, keepFor, openBy, closed, until, name } = decoded.value;
-  const value = { id, limits, keepFor, openBy, closed, until, name: named === 1 ? text(name) : undefined };
+  const durable = decoded.value.durable.length > 0;
+  const value = {
+    id,
+    limits,
+    keepFor,
+    durable,
+    openBy,
+    closed,
+    until,
+    name: named === 1 ? text(name) : undefined,
+  };
   return { ok: true, value };
 }
 

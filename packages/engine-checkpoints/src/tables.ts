@@ -7,12 +7,13 @@ import {
   type Session,
 } from '@coterie/sdk';
 import { Deadlines } from './deadlines.js';
+import { DurableTables } from './durable-tables.js';
 import { Openers } from './openers.js';
 import type { DeleteMessage, ExpireMessage, OpenMessage, WriteMessage } from './ring-messages.js';
 import { text, type Section, type StateEntry } from './state-entry.js';
 import { Table, type TableHead, type Usage } from './table.js';
 import { firstVersion } from './version.js';
-import { NEVER, WriteFlag } from './wire.js';
+import { NEVER, OpenFlag, WriteFlag } from './wire.js';
 
 /** All tables: the state that the members share. Its methods are called in the agreed order only. */
 export class Tables implements ReplicatedEntries<StateEntry> {
@@ -20,6 +21,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
   private readonly named = new Map<string, Table>();
   private readonly openers = new Openers();
   private last = 0;
+  readonly durable = new DurableTables(() => this.last);
   readonly usage: Usage = { bytes: 0 };
   private readonly expiring: Deadlines<Section>;
   private readonly ending: Deadlines<Table>;
@@ -33,12 +35,21 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     private readonly ring: () => RingId,
     private readonly closed: (record: TableHead) => void,
   ) {
-    this.expiring = new Deadlines(time, (section) => this.all.get(section.table)?.delete(section));
+    this.expiring = new Deadlines(time, (section) => this.drop(section));
     this.ending = new Deadlines(time, (table) => this.remove(table));
+  }
+
+  /** True: some tables are in memory only. */
+  partial(): boolean {
+    return this.all.size > this.durable.all.size;
   }
 
   get(id: number): Table | undefined {
     return this.all.get(id);
+  }
+
+  isDurable(name: Uint8Array): boolean {
+    return this.named.get(text(name))?.record.durable ?? false;
   }
 
   has(name: Uint8Array): boolean {
@@ -57,21 +68,29 @@ export class Tables implements ReplicatedEntries<StateEntry> {
   ): { table: Table; created: boolean } | CsError {
     const key = text(name);
     const found = this.named.get(key);
+    const durable = (create & OpenFlag.durable) !== 0;
     if (found !== undefined) {
       const { record } = found;
+      const converts = durable && !record.durable;
+      if (converts && !mayCreate) return CsError.TRY_AGAIN;
       this.ending.delete(found, record.until);
-      found.record = { ...record, until: Infinity };
+      if (record.until < Infinity) this.update(found, { until: Infinity });
+      if (converts) {
+        found.record = { ...found.record, durable };
+        this.durable.created(found);
+      }
       this.openers.open(record.id, session);
       return { table: found, created: false };
     }
-    if (create === 0) return CsError.NOT_EXIST;
+    if ((create & OpenFlag.create) === 0) return CsError.NOT_EXIST;
     if (!mayCreate) return CsError.TRY_AGAIN;
     const id = this.count();
-    const record = { id, name: key, limits, keepFor, closed: 0, until: Infinity };
+    const record = { id, name: key, limits, keepFor, durable, closed: 0, until: Infinity };
     const table = new Table(record, this.usage);
     this.all.set(id, table);
     this.named.set(key, table);
     this.openers.open(id, session);
+    this.durable.created(table);
     return { table, created: true };
   }
 
@@ -94,7 +113,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     const table = this.named.get(text(name));
     if (table === undefined) return CsError.NOT_EXIST;
     this.named.delete(text(name));
-    table.record = { ...table.record, name: undefined };
+    this.update(table, { name: undefined });
     if (!this.openers.isOpen(table.record.id)) this.remove(table);
     return CsError.OK;
   }
@@ -103,7 +122,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     const table = this.all.get(id);
     if (table === undefined) return CsError.BAD_HANDLE;
     if (table.record.name === undefined) return CsError.BAD_OPERATION;
-    table.record = { ...table.record, keepFor };
+    this.update(table, { keepFor });
     return CsError.OK;
   }
 
@@ -111,7 +130,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
   retain(id: number, closed: number, until: number): void {
     const table = this.all.get(id);
     if (table === undefined || table.record.closed !== closed || !this.isUnsettled(table.record)) return;
-    table.record = { ...table.record, until };
+    this.update(table, { until });
     this.ending.add(table, until);
   }
 
@@ -157,7 +176,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     if (conflict !== undefined) return conflict;
     this.count();
     this.expiring.delete(old, old.until);
-    table.delete(old);
+    this.drop(old);
     return CsError.OK;
   }
 
@@ -173,22 +192,25 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     this.all.clear();
     this.named.clear();
     this.openers.clear();
+    this.durable.all.clear();
     this.expiring.clear();
     this.ending.clear();
     this.last = 0;
     this.usage.bytes = 0;
   }
 
+  /** Leaves out a stored table without a name, which has ended with its sessions. */
   add(entry: StateEntry): void {
     if ('last' in entry) this.last = entry.last;
     else if ('value' in entry) {
       this.all.get(entry.table)?.set(entry);
       this.expiring.add(entry, entry.until);
-    } else {
+    } else if (entry.name !== undefined || entry.openBy.length > 0) {
       const { openBy, ...head } = entry;
       const table = new Table(head, this.usage);
       for (const session of openBy) this.openers.open(entry.id, session);
       this.all.set(entry.id, table);
+      if (head.durable) this.durable.all.add(table);
       if (entry.name !== undefined) this.named.set(entry.name, table);
       this.ending.add(table, entry.until);
     }
@@ -204,6 +226,18 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     if (old !== undefined) this.expiring.delete(old, old.until);
     table.set(section);
     this.expiring.add(section, section.until);
+    if (table.record.durable) this.durable.changed(section, section);
+  }
+
+  private drop(section: Section): void {
+    const table = this.all.get(section.table);
+    table?.delete(section);
+    if (table?.record.durable) this.durable.changed(section, undefined);
+  }
+
+  private update(table: Table, change: Partial<TableHead>): void {
+    table.record = { ...table.record, ...change };
+    if (table.record.durable) this.durable.updated(table);
   }
 
   private isUnsettled({ id, keepFor, until }: TableHead): boolean {
@@ -215,7 +249,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     const { id, keepFor, name } = table.record;
     if (this.openers.isOpen(id)) return;
     if (name === undefined || keepFor === 0) return this.remove(table);
-    table.record = { ...table.record, closed: this.count() };
+    this.update(table, { closed: this.count() });
     if (keepFor !== NEVER) this.closed(table.record);
   }
 
@@ -223,6 +257,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     const { id, name, until } = table.record;
     this.all.delete(id);
     table.end();
+    this.durable.removed(table);
     this.ending.delete(table, until);
     if (name !== undefined) this.named.delete(name);
     for (const section of table.sections.values()) this.expiring.delete(section, section.until);

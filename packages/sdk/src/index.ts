@@ -37,6 +37,8 @@ export * from './codec/struct.js';
 
 // State that all members share
 export { BySession } from './by-session.js';
+export { type DiskHealth } from './replication/durable-state.js';
+export { type ReplicationOptions, type StateSynchroniser } from './replication/durably.js';
 export { HybridClock, type HybridClockOptions } from './replication/hybrid-clock.js';
 export { LastWriter } from './replication/last-writer.js';
 export { replicate, type ReplicatedState } from './replication/replicate.js';

@@ -29,6 +29,8 @@ const LOCK_WAIT = 30_000;
 export interface LevelStoreOptions {
   readonly folder: string;
   readonly name: string;
+  /** The name of a store that this one takes over if it does not exist itself. A restore does not know the node. */
+  readonly restoredAs?: string;
   readonly storage: Pick<Storage, 'read' | 'save'>;
   readonly log: Pick<Logger, 'warn'>;
   readonly lockWait?: number;
@@ -91,6 +93,9 @@ export class LevelStore implements DurableStore {
 
   private async loadOrExplain(): Promise<StoreContents> {
     this.commits = this.mark.read();
+    const { folder, restoredAs } = this.options;
+    const restored = restoredAs && join(folder, `${restoredAs}.store`);
+    if (restored && existsSync(restored) && !existsSync(this.path)) await rename(restored, this.path);
     if (this.commits === 0 && !existsSync(this.path)) return { records: [] };
     try {
       return { records: await this.read() };

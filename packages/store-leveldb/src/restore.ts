@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync, readdirSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { CoterieError, type Storage, type StoreRecord } from '@coterie/sdk';
+import { CoterieError, type StoreRecord } from '@coterie/sdk';
+import { makeFolderSync } from '@coterie/sdk/internal';
 import { HASH, parseBackup } from './backup-format.js';
 import './errors.js';
 import { LevelStore } from './level-store.js';
@@ -13,16 +14,22 @@ export type Restored = Record<string, number>;
  * Fills an empty state folder from a backup, after it has checked the whole file.
  * @throws CoterieError COTERIE_E_RESTORE, COTERIE_E_STATE_WRITE
  */
-export async function restore(
-  file: string,
-  storage: Storage & { readonly folder: string },
-): Promise<Restored> {
-  const { folder } = storage;
+export async function restore(file: string, folder: string): Promise<Restored> {
+  const stores = read(file);
+  try {
+    makeFolderSync(folder, 0o700);
+  } catch (cause) {
+    throw new CoterieError('COTERIE_E_RESTORE', `cannot make ${folder}: ${(cause as Error).message}`, {
+      cause,
+    });
+  }
   // What a node remembers of its later life would outrank the backup.
   if (readdirSync(folder).some((name) => name !== 'lost+found'))
     throw new CoterieError('COTERIE_E_RESTORE', `${folder} is not empty`);
   const restored: Restored = {};
-  for (const [name, records] of read(file)) {
+  // The node writes the mark of the store when it has taken the store over.
+  const storage = { read: () => undefined, save: () => Promise.resolve() };
+  for (const [name, records] of stores) {
     const store = new LevelStore({ folder, name, storage, log: { warn: () => undefined } });
     const batch = store.batch();
     for (const [key, value] of records) batch.put(key, value);

@@ -5,6 +5,7 @@ import {
   type CurrentRecords,
   type DurableStore,
   type DurableStores,
+  type NodeId,
 } from '@coterie/sdk';
 import { LevelStore } from './level-store.js';
 
@@ -18,10 +19,13 @@ export class LevelStores implements DurableStores {
     @inject(Logger) private readonly log: Logger,
   ) {}
 
-  open(name: string, current: CurrentRecords): DurableStore | undefined {
+  open(name: string, node: NodeId, current: CurrentRecords): DurableStore | undefined {
     const { storage, log } = this;
     const { folder } = storage;
     this.sources.set(name, current);
-    return folder === undefined ? undefined : new LevelStore({ folder, name, storage, log });
+    if (folder === undefined) return undefined;
+    // With the node id, as the file with the ring id: several nodes may share a folder.
+    const own = `${name.replace(/[^\w-]/g, '_')}_${node}`;
+    return new LevelStore({ folder, name: own, restoredAs: name, storage, log });
   }
 }

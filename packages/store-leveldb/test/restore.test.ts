@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { FileStorage } from '@coterie/core';
 import { restore } from '@coterie/store-leveldb';
 import { backupParts } from '../dist/backup-format.js';
 import { life, temporaryFolders } from './folder.js';
@@ -27,9 +26,9 @@ describe('restoring a backup', function () {
 
   it('fills an empty folder, and no other', async () => {
     writeFileSync(file, whole);
-    assert.deepEqual(await restore(file, new FileStorage(folder)), { rows: 2 });
+    assert.deepEqual(await restore(file, folder), { rows: 2 });
     assert.deepEqual((await life(folder)).records, Object.entries({ a: '1', b: '' }));
-    await assert.rejects(restore(file, new FileStorage(folder)), /is not empty/);
+    await assert.rejects(restore(file, folder), /is not empty/);
   });
 
   it('writes nothing if any byte is wrong, missing or too many, or a name leaves the folder', async () => {
@@ -39,7 +38,7 @@ describe('restoring a backup', function () {
     ]);
     for (const bytes of [...wrong, Buffer.concat([whole, whole]), backupOf('../rows', { a: '1' })]) {
       writeFileSync(file, bytes);
-      await assert.rejects(restore(file, new FileStorage(folder)), { code: 'COTERIE_E_RESTORE' });
+      await assert.rejects(restore(file, folder), { code: 'COTERIE_E_RESTORE' });
     }
     assert.deepEqual(readdirSync(folder), []);
   });

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { Restored } from '@coterie/store-leveldb';
+import { restore, type Restored } from '@coterie/store-leveldb';
 import { Args, Command } from '@oclif/core';
 import { errorJson } from '../command.js';
 import { printable } from '../paint.js';
@@ -18,10 +18,7 @@ export default class Restore extends Command {
   async run(): Promise<{ folder: string; records: Restored }> {
     const { args } = await this.parse(Restore);
     const folder = resolve(args.folder);
-    // Every command loads this file, and few need the executive.
-    const { FileStorage } = await import('@coterie/core');
-    const { restore } = await import('@coterie/store-leveldb');
-    const records = await restore(args.file, new FileStorage(folder));
+    const records = await restore(args.file, folder);
     this.log(`${printable(folder)} has the state of: ${Object.keys(records).join(', ')}.`);
     this.log('Restore the same file on the other nodes, then start all of them.');
     return { folder, records };

@@ -1,4 +1,11 @@
-import { engineIdentity, PeerCredentials, Votes, type FrontEnd, type Transport } from '@coterie/sdk';
+import {
+  DurableStores,
+  engineIdentity,
+  PeerCredentials,
+  Votes,
+  type FrontEnd,
+  type Transport,
+} from '@coterie/sdk';
 import type { Configuration } from '../config/configuration.js';
 import type { EngineOutbox } from '../engines/engine-outbox.js';
 import type { RunningEngine } from '../engines/running-engine.js';
@@ -32,7 +39,13 @@ export interface Composition {
 export function compose({ all, containers, nodelist, transport }: OpenPlugins, offer: Offer): Composition {
   containers.add(servicePorts(transport, offer.clientRouter, offer.observations));
   const stateKeys = new StateKeys(offer.database, offer.state);
-  const forEngines = { ...offer, nodelist, stateKeys, votes: () => containers.provided(Votes) };
+  const forEngines = {
+    ...offer,
+    nodelist,
+    stateKeys,
+    votes: () => containers.provided(Votes),
+    stores: () => containers.provided(DurableStores),
+  };
   const hosts = new Map<RunningEngine, EngineHost>();
   const frontEnds: FrontEnd[] = [];
   for (const { plugin, container } of all) {

@@ -1,7 +1,7 @@
 import { CoterieError, type Clock, type Timers } from '@coterie/sdk';
 import type { CounterRegistry } from '../observe/counters.js';
 import { START_TIMEOUT, within } from '../plugins/load.js';
-import type { RunningEngine } from '../engines/running-engine.js';
+import { closeFollowers, loadFollowers, type RunningEngine } from '../engines/running-engine.js';
 import { STOP_TIMEOUT } from './started-parts.js';
 
 /** After so many restarts within so many milliseconds an engine is disabled. */
@@ -73,6 +73,7 @@ export class EngineFailures {
     const old = running.engine;
     try {
       ports.renew(running);
+      await loadFollowers(running);
       const started = Promise.resolve(running.engine.start?.());
       await within(START_TIMEOUT, ports.timers, `starting engine ${identity.name}`, started);
     } catch (error) {
@@ -88,8 +89,9 @@ export class EngineFailures {
     ports.gather();
   }
 
-  private async stop({ identity, engine, guard }: RunningEngine): Promise<void> {
-    const stopping = (async () => engine.stop?.())();
+  private async stop(running: RunningEngine): Promise<void> {
+    const { identity, engine, guard } = running;
+    const stopping = (async () => engine.stop?.())().finally(() => closeFollowers(running));
     await within(STOP_TIMEOUT, this.ports.timers, `stopping engine ${identity.name}`, stopping).catch(
       (error: unknown) => guard.failedLocally('stop', error),
     );

@@ -1,4 +1,4 @@
-import type { Cluster, Database, Nodelist, Votes } from '@coterie/sdk';
+import type { Cluster, Database, DurableStores, Nodelist, Votes } from '@coterie/sdk';
 import type { Totem } from '@coterie/totem';
 import type { Configuration } from '../config/configuration.js';
 import type { ClusterState } from '../engines/cluster-state.js';
@@ -40,4 +40,6 @@ export interface EngineOffer extends Offer {
   readonly stateKeys: StateKeys;
   /** Undefined: no plugin counts votes. */
   votes(): Votes | undefined;
+  /** Undefined: no plugin has stores for durable state. */
+  stores(): DurableStores | undefined;
 }

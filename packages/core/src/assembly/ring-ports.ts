@@ -10,6 +10,7 @@ import {
 import { EngineAgreement } from '../engines/engine-agreement.js';
 import type { EngineCluster } from '../engines/engine-cluster.js';
 import { EngineCustody } from '../engines/engine-custody.js';
+import { EngineDurability } from '../engines/engine-durability.js';
 import { EngineOutbox } from '../engines/engine-outbox.js';
 import { EngineSafeDelivery } from '../engines/engine-safe-delivery.js';
 import { EngineSessions } from '../engines/engine-sessions.js';
@@ -38,7 +39,12 @@ export interface Instance {
 export function ringPorts(instance: Instance): { ports: Ports; followers: readonly RingFollower[] } {
   const { identity, cluster, participation, guard, timers, offer } = instance;
   const outbox = new EngineOutbox(cluster, participation, offer.outboxes);
-  const stability = new EngineStability(offer.stable, cluster, guard);
+  const stability = new EngineStability(
+    offer.stable,
+    cluster,
+    guard,
+    () => cluster.agreement?.durability.keeper,
+  );
   const ports = new Map<symbol, unknown>([
     [Outbox, outbox],
     [Stability, stability],
@@ -50,11 +56,21 @@ export function ringPorts(instance: Instance): { ports: Ports; followers: readon
   ports.set(Sessions, sessions);
   ports.set(AgreedTime, time);
   const custody = custodyOf(instance, stability);
+  const { stores } = offer;
+  const durability = new EngineDurability({
+    name: identity.name,
+    node: cluster.nodeId,
+    guard,
+    timers,
+    time,
+    stores,
+  });
   const followers: readonly RingFollower[] = [
     outbox,
     stability,
     sessions,
     time,
+    durability,
     ...(custody ? [custody] : []),
   ];
   const deliver = offer.engineRouter.deliverKept.bind(offer.engineRouter);
@@ -65,6 +81,7 @@ export function ringPorts(instance: Instance): { ports: Ports; followers: readon
     followers,
     time,
     custody,
+    durability,
     deliver,
     incomplete,
   });

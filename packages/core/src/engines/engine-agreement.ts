@@ -1,6 +1,7 @@
 import type { Timers } from '@coterie/sdk';
 import type { CustodialAgreement, Custody } from '@coterie/sdk/internal';
 import { Backlog } from './backlog.js';
+import type { EngineDurability } from './engine-durability.js';
 import type { EngineTime } from './engine-time.js';
 import type { Participation } from './participation.js';
 import type { RingFollower } from './ring-follower.js';
@@ -13,6 +14,7 @@ export interface AgreementPorts {
   readonly timers: Timers;
   readonly followers: readonly RingFollower[];
   readonly time: EngineTime;
+  readonly durability: EngineDurability;
   readonly custody: Custody | undefined;
   readonly deliver: ConstructorParameters<typeof Backlog>[0];
   /** The engine gets its state later than the others, or has it now. */
@@ -22,6 +24,10 @@ export interface AgreementPorts {
 /** The SDK's `Agreement` for one instance of an engine. */
 export class EngineAgreement implements CustodialAgreement {
   constructor(private readonly ports: AgreementPorts) {}
+
+  get durability(): EngineDurability {
+    return this.ports.durability;
+  }
 
   get time(): number {
     return this.ports.time.now;

@@ -1,5 +1,6 @@
-import type { Agreement, Cluster, Codec, EngineIdentity } from '@coterie/sdk';
+import type { Cluster, Codec, EngineIdentity } from '@coterie/sdk';
 import type { ClusterState } from './cluster-state.js';
+import type { EngineAgreement } from './engine-agreement.js';
 import { MESSAGE_HEADER, messageId } from './message-header.js';
 import type { Participation } from './participation.js';
 
@@ -38,7 +39,7 @@ export class EngineCluster implements Cluster {
   ) {}
 
   /** Set before the engine synchronises. */
-  agreement?: Agreement;
+  agreement?: EngineAgreement;
 
   get nodeId() {
     return this.state.nodeId;

@@ -1,4 +1,5 @@
 import type { Stability } from '@coterie/sdk';
+import type { Keeper } from '@coterie/sdk/internal';
 import type { StableMessages } from '../sync/stable-messages.js';
 import type { EngineCluster } from './engine-cluster.js';
 import type { Guard } from './guard.js';
@@ -19,9 +20,22 @@ export class EngineStability implements Stability, RingFollower {
     private readonly messages: Pick<StableMessages, 'wait'>,
     private readonly cluster: Pick<EngineCluster, 'quorate' | 'synchronising' | 'undecided'>,
     private readonly guard: Guard,
+    private readonly keeper: () => Keeper | undefined = () => undefined,
   ) {}
 
-  reached(listener: Listener): void {
+  reached(listener: Listener, options?: { readonly durable: boolean }): void {
+    const keeper = options?.durable === false ? undefined : this.keeper();
+    if (keeper === undefined) return this.inMemory(listener);
+    let missing = 2;
+    const heard: Listener = (stable) => {
+      missing = stable || missing <= 0 ? missing - 1 : 0;
+      if (missing === 0) listener(stable);
+    };
+    this.inMemory(heard);
+    keeper.stored((stored) => this.tell(heard, stored));
+  }
+
+  private inMemory(listener: Listener): void {
     this.messages.wait((stable) => {
       if (!stable || this.cluster.synchronising) this.undecided.push(listener);
       else this.tell(listener, true);

@@ -4,6 +4,10 @@ import type { Client, SyncDelivery, ViewChange } from '@coterie/sdk';
 export interface RingFollower {
   /** Messages of its own, under functions that the engine does not use. */
   readonly deliveries?: readonly SyncDelivery[];
+  /** Reads what it has on the disk, before the engine starts. That has no time limit. */
+  loadStore?(): Promise<void> | undefined;
+  /** Releases its files, after the engine has stopped. */
+  closeStore?(): Promise<void> | undefined;
   /** A regular configuration was installed. The engine hears it after this. */
   viewChanged?(change: ViewChange): void;
   /** The engine's `replicate` has agreed on a state: that of this node's side, or another one. */

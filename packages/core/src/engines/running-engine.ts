@@ -57,3 +57,11 @@ export function method(engine: Engine, name: string | symbol): Handler {
   if (found === undefined) throw new TypeError(`no method ${String(name)}`);
   return found.bind(engine);
 }
+
+export async function loadFollowers({ followers }: RunningEngine): Promise<void> {
+  for (const follower of followers) await follower.loadStore?.();
+}
+
+export async function closeFollowers({ followers }: RunningEngine): Promise<void> {
+  for (const follower of followers) await follower.closeStore?.();
+}

@@ -23,6 +23,12 @@ export interface TableOptions<T> {
    * unlinked, and an old one as long as before.
    */
   readonly keepFor?: number;
+  /**
+   * True: the table survives a stop of all nodes, and a write resolves when it is on the disks of a majority. A table that exists
+   * becomes durable, and stays so. Throws NOT_SUPPORTED if this node has no state folder or no store. Default: a new table lives
+   * in memory only.
+   */
+  readonly durable?: boolean;
   /** False: throws NOT_EXIST if there is no such table. Default: creates it. */
   readonly create?: boolean;
   /**
@@ -73,7 +79,8 @@ export class CheckpointsClient implements AsyncDisposable {
   async open<T = Uint8Array>(name: string, options: TableOptions<T> = {}): Promise<Table<T>> {
     const { value = raw as Codec<unknown> as Codec<T>, create = true, signal } = options;
     const keepFor = options.keepFor === undefined ? undefined : milliseconds(name, options.keepFor);
-    const terms = { name, keepFor, flags: create ? OpenFlag.create : 0 };
+    const flags = (create ? OpenFlag.create : 0) | (options.durable ? OpenFlag.durable : 0);
+    const terms = { name, keepFor, flags };
     const open = async (connection: Connection, session: Session): Promise<OpenTable> => {
       signal?.throwIfAborted();
       const opened = await unlessAborted(openOn(connection, terms), signal);

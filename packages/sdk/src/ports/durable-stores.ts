@@ -1,3 +1,4 @@
+import type { NodeId } from '../ring.js';
 import { token } from './token.js';
 
 export type StoreRecord = readonly [key: string, value: Uint8Array];
@@ -40,6 +41,6 @@ export type CurrentRecords = () => Iterable<StoreRecord> | undefined;
  */
 export interface DurableStores {
   /** Touches no file yet. Undefined: this node has no state folder. */
-  open(name: string, current: CurrentRecords): DurableStore | undefined;
+  open(name: string, node: NodeId, current: CurrentRecords): DurableStore | undefined;
 }
 export const DurableStores = token<DurableStores>('DurableStores');

@@ -56,7 +56,7 @@ export class LastWriter<V> {
   private heardByAll = 0;
 
   constructor(private readonly codec: Codec<V>) {
-    const sync = replicate(Entries, {
+    const sync: Synchroniser = replicate(Entries, {
       snapshot: () => ({ entries: [...this.entries.values()] }),
       restore: ({ entries }) => this.restore(entries),
       merge: (one, other) => ({ entries: [...latest([...one.entries, ...other.entries]).values()] }),

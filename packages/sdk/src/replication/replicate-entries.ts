@@ -1,12 +1,14 @@
 import type { Codec } from '../codec/codec.js';
 import type { Agreement, Cluster, SyncDelivery, SyncView, Synchroniser } from '../ports/cluster.js';
 import { sameRing, type NodeId, type RingId, type View } from '../ring.js';
+import { DurableState } from './durable-state.js';
+import { durably, type ReplicationOptions, type StateSynchroniser } from './durably.js';
 import { Announcement, Complete, Digests, MessageId, Missing, Parts, framed } from './entry-messages.js';
 import { EntryReceiver } from './entry-receiver.js';
 import { EntrySender } from './entry-sender.js';
 import { Lineage } from './lineage.js';
 import { betterByQuorum, betterByStamp, sameSide, type Side } from './sides.js';
-import { agreedCodec, type StateCodec } from './state-codec.js';
+import { agreedCodec, storedWire, type StateCodec } from './state-codec.js';
 
 /** The state of an engine, as entries. */
 export interface ReplicatedEntries<T> {
@@ -16,6 +18,18 @@ export interface ReplicatedEntries<T> {
   clear(): void;
   /** Adds an entry. They come in the order in which the other node returns them. */
   add(entry: T): void;
+  /**
+   * Required for durable state: the entries that go to the disk, each with a key of its own. After a restart, `add` gets them in
+   * the order of these keys.
+   */
+  keyed?(): Iterable<readonly [key: string, entry: T]>;
+  /**
+   * Without it, each commit compares all {@link keyed} entries with the last one. With it, the engine calls `changed` for each key
+   * that it sets or deletes, except in `clear` and `add`.
+   */
+  track?(changed: (key: string, entry: T | undefined) => void): void;
+  /** True: {@link keyed} leaves out entries. After a restart, a ring then waits a while for nodes that may still have them. */
+  partial?(): boolean;
 }
 
 /**
@@ -34,8 +48,13 @@ export interface ReplicatedEntries<T> {
  *   add: (row) => void this.rows.set(row.key, row),
  * });
  */
-export function replicateEntries<T>(codec: StateCodec<T>, state: ReplicatedEntries<T>): Synchroniser {
-  return new EntryReplication(codec, state);
+export function replicateEntries<T>(
+  codec: StateCodec<T>,
+  state: ReplicatedEntries<T>,
+  { durable = false }: ReplicationOptions = {},
+): StateSynchroniser {
+  const replication = new EntryReplication(codec, state);
+  return durable ? durably(replication, replication.makeDurable()) : replication;
 }
 
 interface Announced extends Announcement {
@@ -102,11 +121,33 @@ class EntryReplication<T> implements Synchroniser {
   private changedSince = false;
   private sender: EntrySender<T> | undefined;
   private receiver: EntryReceiver<T> | undefined;
+  private durable: DurableState<T> | undefined;
 
   constructor(
     private readonly codecs: StateCodec<T>,
     private readonly state: ReplicatedEntries<T>,
   ) {}
+
+  /** @throws TypeError for a state without keys */
+  makeDurable(): DurableState<T> {
+    const { codecs, state } = this;
+    if (state.keyed === undefined) throw new TypeError('durable entries need the method "keyed"');
+    return (this.durable = new DurableState(this.lineage, {
+      codec: (wire) => agreedCodec(codecs, { wire }),
+      wire: () => storedWire(codecs, this.cluster),
+      keyed: () => state.keyed!(),
+      load: (entries) => {
+        state.clear();
+        for (const entry of entries) state.add(entry);
+        this.changed = true;
+        this.together = [this.cluster.nodeId];
+      },
+      complete: () => this.held === undefined,
+      merged: false,
+      track: state.track?.bind(state),
+      partial: state.partial?.bind(state),
+    }));
+  }
 
   /** @throws TypeError for a service below 64 */
   connect(cluster: Cluster): void {
@@ -127,7 +168,9 @@ class EntryReplication<T> implements Synchroniser {
     this.endTransfer();
     this.view = view;
     this.lineage.init(view);
-    this.together = this.together.filter((id) => view.transitional.includes(id));
+    this.together = this.together.filter(
+      (id) => id === this.cluster.nodeId || view.transitional.includes(id),
+    );
   }
 
   process(): 'done' | 'again' {
@@ -232,6 +275,7 @@ class EntryReplication<T> implements Synchroniser {
     const held = (this.held ??= { entries: [...state.entries()], quorateIn, time, spare: [] });
     this.changedSince = false;
     this.agreement.postpone();
+    this.durable?.replace();
     state.clear();
     const own = [...held.entries, ...held.spare];
     const codec = agreedCodec(this.codecs, cluster);

@@ -3,6 +3,10 @@ import type { Cluster, SyncDelivery, SyncView, Synchroniser } from '../ports/clu
 import type { Codec, Infer } from '../codec/codec.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
 import { f64, safeU64, u32 } from '../codec/scalars.js';
+import { entryOf } from './durable-format.js';
+import { DurableState } from './durable-state.js';
+import { durably, type ReplicationOptions, type StateSynchroniser } from './durably.js';
+import { encoded } from './entry-messages.js';
 import { Lineage } from './lineage.js';
 import {
   Ring,
@@ -14,7 +18,7 @@ import {
   betterByStamp,
   sameSide,
 } from './sides.js';
-import { agreedCodec, type StateCodec } from './state-codec.js';
+import { agreedCodec, storedWire, type StateCodec } from './state-codec.js';
 import { struct } from '../codec/struct.js';
 
 /** The state of an engine, as one value. */
@@ -72,8 +76,13 @@ export type Piece = Infer<typeof Piece>;
  *   merge: (one, other) => [...new Set([...one, ...other])].sort(),
  * });
  */
-export function replicate<T>(codec: StateCodec<T>, state: ReplicatedState<T>): Synchroniser {
-  return new Replication(codec, state);
+export function replicate<T>(
+  codec: StateCodec<T>,
+  state: ReplicatedState<T>,
+  { durable = false }: ReplicationOptions = {},
+): StateSynchroniser {
+  const replication = new Replication(codec, state);
+  return durable ? durably(replication, replication.makeDurable()) : replication;
 }
 
 /**
@@ -116,11 +125,32 @@ class Replication<T> implements Synchroniser {
   /** The snapshot that this node sends, and the number of bytes sent so far. */
   private outgoing: Uint8Array | undefined;
   private sent = 0;
+  private durable: DurableState<Uint8Array> | undefined;
 
   constructor(
     private readonly codecs: StateCodec<T>,
     private readonly state: ReplicatedState<T>,
   ) {}
+
+  /** Each commit stores a whole snapshot. It is encoded at once, because it may share objects with the state. */
+  makeDurable(): DurableState<Uint8Array> {
+    const { codecs, state } = this;
+    const wire = () => storedWire(codecs, this.cluster);
+    return (this.durable = new DurableState<Uint8Array>(this.lineage, {
+      codec: () => rest,
+      wire,
+      keyed: () =>
+        this.changed ? [['', encoded(agreedCodec(codecs, { wire: wire() }), state.snapshot())]] : [],
+      load: ([snapshot], stored) => {
+        if (snapshot === undefined) return;
+        state.restore(entryOf(agreedCodec(codecs, { wire: stored }), snapshot.slice()));
+        this.changed = true;
+        this.together = [this.cluster.nodeId];
+      },
+      complete: () => true,
+      merged: state.merge !== undefined,
+    }));
+  }
 
   connect(cluster: Cluster): void {
     this.cluster = cluster;
@@ -135,7 +165,9 @@ class Replication<T> implements Synchroniser {
   init(view: SyncView): void {
     this.reset();
     this.view = view;
-    this.together = this.together.filter((id) => view.transitional.includes(id));
+    this.together = this.together.filter(
+      (id) => id === this.cluster.nodeId || view.transitional.includes(id),
+    );
     const lowest = this.together[0] ?? this.cluster.nodeId;
     this.own = { agreed: this.agreed, lowest, size: this.changed ? this.together.length : 0 };
     this.quorateIn = Math.max(this.inherited, this.lineage.quorateIn);
@@ -185,6 +217,7 @@ class Replication<T> implements Synchroniser {
     this.changed = first.side.size > 0;
     this.inherited = Math.max(...counting.map(({ quorateIn }) => quorateIn));
     this.state.restore(state);
+    this.durable?.replace();
   }
 
   abort(): void {

@@ -17,6 +17,11 @@ export function agreedCodec<T>(codecs: StateCodec<T>, { wire }: Pick<Cluster, 'w
   return codec;
 }
 
+/** The version in which a store keeps the state: the latest, so that no field is lost while the members speak an earlier one. */
+export function storedWire<T>(codecs: StateCodec<T>, { wire }: Pick<Cluster, 'wire'>): number {
+  return isCodec(codecs) ? wire : Math.max(...Object.keys(codecs).map(Number));
+}
+
 function isCodec<T>(codecs: StateCodec<T>): codecs is Codec<T> {
   return typeof (codecs as Codec<T>).decode === 'function';
 }

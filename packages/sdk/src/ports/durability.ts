@@ -1,0 +1,28 @@
+import type { CustodialAgreement } from './custody.js';
+import type { CurrentRecords, DurableStore } from './durable-stores.js';
+import type { Logger, Timers } from './runtime.js';
+
+/** What the executive calls of an engine's durable state. */
+export interface Keeper {
+  /** Before the engine takes part in a ring. */
+  load(): Promise<void>;
+  /** As `Stability.reached`, about the disks. */
+  stored(listener: (stored: boolean) => void): void;
+  readonly current: CurrentRecords;
+}
+
+/** What durable state needs of the executive. Engines do not use it. */
+export interface Durability extends Timers {
+  readonly log: Logger;
+  /** The agreed time, with what has passed on this node since its last tick. */
+  readonly time: number;
+  /** Returns the engine's store. Undefined: this node has no folder, or no plugin with stores. */
+  keep(keeper: Keeper): DurableStore | undefined;
+  /** Runs a callback of the store as code of the engine, unless the engine has ended. */
+  run(step: () => void): void;
+}
+
+export interface DurableAgreement extends CustodialAgreement {
+  /** Undefined: the executive is of an earlier release. */
+  readonly durability?: Durability | undefined;
+}

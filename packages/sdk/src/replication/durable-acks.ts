@@ -1,0 +1,88 @@
+import type { Timer, Timers } from '../ports/runtime.js';
+import type { NodeId } from '../ring.js';
+
+/** A write fails if the disks do not have it within one to two times so many milliseconds. */
+const PATIENCE = 10_000;
+
+interface Waiter {
+  position: number;
+  overdue: boolean;
+  readonly tell: (stored: boolean) => void;
+}
+
+/** Follows how far the disks of the members are on one ring, and tells those who wait for them. */
+export class DurableAcks {
+  private readonly positions = new Map<NodeId, number>();
+  private readonly failing = new Set<NodeId>();
+  /** In the order of their positions. */
+  private waiting: Waiter[] = [];
+  /** Enough disks have the changes up to here. -1: not even the state with which the ring began. */
+  private stored = -1;
+  private readonly timer: Timer;
+
+  /** @param suffice would a change survive a power loss if these members had it on their disks? */
+  constructor(
+    timers: Timers,
+    private readonly members: () => readonly NodeId[],
+    private readonly suffice: (nodes: ReadonlySet<NodeId>) => boolean,
+  ) {
+    this.timer = timers.timer(() => this.expire());
+  }
+
+  /** False: too many members cannot write. */
+  get possible(): boolean {
+    const { failing } = this;
+    return failing.size === 0 || this.suffice(new Set(this.members().filter((node) => !failing.has(node))));
+  }
+
+  wait(position: number, tell: Waiter['tell']): void {
+    if (position <= this.stored) return tell(true);
+    if (!this.possible) return tell(false);
+    this.waiting.push({ position, overdue: false, tell });
+    if (!this.timer.running) this.timer.start(PATIENCE);
+  }
+
+  /** A ring is synchronised. Its first commit has all changes that are waited for. */
+  begin(): void {
+    this.positions.clear();
+    this.failing.clear();
+    this.stored = -1;
+    for (const waiter of this.waiting) waiter.position = 0;
+  }
+
+  /** @param position undefined if the member cannot write */
+  heard(from: NodeId, position: number | undefined): void {
+    if (position === undefined) {
+      this.failing.add(from);
+      if (!this.possible) this.fail();
+      return;
+    }
+    this.failing.delete(from);
+    this.positions.set(from, position);
+    const nodes = new Set<NodeId>();
+    for (const [node, reached] of [...this.positions].sort(([, a], [, b]) => b - a)) {
+      if (reached <= this.stored) return;
+      if (!this.suffice(nodes.add(node))) continue;
+      this.stored = reached;
+      return this.release((waiter) => waiter.position <= reached, true);
+    }
+  }
+
+  /** The changes that are waited for may be lost. */
+  fail(): void {
+    this.release(() => true, false);
+  }
+
+  private expire(): void {
+    this.release(({ overdue }) => overdue, false);
+    for (const waiter of this.waiting) waiter.overdue = true;
+    if (this.waiting.length > 0) this.timer.start(PATIENCE);
+  }
+
+  private release(isDue: (waiter: Waiter) => boolean, stored: boolean): void {
+    const first = this.waiting.findIndex((waiter) => !isDue(waiter));
+    const due = this.waiting.splice(0, first < 0 ? this.waiting.length : first);
+    if (this.waiting.length === 0) this.timer.stop();
+    for (const { tell } of due) tell(stored);
+  }
+}

@@ -1,0 +1,64 @@
+import type { Codec } from '../codec/codec.js';
+import type { StoreBatch } from '../ports/durable-stores.js';
+import { ENTRY } from './durable-format.js';
+import { encoded } from './entry-messages.js';
+
+export type Keyed<T> = readonly [key: string, entry: T];
+
+/** Keys, and bytes of entries, that one step handles. */
+const AT_ONCE = 5000;
+const BYTES_AT_ONCE = 1024 * 1024;
+
+/** Finds what a store lacks of the state. Entries never change, so their identity tells. */
+export class DurableDiff<T> {
+  /** What the store has when {@link unwritten} is on the disk. */
+  private stored = new Map<string, T | undefined>();
+  /** Undefined: the key is gone. It stays here until a commit has succeeded. */
+  private readonly unwritten = new Map<string, T | undefined>();
+
+  /** @param entry undefined if it has to be written again */
+  loaded(key: string, entry: T | undefined): void {
+    this.stored.set(key, entry);
+  }
+
+  take(changes: ReadonlyMap<string, T | undefined>): void {
+    for (const [key, entry] of changes) {
+      this.unwritten.set(key, entry);
+      if (entry === undefined) this.stored.delete(key);
+      else this.stored.set(key, entry);
+    }
+  }
+
+  /** As {@link take}, for the whole state. */
+  *compare(entries: readonly Keyed<T>[]): Generator<undefined, void> {
+    const before = this.stored;
+    this.stored = new Map();
+    let count = 0;
+    for (const [key, entry] of entries) {
+      this.stored.set(key, entry);
+      if (before.get(key) !== entry) this.unwritten.set(key, entry);
+      if (++count % AT_ONCE === 0) yield;
+    }
+    for (const key of before.keys()) {
+      if (!this.stored.has(key)) this.unwritten.set(key, undefined);
+      if (++count % AT_ONCE === 0) yield;
+    }
+  }
+
+  *fill(batch: StoreBatch, codec: Codec<T>): Generator<undefined, void> {
+    let work = 0;
+    for (const [key, entry] of this.unwritten) {
+      const bytes = entry === undefined ? undefined : encoded(codec, entry);
+      if (bytes === undefined) batch.delete(ENTRY + key);
+      else batch.put(ENTRY + key, bytes);
+      work += 1 / AT_ONCE + (bytes?.length ?? 0) / BYTES_AT_ONCE;
+      if (work < 1) continue;
+      work = 0;
+      yield;
+    }
+  }
+
+  committed(): void {
+    this.unwritten.clear();
+  }
+}

@@ -1,0 +1,56 @@
+import type { NodeId } from '../ring.js';
+import type { SyncDelivery, Synchroniser } from '../ports/cluster.js';
+import type { DiskHealth, DurableState } from './durable-state.js';
+
+export interface ReplicationOptions {
+  /**
+   * True: the state survives a stop of all nodes. Each node keeps it in its state folder, and `Stability.reached` tells when a
+   * change is on the disks of a majority. That needs a plugin with stores, such as `@coterie/store-leveldb`, a service number from
+   * 64 on, and on several nodes a quorum provider or `merge`. See docs/durable.md.
+   */
+  readonly durable?: boolean;
+}
+
+export interface StateSynchroniser extends Synchroniser {
+  /** For durable state. Refuse changes while it is `failing`, because none would be acknowledged. */
+  readonly disks?: DiskHealth;
+}
+
+/** Lets a durable state follow a replication. */
+export function durably<T>(inner: Required<Synchroniser>, durable: DurableState<T>): StateSynchroniser {
+  let ring = { representative: 0, sequence: 0 };
+  // Any of these messages may make the ring writable, or this node complete.
+  const followed = inner.deliveries.map(({ fn, codec, deliver }): SyncDelivery => ({
+    fn,
+    codec,
+    deliver: (message: unknown, from: NodeId) => {
+      deliver(message, from);
+      durable.proceed();
+    },
+  }));
+  return {
+    get disks() {
+      return durable.health;
+    },
+    deliveries: [...followed, durable.delivery],
+    connect: (cluster) => {
+      inner.connect(cluster);
+      durable.connect(cluster);
+    },
+    delivered: () => {
+      inner.delivered();
+      durable.delivered();
+    },
+    init: (view) => {
+      ring = view.ring;
+      durable.init();
+      inner.init(view);
+    },
+    process: () => inner.process(),
+    activate: () => {
+      inner.activate();
+      durable.activate(ring);
+    },
+    abort: () => inner.abort(),
+  };
+}
