@@ -166,6 +166,36 @@ describe('The findings of status', () => {
     );
   });
 
+  it('name a program that keeps failing while it runs, and the process that supervises it', () => {
+    const program = (id: string, supervisor: string, state: string, failures?: number) =>
+      Object.entries({
+        name: value.string(`program-${id}`),
+        supervisor: value.string(supervisor),
+        state: value.string(state),
+        ...(state === 'running' ? { pid: value.u32(7) } : {}),
+        ...(failures ? { failures: value.u32(failures), last_failure: value.string('it crashed') } : {}),
+      }).map(([key, one]) => [`resources.process.${id}.${key}`, one] as const);
+    const failing = new Map([
+      ...keys,
+      ...program('1', 'client', 'running', 1),
+      ...program('2', 'client', 'running', 2),
+      ...program('3', 'client', 'stopped', 1),
+      ...program('4', 'client', 'failed'),
+      ...program('web', 'coteried', 'running', 5),
+    ]);
+    assert.deepEqual(
+      findings(snapshot(failing, ring([1, 2, 3], 4))).map(
+        ({ what, hint }) => `${what} ${hint.split('.')[0]}`,
+      ),
+      [
+        'The program program-2 does not stay up: it crashed (2 failures in a row). Its supervisor, process 2, restarts it and has its output',
+        'The program program-3 does not stay up: it crashed. Its supervisor, process 3, restarts it and has its output',
+        'The program program-4 does not stay up: it has failed. Its supervisor, process 4, does not restart it any more',
+        'The program program-web does not stay up: it crashed (5 failures in a row). The daemon has restarted it',
+      ],
+    );
+  });
+
   it('name an absent node of a quorate ring', () => {
     const [finding, ...more] = findings(seen([1, 3], 3));
     assert.equal(finding?.severity, 'warning');

@@ -1,5 +1,6 @@
 import { connectionFindings, nodesApart } from './connection-findings.js';
 import { linkFindings, nodesWithOtherKey } from './link-findings.js';
+import { programFindings } from './program-findings.js';
 import type { NodeStatus, Snapshot } from './snapshot.js';
 import { stallFindings } from './stall-findings.js';
 import { stateFindings } from './state-findings.js';
@@ -34,16 +35,7 @@ export function findings(now: Snapshot): Finding[] {
       hint: 'Programs cannot connect to it here. The log says more. Repair the cause or install the version of the other nodes, then restart the daemon.',
     });
   }
-  for (const { name, reason, pause } of now.failing) {
-    found.push({
-      severity: 'warning',
-      what: `The program ${name} does not stay up: ${reason}.`,
-      hint:
-        pause === undefined
-          ? `The daemon does not restart it any more. Check the log, then type: coterie sam start ${name}`
-          : `The daemon restarts it after ${pause / 1000} s. The log has its output.`,
-    });
-  }
+  found.push(...programFindings(now.failing));
   const explained = [...nodesWithOtherKey(now), ...nodesApart(now)];
   const missing = absent.filter(({ nodeId }) => !explained.includes(nodeId));
   if (missing.length > 0 && now.quorate) {

@@ -96,8 +96,12 @@ export interface FailingProgram {
   readonly name: string;
   /** How the program ended. */
   readonly reason: string;
-  /** Milliseconds from the end of the program to its restart; undefined if it does not restart. */
+  /** Milliseconds from the end of the program to its restart; undefined if that is not known, or it does not restart. */
   readonly pause: number | undefined;
+  /** Its failures in a row, while its supervisor restarts it. */
+  readonly failures?: number | undefined;
+  /** The process id of its supervisor, if that is not the daemon. */
+  readonly supervisor?: string | undefined;
 }
 
 /** The state of a node and its ring, as `coterie status --json` prints it. */
@@ -316,9 +320,17 @@ function failingPrograms(keys: Keys): FailingProgram[] {
   return positions(keys, 'resources.process.').flatMap((id) => {
     const prefix = `resources.process.${id}`;
     const pause = number(keys.get(`${prefix}.pause`));
-    if (pause === undefined && text(keys, `${prefix}.state`) !== 'failed') return [];
-    const reason = text(keys, `${prefix}.reason`) ?? 'it has failed';
-    return [{ name: text(keys, `${prefix}.name`) ?? id, reason, pause }];
+    const failures = number(keys.get(`${prefix}.failures`));
+    // A program that runs again after a single failure is no cause for concern.
+    const again = (failures ?? 0) > (keys.has(`${prefix}.pid`) ? 1 : 0);
+    if (pause === undefined && !again && text(keys, `${prefix}.state`) !== 'failed') return [];
+    const reason = text(keys, `${prefix}.last_failure`) ?? text(keys, `${prefix}.reason`) ?? 'it has failed';
+    // libsam does not name itself, and its ids are process ids too.
+    const own =
+      (text(keys, `${prefix}.supervisor`) ?? (/^\d+$/.test(id) ? 'libsam' : 'coteried')) === 'coteried';
+    return [
+      { name: text(keys, `${prefix}.name`) ?? id, reason, pause, failures, supervisor: own ? undefined : id },
+    ];
   });
 }
 

@@ -1,0 +1,29 @@
+import type { Finding } from './findings.js';
+import type { FailingProgram } from './snapshot.js';
+
+/** Names the supervised programs that do not stay up. */
+export function programFindings(failing: readonly FailingProgram[]): Finding[] {
+  return failing.map((program) => {
+    const { name, reason, failures = 0 } = program;
+    const count = failures > 1 ? ` (${failures} failures in a row)` : '';
+    return {
+      severity: 'warning',
+      what: `The program ${name} does not stay up: ${reason}${count}.`,
+      hint: hint(program),
+    };
+  });
+}
+
+function hint({ name, pause, failures, supervisor }: FailingProgram): string {
+  const restarted = pause !== undefined || failures !== undefined;
+  if (supervisor !== undefined) {
+    return restarted
+      ? `Its supervisor, process ${supervisor}, restarts it and has its output. To end both, type: coterie sam stop ${supervisor}`
+      : `Its supervisor, process ${supervisor}, does not restart it any more. To remove this record, type: coterie sam stop ${supervisor}`;
+  }
+  if (!restarted)
+    return `The daemon does not restart it any more. Check the log, then type: coterie sam start ${name}`;
+  return pause === undefined
+    ? 'The daemon has restarted it. The log has its output.'
+    : `The daemon restarts it after ${pause / 1000} s. The log has its output.`;
+}
