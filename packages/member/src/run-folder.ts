@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
-import { lstatSync, mkdirSync, readlinkSync } from 'node:fs';
+import { lstatSync, readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { membersRunDir } from '@coterie/sdk/client';
+import { makeFolderSync } from '@coterie/sdk/internal';
 import type { MemberConfiguration } from './configuration.js';
 import type { Log } from './log.js';
 import { refused } from './refused.js';
@@ -28,7 +29,7 @@ export function runFolderOf(
         ? join(privateFolder(membersRunDir()), nameOf(options, node))
         : resolve(folderOf(options, runDir, node));
     if (Buffer.byteLength(folder) > LONGEST) throw new Error(`${folder} is over ${LONGEST} bytes long`);
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    makeFolderSync(folder, 0o700);
     return folder;
   } catch (error) {
     const { message } = error as Error;
@@ -50,7 +51,7 @@ export function folderOf(
 
 /** It may be in /tmp, where another user could have made it. */
 function privateFolder(folder: string): string {
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  makeFolderSync(folder, 0o700);
   const found = lstatSync(folder);
   if (!found.isDirectory() || found.uid !== process.getuid?.() || (found.mode & 0o077) !== 0)
     throw new Error(`${folder} is not a private folder of this user`);

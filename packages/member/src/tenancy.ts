@@ -1,8 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { linkSync, mkdirSync, readdirSync, rmSync, rmdirSync, writeFileSync } from 'node:fs';
+import { linkSync, readdirSync, rmSync, rmdirSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { makeFolderSync } from '@coterie/sdk/internal';
+
+/** An unusable folder fails with the same errors as a lost race, but every time. */
+const ATTEMPTS = 1000;
 
 /** This process runs the node of a run folder. */
 export interface Owner {
@@ -23,9 +27,9 @@ export interface Guest {
  * Nobody replaces the socket of a dead owner, because two could do so at once: the next owner links its own to the next number.
  */
 export async function occupy(folder: string): Promise<Owner | Guest> {
-  for (;;) {
+  for (let attempt = 1; ; attempt++) {
     try {
-      mkdirSync(folder, { recursive: true, mode: 0o700 });
+      makeFolderSync(folder, 0o700);
       const known = generations(folder);
       for (const generation of known) {
         const guest = await visit(lockOf(folder, generation));
@@ -35,7 +39,7 @@ export async function occupy(folder: string): Promise<Owner | Guest> {
       if (tenant !== undefined) return tenant;
     } catch (error) {
       // Another process was faster, or has just removed what this one saw.
-      if (!['EEXIST', 'ENOENT', 'ECONNRESET'].includes(codeOf(error))) throw error;
+      if (attempt >= ATTEMPTS || !['EEXIST', 'ENOENT', 'ECONNRESET'].includes(codeOf(error))) throw error;
     }
   }
 }

@@ -17,4 +17,6 @@ describe('a run folder', () => {
     assert.deepEqual(readdirSync(folder), []);
     rmSync(folder, { recursive: true });
   });
+
+  it('fails where no folder can be made', () => assert.rejects(occupy('/proc/nosuch/run')));
 });
