@@ -1,5 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '@coterie/test-support';
@@ -72,9 +72,9 @@ export class MemberProject {
   readonly folder = mkdtempSync(join(tmpdir(), 'coterie-app-'));
   private readonly programs: MemberProgram[] = [];
 
+  /** @param packages the folder whose node_modules the project has */
   constructor(packages: string = process.env['SCENARIO_PROJECT'] ?? project) {
     symlinkSync(join(packages, 'node_modules'), join(this.folder, 'node_modules'));
-    mkdirSync(join(this.folder, 'run'));
   }
 
   /** Runs a module that has `join` and the clients. @param wrap makes the command line, as `Machine.command` does */

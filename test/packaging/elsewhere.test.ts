@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { files, root } from '../house/sources.js';
+import { MemberProject } from '../e2e/member-program.js';
+import { files, root, text } from '../house/sources.js';
 import { User } from './user.js';
 
 const DEMONSTRATION = 'npx coterie dev --exit-after-demo';
@@ -46,15 +47,57 @@ describe('A user without privileges, with a clone and without a registry that ha
     );
     assert.match(next, /npm run dev\n$/);
     assert.match(await user.type(clone, next.replace('npm run dev', DEMONSTRATION)), SHOWN);
+    const daemon = join(clone, '../my-daemon');
+    assert.deepEqual(
+      readdirSync(daemon).filter((name) => name.endsWith('.tgz')),
+      [],
+    );
+    // A later installation finds the packages too, and the copy of the generator has its templates.
+    await user.type(daemon, 'npm install', 'npx coterie generate engine another --yes');
   });
 
   it('installs the git URL of the clone elsewhere, runs a cluster and generates an engine that works', async () => {
     const project = user.folder('from-git');
     assert.match(await user.type(project, `npm install git+file://${clone}`, DEMONSTRATION), SHOWN);
+    await assertFailover(project);
     const next = named(await user.type(project, 'npx coterie generate engine my-engine --yes'));
     assert.match(await user.type(project, next), / passing \(/);
   });
+
+  it('installs the git URL with pnpm, after adding the lines that it prints', async () => {
+    const project = user.folder('from-git-with-pnpm');
+    const add = `npx --yes pnpm@10 add git+file://${clone}`;
+    await user.type(project, 'echo {} >package.json', `${add} | grep -A1 ^onlyBuilt >../lines`);
+    await user.type(project, 'mv ../lines pnpm-workspace.yaml', add);
+    assert.match(
+      await user.type(project, 'node_modules/.bin/coterie plugins --installed'),
+      /^locks +engine/m,
+    );
+    await assertFailover(project);
+  });
 });
+
+/** Runs the README's first program as it is printed, in three terminals. */
+async function assertFailover(project: string): Promise<void> {
+  const app = new MemberProject(project);
+  try {
+    writeFileSync(
+      join(app.folder, 'app.mjs'),
+      /^```js\n(\/\/ app\.mjs\n[^]*?)^```$/m.exec(text('README.md'))![1]!,
+    );
+    let terminals = [1, 2, 3].map(() => app.run(process.execPath, 'app.mjs'));
+    for (const what of ['a leader', 'another leader']) {
+      const leader = () => terminals.find(({ said }) => /^member \d leads$/m.test(said));
+      await app.until(() => leader() !== undefined, what);
+      const found = leader()!;
+      found.child.kill('SIGINT');
+      assert.equal(await found.ended(), 'SIGINT');
+      terminals = terminals.filter((terminal) => terminal !== found);
+    }
+  } finally {
+    await app.remove();
+  }
+}
 
 /** The next commands for the user, at the end of what the generator prints. */
 function named(said: string): string {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { SOCKET_NAME, SYSTEM_RUN_DIR, defaultRunDir, membersRunDir } from '@coterie/sdk/client';
 import { CoterieError } from '@coterie/sdk';
 import { runningCluster, type RunningCluster } from './dev/running-cluster.js';
+import { paint } from './paint.js';
 
 /** Called if the first nodes of a development cluster do not run: with these nodes, and the node that answers instead. */
 export type OnSkipped = (nodes: readonly number[], instead: number) => void;
@@ -34,7 +35,6 @@ export function runDirOf({ runDir, node }: DaemonChoice, from: string, skipped?:
   );
 }
 
-/** @throws CoterieError COTERIE_E_USAGE if there is no daemon, and several members run */
 function daemonOrMember(): string {
   const daemon = defaultRunDir();
   const system =
@@ -44,13 +44,14 @@ function daemonOrMember(): string {
   // Neither the socket of a killed daemon nor one that another user has put into /tmp may hide the system's daemon.
   const usable = (runDir: string): boolean => !system || (isRunning(runDir) && isOwn(runDir));
   if (existsSync(join(daemon, SOCKET_NAME)) && usable(daemon)) return daemon;
-  const members = runningMembers().filter(usable);
-  if (members.length <= 1) return members[0] ?? (system ? SYSTEM_RUN_DIR : daemon);
-  const choices = members.map((runDir) => `\n  --run-dir ${runDir}  (process ${pidIn(runDir)})`);
-  throw new CoterieError(
-    'COTERIE_E_USAGE',
-    `several members run on this machine; choose one:${choices.join('')}`,
-  );
+  const [first, ...others] = runningMembers().filter(usable);
+  if (others.length > 0) {
+    const choices = others.map((runDir) => `--run-dir ${runDir}`).join(', ');
+    process.stderr.write(
+      `${paint.quiet(`Several members run here, and one answers. The others: ${choices}`)}\n`,
+    );
+  }
+  return first ?? (system ? SYSTEM_RUN_DIR : daemon);
 }
 
 function isOwn(runDir: string): boolean {
@@ -63,14 +64,11 @@ function runningMembers(): readonly string[] {
   try {
     return readdirSync(folder)
       .map((name) => join(folder, name))
-      .filter(isRunning);
+      .filter(isRunning)
+      .sort();
   } catch {
     return [];
   }
-}
-
-function pidIn(runDir: string): number {
-  return Number(readFileSync(join(runDir, 'coteried.pid'), 'utf8'));
 }
 
 /** If no node runs, this is the first node's run folder: the attempt to connect there reports what is wrong. */
@@ -86,7 +84,7 @@ function firstRunning({ nodes }: RunningCluster, skipped: OnSkipped | undefined)
 /** The pid file alone does not tell: a killed daemon leaves it behind, and a starting one has not written it yet. */
 function isRunning(runDir: string): boolean {
   try {
-    const pid = pidIn(runDir);
+    const pid = Number(readFileSync(join(runDir, 'coteried.pid'), 'utf8'));
     return pid > 0 && process.kill(pid, 0);
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'EPERM';

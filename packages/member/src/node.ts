@@ -97,7 +97,8 @@ export class MemberNode {
     const logs = logsTo((level, message) => {
       if (!options.listens && message.startsWith('metrics: metrics are at')) return;
       recentLog.add(level === 'warn' ? 'warning' : level, message);
-      log(level, message);
+      // That happens to every client that connects before the first quorum, and the client connects again by itself.
+      log(message.startsWith('ipc: client disconnected: this node was apart') ? 'info' : level, message);
     });
     const storage = options.folder === undefined ? memory() : new FileStorage(options.folder);
     const files =
