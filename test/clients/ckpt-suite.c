@@ -9,6 +9,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <time.h>
 #include "expect.h"
 
@@ -146,6 +147,22 @@ static void open_and_close(SaCkptHandleT handle)
 	IS(SA_AIS_OK, saCkptCheckpointClose(reader));
 	/* Without a retention it ends with the last close. */
 	IS(SA_AIS_ERR_NOT_EXIST, saCkptCheckpointOpen(handle, &name, NULL, SA_CKPT_CHECKPOINT_READ, 0, &reader));
+}
+
+/* The value is unreadable, so an upload of it would fail in another way. */
+static void write_too_much(SaCkptHandleT handle)
+{
+	SaCkptCheckpointCreationAttributesT small = attributes;
+	small.checkpointSize = LONG;
+	SaCkptCheckpointHandleT checkpoint = open_checkpoint(handle, "small", &small);
+	SaCkptSectionIdT b = section("b");
+	void *unreadable = mmap(NULL, LONG, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+	IS(SA_AIS_OK, create(checkpoint, "a", SA_TIME_END, "x"));
+	IS(SA_AIS_OK, create(checkpoint, "b", SA_TIME_END, ""));
+	IS(SA_AIS_ERR_NO_SPACE, saCkptSectionOverwrite(checkpoint, &b, unreadable, LONG));
+	IS(SA_AIS_OK, saCkptCheckpointClose(checkpoint));
+	munmap(unreadable, LONG);
 }
 
 static void use_sections(SaCkptHandleT handle)
@@ -339,6 +356,7 @@ int main(int argc, char **argv)
 	SaCkptHandleT handle = initialize();
 	open_and_close(handle);
 	use_sections(handle);
+	write_too_much(handle);
 	use_long_sections(handle);
 	use_default_section(handle);
 	iterate(handle);
