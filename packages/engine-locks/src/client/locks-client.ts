@@ -8,7 +8,6 @@ import {
   leavable,
   retry,
   unless,
-  withEffect,
   type Connection,
   type DaemonOptions,
 } from '@coterie/sdk/client';
@@ -265,8 +264,8 @@ export class LocksClient implements AsyncDisposable {
     try {
       return await this.channel.read((_, link) => request(link), signal);
     } catch (error) {
-      // This client reports a daemon that is gone as COTERIE_E_CLIENT_ABSENT.
-      throw isLost(error) && isLost(error.cause) ? withEffect(error.cause, false) : error;
+      // This client reports a daemon that is gone as COTERIE_E_CLIENT_ABSENT. An earlier attempt may have purged or stolen a lock.
+      throw isLost(error) && isLost(error.cause) ? error.cause : error;
     }
   }
 }
