@@ -1,6 +1,6 @@
 /** Test files that run many schedules of faults, or large ones, on the simulated cluster. */
 const schedules =
-  'broken-connections|campaign|cut-off|damaged-files|differing-nodelists|exhaustive|large-rings|link-campaign|long-messages|pool|replicate-entries|results|schedules|sim|simulated-ring|wrap-around';
+  'broken-connections|campaign|cut-off|damaged-files|differing-nodelists|exhaustive|large-rings|link-campaign|long-messages|pool|replicate-entries|results|schedules|sim|simulated-ring|succession|wrap-around';
 /** Test files that start daemons and other processes of packages, and wait for them. */
 const processes =
   'class-of-service|coteried|development-cluster|full-disk|level-store|lifetime|member|netns|processes|register|renamed|slow-disk|supervise|unusable-paths';
@@ -10,11 +10,11 @@ export const suites = {
   test: [
     `packages/{core,engine-*,testkit}/dist-test/**/!(${processes}|${schedules}).test.js`,
     `{packages/!(core|engine-*|testkit),examples/*}/dist-test/**/!(${processes}|${schedules}).test.js`,
-    'test/dist-test/!(interop|faults|e2e|author|known-bugs|packaging|planted|simulation|install)/**/*.test.js',
+    'test/dist-test/!(interop|faults|e2e|author|known-bugs|model|packaging|planted|simulation|install)/**/*.test.js',
   ],
   simulation: [
     `packages/*/dist-test/**/@(${schedules}).test.js`,
-    'test/dist-test/{known-bugs,planted,simulation}/**/*.test.js',
+    'test/dist-test/{known-bugs,model,planted,simulation}/**/*.test.js',
   ],
   e2e: [
     'test/dist-test/e2e/tutorial.test.js',

@@ -151,11 +151,7 @@ inline synchronise() {
 #endif
   EACH(i) {
     if
-#ifdef FILE_PROVES_NO_WRITE
-    :: IN(i, voting & st[now].members) &&
-#else
     :: IN(i, voting & unbroken & st[now].members) &&
-#endif
        st[known[i]].epoch < st[now].epoch && data > 0 && data >= st[now].source && data < st[now].epoch ->
        data = st[now].epoch
     :: else
@@ -164,6 +160,9 @@ inline synchronise() {
   count(voting);
 #ifdef OWN_LIST_COUNTS
   majority = majority || ((ring & updated) != 0 && MOST(voting, NEW));
+#endif
+#ifndef ONLY_VOTERS_HOLD
+  if :: data < st[now].epoch -> wanted = wanted | st[now].members :: else fi;
 #endif
   if
   :: ((wanted | st[now].voters | st[now].next) & ~ring) == 0 -> begin()

@@ -82,11 +82,16 @@ export class Succession {
     this.advance();
   }
 
-  /** The voters and listed nodes that are not on the ring. */
+  /** The nodes that may have a later state and are not on the ring. Members of the last epoch may have it without being voters. */
   get absent(): readonly NodeId[] {
     const { voters = [], next = [], members = [] } = this.standing ?? {};
     const listed = this.all.flatMap((report) => report.listed);
-    const all = new Set([...(voters.length > 0 ? voters : members), ...next, ...listed]);
+    const all = new Set([
+      ...voters,
+      ...next,
+      ...listed,
+      ...(voters.length > 0 && this.hasLatest ? [] : members),
+    ]);
     return [...all].filter((node) => !this.view.members.includes(node)).sort((a, b) => a - b);
   }
 
