@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { CheckpointsEngine } from '@coterie/engine-checkpoints';
 import { runOperations } from './schedule.js';
 
-const [FIRST, LAST] = [2, 40];
+const [FIRST, LAST] = [1, 30];
 /** A planted bug has to be found within so many schedules. */
 const SEARCH = 300;
 

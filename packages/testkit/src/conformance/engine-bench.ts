@@ -23,6 +23,8 @@ export interface EngineSubject<E extends object> {
   state(engine: E): unknown;
   /** Asks for a change of the state; `n` is another number each time, from 1. */
   change(program: SimulatedClient, n: number): void;
+  /** True: its state is merged after a partition, so a later change may replace all earlier ones. */
+  readonly merges?: boolean;
   /** As `change`, with a message of many packets, if the engine has such messages. */
   longChange?(program: SimulatedClient, n: number): void;
 }

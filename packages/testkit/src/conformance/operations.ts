@@ -48,7 +48,14 @@ export async function longMessagesDuringJoin<E extends object>(bench: EngineBenc
 }
 
 /** What an operator does to a cluster of nodes without folders, whose node 3 has made changes. */
-type Operation = (cluster: SimulatedCluster, pause: () => Promise<unknown>) => Promise<void>;
+type Operation = (cluster: SimulatedCluster, operator: Operator) => Promise<void>;
+
+interface Operator {
+  /** Waits for the cluster, unless the operator is in a hurry. */
+  pause(): Promise<unknown>;
+  /** A program asks for a change on a node that has not met the state. */
+  stray(node: NodeId): Promise<void>;
+}
 
 async function restart(cluster: SimulatedCluster, id: NodeId): Promise<void> {
   cluster.leave(id);
@@ -57,28 +64,38 @@ async function restart(cluster: SimulatedCluster, id: NodeId): Promise<void> {
   await cluster.runUntil(() => cluster.node(id).synchronised);
 }
 
-/** By the title of their demand. An operator who is in a hurry makes no `pause`. */
+/** By the title of their demand. */
 export const operations: Readonly<Record<string, Operation>> = {
-  'keeps its state when two of three nodes are killed while the third is paused': async (cluster, pause) => {
+  'keeps its state when two of three nodes are killed while the third is paused': async (
+    cluster,
+    { pause, stray },
+  ) => {
     for (const id of [1, 2]) {
       cluster.node(3).process.pause(3000);
       cluster.restart(id);
       await pause();
     }
-    await cluster.run(3000);
+    await cluster.run(2500);
+    await stray(1);
+    await cluster.run(500);
   },
-  'keeps its state in a rolling restart that waits for nothing': async (cluster, pause) => {
+  'keeps its state in a rolling restart that waits for nothing': async (cluster, { pause }) => {
     for (const id of [1, 2, 3]) {
       await restart(cluster, id);
       await pause();
     }
   },
-  'keeps its state while the nodelist grows from 3 to 5 and the network splits': async (cluster, pause) => {
+  'keeps its state while the nodelist grows from 3 to 5 and the network splits': async (
+    cluster,
+    { pause, stray },
+  ) => {
     cluster.list(cluster.ids);
     cluster.partition([1, 3], [2, 4, 5]);
+    await cluster.run(3000);
     cluster.restart(2);
     cluster.start(4, 5);
     await cluster.run(3000);
+    await stray(4);
     cluster.heal();
     for (const id of [1, 3]) cluster.node(id).reload();
     await pause();
@@ -89,12 +106,20 @@ export const operations: Readonly<Record<string, Operation>> = {
 export async function survives<E extends object>(bench: EngineBench<E>, operation: Operation): Promise<void> {
   const isKept = async (patient: boolean): Promise<boolean> => {
     const cluster = await bench.cluster({ nodes: 5, folders: false }, undefined, [1, 2, 3]);
-    const empty = bench.agreed(cluster);
+    const wrong = [bench.agreed(cluster)];
     await bench.change(cluster, 3, 3);
-    await operation(cluster, async () => patient && (await cluster.run(8000)));
+    await operation(cluster, {
+      pause: async () => patient && (await cluster.run(8000)),
+      stray: async (node) => {
+        if (patient || bench.subject.merges) return;
+        bench.ask(cluster, node);
+        await cluster.run(PACE * CHANGES);
+        wrong.push(bench.state(cluster, node));
+      },
+    });
     await bench.rest(cluster);
-    const kept = !isDeepStrictEqual(bench.agreed(cluster), empty);
     const before = bench.agreed(cluster);
+    const kept = !wrong.some((state) => isDeepStrictEqual(state, before));
     await bench.change(cluster, 1, 2);
     assert.notDeepEqual(bench.agreed(cluster), before, 'it accepts no change afterwards');
     await bench.unharmed(cluster);
