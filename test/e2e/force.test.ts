@@ -50,6 +50,8 @@ describeWith([program('setpriv')], 'Daemons whose state is on a node that is los
         [2, true],
       );
 
+      assert.equal((await fetch(`http://${address}/readyz`)).status, 503);
+
       await cluster.start(2);
       const readiness = async (): Promise<string> => (await fetch(`http://${address}/readyz?quorate`)).text();
       await until('a node that waits', PATIENCE, async () => {

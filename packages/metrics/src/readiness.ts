@@ -6,11 +6,9 @@ export function readiness(observations: Observations, needsQuorum: boolean): Htt
   if (state !== 'operational') return notReady(`the nodes look for a new ring (${state})`);
   if (ringStall !== undefined) return notReady(`the ring makes no progress: ${ringStall.reason}`);
   if (!synchronised) return notReady('the members do not agree yet');
-  if (needsQuorum && !quorate) return notReady('this part of the cluster has no quorum');
-  // Without quorum no state is writable, which only `?quorate` asks for.
-  const waiting = observations.engines.find(
-    (engine) => engine.waiting && (quorate || !engine.serving),
-  )?.waiting;
+  const waiting = observations.engines.find((engine) => engine.waiting)?.waiting;
+  // A rollout must not take a node for a copy of replicated state while it is alone.
+  if (!quorate && (needsQuorum || waiting)) return notReady('this part of the cluster has no quorum');
   if (waiting !== undefined) return notReady(waiting);
   return plain(200, 'ready');
 }
