@@ -163,6 +163,27 @@ describeScenarios('Boot', [
     },
   },
   {
+    title: 'status and the log name an address that is removed or switched off on knet',
+    corosync: 'cannot',
+    nodes: 2,
+    async run(site) {
+      const node = site.node(2);
+      const status = (pattern: RegExp): Promise<void> =>
+        site.until(`${pattern} in status`, async () => {
+          const { output } = await node.coterie('status');
+          return pattern.test(output) ? undefined : output;
+        });
+      await site.boot();
+      for (const state of [noAddress, down]) {
+        const end = await state(site, 2);
+        await status(/is down: 10\.98\.0\.2 is not on this machine, or its interface is down/);
+        await end();
+        await status(/All is well/);
+      }
+      assert.match(node.log(), /Link 0 is down: 10\.98\.0\.2 is not on this machine[^]*Link 0 is open/);
+    },
+  },
+  {
     title: 'a node that waits for its address says so, and stops when asked',
     corosync: 'cannot',
     nodes: 2,

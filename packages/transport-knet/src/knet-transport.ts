@@ -11,8 +11,10 @@ export class KnetTransport extends Knet {
     @inject(Timers) timers: Timers,
     @inject(Clock) clock: Clock,
   ) {
+    const machine = thisMachine(log);
     super(context, log, timers, clock, {
-      openSocket: thisMachine(log).open,
+      openSocket: machine.open,
+      interfaces: machine,
       openSealer: sealerOpener(log),
     });
   }

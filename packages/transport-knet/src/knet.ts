@@ -24,7 +24,7 @@ import { Drops } from './drops.js';
 import './errors.js';
 import { FrameMemory } from './frame-memory.js';
 import { Keys, type OpenSealer } from './keys.js';
-import { BUFFER_SIZE, type Link } from './link.js';
+import { BUFFER_SIZE, type Interfaces, type Link } from './link.js';
 import { LinkTable } from './link-table.js';
 import { Outbox } from './outbox.js';
 import { OutgoingFrames } from './outgoing-frames.js';
@@ -49,6 +49,8 @@ export interface KnetParts {
   /** Opens the socket of a link, at this node's address and port there. */
   readonly openSocket: OpenSocket;
   readonly openSealer: OpenSealer;
+  /** Absent: an open link counts as usable. */
+  readonly interfaces?: Interfaces;
   /** Runs a function in the next turn of the event loop. A simulation has its own. */
   readonly soon?: (run: () => void) => void;
 }
@@ -84,7 +86,7 @@ export class Knet implements Transport {
     private readonly log: Logger,
     timers: Timers,
     private readonly clock: Clock,
-    { openSocket, openSealer, soon }: KnetParts,
+    { openSocket, openSealer, interfaces, soon }: KnetParts,
   ) {
     const { drops, arrivals } = this;
     const ownId = context.nodeId;
@@ -109,6 +111,7 @@ export class Knet implements Transport {
     this.table = new LinkTable(
       {
         openSocket,
+        interfaces,
         log,
         counters: this.tally,
         received: (link, batch) => this.received(link, batch),

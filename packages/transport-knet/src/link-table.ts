@@ -51,7 +51,7 @@ export class LinkTable {
   /** Tries again to open the links that are closed. A slow lookup for one of them does not delay the others. */
   async retry(): Promise<void> {
     const attempts = Array.from(this.links.values(), async (link) => {
-      link.closeIfStale();
+      if (link.isOpen) await link.checkAddress();
       if (link.isOpen) return;
       const problem = await link.open();
       this.report(link, problem);

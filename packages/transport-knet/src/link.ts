@@ -11,9 +11,8 @@ import {
   type Counters,
   explainOpenError,
   Inbox,
-  interfaceOf,
   isLinkLocal,
-  numberOf,
+  type Machine,
   type OpenSocket,
   plain,
   type Source,
@@ -30,9 +29,12 @@ const LOW_DELAY = 0x10 >> 2;
 /** The receive buffer, as large as libknet's. It has to hold a window of large frames from all members. */
 export const BUFFER_SIZE = 8 * 1024 * 1024;
 
+export type Interfaces = Pick<Machine, 'interfaceOf' | 'numberOf' | 'isUsable'>;
+
 /** The transport, as its links see it. */
 export interface LinkOwner {
   readonly openSocket: OpenSocket;
+  readonly interfaces: Interfaces | undefined;
   readonly counters: Counters;
   readonly log: Logger;
   received(link: Link, batch: PacketBatch): void;
@@ -48,7 +50,7 @@ export class Link {
   family: Family = 4;
   /** The members whose address is known. Their index here is the target of a packet. */
   members: readonly ResolvedMember[] = [];
-  /** The reason why there is no socket; undefined if there is one. */
+  /** Why the link is down: there is no socket, or its address is gone. Undefined: it is up. */
   reason: string | undefined = 'not open';
   readonly segmentation: Segmentation;
   private readonly queue = new SendQueue();
@@ -56,6 +58,8 @@ export class Link {
   private readonly resolver: Resolver;
   /** This node's IP address; undefined until its name is resolved. */
   private ownAddress: string | undefined;
+  /** The interface that has this address, or had it last. */
+  private device: string | undefined;
   /** The number of the interface to which a link-local address has tied the socket. */
   private tiedTo: number | undefined;
   private book: AddressBook | undefined;
@@ -109,13 +113,26 @@ export class Link {
     return address && plain(address);
   }
 
-  /** Closes a socket that is tied to an interface which has been replaced, so that {@link open} makes a new one. */
-  closeIfStale(): void {
-    if (this.socket === undefined || this.tiedTo === undefined) return;
-    if ((numberOf(interfaceOf(this.ownAddress!)) ?? this.tiedTo) === this.tiedTo) return;
-    this.socket.close();
-    this.socket = undefined;
-    this.reason = `the interface of ${this.ownAddress} has been replaced`;
+  /**
+   * Notices that the address of an open link has gone or come back. The socket outlives that, unless it is tied to an interface
+   * which has been replaced: then it is closed, so that {@link open} makes a new one.
+   */
+  async checkAddress(): Promise<void> {
+    const { socket, ownAddress: address } = this;
+    const { interfaces, log } = this.owner;
+    if (socket === undefined || address === undefined || interfaces === undefined) return;
+    this.device = interfaces.interfaceOf(address) ?? this.device;
+    const usable = await interfaces.isUsable(address, this.family, this.device);
+    if (this.socket !== socket) return;
+    if (this.tiedTo !== undefined && (interfaces.numberOf(this.device) ?? this.tiedTo) !== this.tiedTo) {
+      socket.close();
+      this.socket = undefined;
+      this.reason = `the interface of ${address} has been replaced`;
+    } else if (usable !== (this.reason === undefined)) {
+      this.reason = usable ? undefined : `${address} is not on this machine, or its interface is down`;
+      if (usable) log.info(`Link ${this.number} is open at ${address} again`);
+      else log.warn(`Link ${this.number} is down: ${this.reason}`);
+    }
   }
 
   /** The size in bytes of the receive buffer that the system has granted. */
@@ -213,7 +230,8 @@ export class Link {
     if (this.closed) return socket.close();
     this.socket = socket;
     this.reason = undefined;
-    this.tiedTo = isLinkLocal(own.address) ? numberOf(interfaceOf(own.address)) : undefined;
+    this.device = owner.interfaces?.interfaceOf(own.address);
+    this.tiedTo = isLinkLocal(own.address) ? owner.interfaces?.numberOf(this.device) : undefined;
     owner.changed(this);
   }
 

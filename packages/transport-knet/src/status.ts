@@ -10,7 +10,7 @@ export function statusOf(link: Link, peers: Peers, now: number): LinkStatus {
   return {
     link: link.number,
     address: link.addressOf(link.ownId) ?? link.address,
-    up: link.isOpen,
+    up: link.reason === undefined,
     reason: link.reason,
     peers: Array.from(peers.all(), (peer) => peerStatus(link, peer, now)),
   };
