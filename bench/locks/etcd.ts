@@ -16,21 +16,12 @@ const PATIENCE = 30_000;
 export async function startEtcd(program: string, name: string, parent: string): Promise<LockService> {
   const folder = mkdtempSync(join(parent, 'coterie-etcd-'));
   const ports = await freePorts(2 * NODES.length);
-  const clientUrl = (node: number) => `http://127.0.0.1:${ports[node - 1]}`;
-  const peerUrl = (node: number) => `http://127.0.0.1:${ports[NODES.length + node - 1]}`;
-  const members = NODES.map((node) => `n${node}=${peerUrl(node)}`).join();
-  const children = NODES.map((node) => {
-    const args = [
-      ...['--name', `n${node}`, '--data-dir', join(folder, `${node}`), '--log-level', 'error'],
-      ...['--listen-client-urls', clientUrl(node), '--advertise-client-urls', clientUrl(node)],
-      ...['--listen-peer-urls', peerUrl(node), '--initial-advertise-peer-urls', peerUrl(node)],
-      ...['--initial-cluster', members],
-    ];
-    return spawn(program, args, { stdio: 'ignore' });
-  });
+  const children = NODES.map((node) =>
+    spawn(program, etcdArguments(node, folder, ports), { stdio: 'ignore' }),
+  );
   return {
     name,
-    connect: (node) => EtcdLocker.connect(clientUrl(node)),
+    connect: (node) => EtcdLocker.connect(clientUrl(node, ports)),
     close: async () => {
       const gone = children.map((child) => once(child, 'exit'));
       for (const child of children) child.kill('SIGKILL');
@@ -38,6 +29,22 @@ export async function startEtcd(program: string, name: string, parent: string): 
       rmSync(folder, { recursive: true, force: true });
     },
   };
+}
+
+/** @param ports those of the clients of all nodes, then those of the peers */
+export function etcdArguments(node: number, folder: string, ports: readonly number[]): string[] {
+  const peerUrl = (peer: number) => `http://127.0.0.1:${ports[NODES.length + peer - 1]}`;
+  const client = clientUrl(node, ports);
+  return [
+    ...['--name', `n${node}`, '--data-dir', join(folder, `${node}`), '--log-level', 'error'],
+    ...['--listen-client-urls', client, '--advertise-client-urls', client],
+    ...['--listen-peer-urls', peerUrl(node), '--initial-advertise-peer-urls', peerUrl(node)],
+    ...['--initial-cluster', NODES.map((peer) => `n${peer}=${peerUrl(peer)}`).join()],
+  ];
+}
+
+export function clientUrl(node: number, ports: readonly number[]): string {
+  return `http://127.0.0.1:${ports[node - 1]}`;
 }
 
 export function versionOf(program: string): string {
@@ -80,7 +87,7 @@ class EtcdLocker implements Locker {
 }
 
 /** A call of gRPC with one request and one answer, each behind a byte and its length. */
-async function call(session: ClientHttp2Session, path: string, message: Buffer): Promise<Buffer> {
+export async function call(session: ClientHttp2Session, path: string, message: Buffer): Promise<Buffer> {
   const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' };
   const stream = session.request(headers);
   const head = Buffer.alloc(5);
@@ -95,7 +102,7 @@ async function call(session: ClientHttp2Session, path: string, message: Buffer):
   return Buffer.concat(chunks).subarray(5);
 }
 
-async function freePorts(count: number): Promise<number[]> {
+export async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
   await Promise.all(servers.map((server) => once(server, 'listening')));
   const ports = servers.map((server) => (server.address() as AddressInfo).port);

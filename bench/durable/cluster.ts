@@ -1,0 +1,85 @@
+import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { NODES } from '../locks/service.js';
+
+const PATIENCE = 120_000;
+
+/** One connection to one node, which has many writes underway. */
+export interface Writer {
+  put(key: string, value: Buffer): Promise<unknown>;
+  close(): Promise<void>;
+}
+
+/** What differs between the products. Node N keeps its files in `folder/N`. */
+export interface Product {
+  command(node: number, folder: string): readonly [program: string, ...args: string[]];
+  connect(node: number, folder: string): Promise<Writer>;
+}
+
+/** Three nodes on this machine, with a connection to each. */
+export class Cluster {
+  writers: readonly Writer[] = [];
+  private children: ChildProcess[] = [];
+  private readonly folder: string;
+
+  constructor(
+    private readonly product: Product,
+    parent: string,
+  ) {
+    this.folder = mkdtempSync(join(parent, 'coterie-bench-'));
+  }
+
+  /** Megabytes that the files of node 1 take. */
+  get diskUse(): number {
+    return parseInt(execFileSync('du', ['-sk', join(this.folder, '1')], { encoding: 'utf8' })) * 0.001024;
+  }
+
+  /** Milliseconds that the three nodes have computed. */
+  get processorTime(): number {
+    const ticks = this.children.flatMap(({ pid }) =>
+      readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ').slice(11, 13),
+    );
+    return ticks.reduce((sum, each) => sum + 10 * Number(each), 0);
+  }
+
+  /** Returns the milliseconds until each node has acknowledged a write. */
+  async start(): Promise<number> {
+    const began = performance.now();
+    this.children = NODES.map((node) => {
+      const [program, ...args] = this.product.command(node, this.folder);
+      return spawn(program, args, { stdio: 'ignore' });
+    });
+    this.writers = await Promise.all(NODES.map((node) => this.connect(node, began + PATIENCE)));
+    return performance.now() - began;
+  }
+
+  async kill(): Promise<void> {
+    await Promise.all(this.writers.map((writer) => writer.close()));
+    this.writers = [];
+    const running = this.children.splice(0).filter(({ exitCode }) => exitCode === null);
+    for (const child of running) child.kill('SIGKILL');
+    await Promise.all(running.map((child) => once(child, 'exit')));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.kill();
+    rmSync(this.folder, { recursive: true });
+  }
+
+  private async connect(node: number, deadline: number): Promise<Writer> {
+    for (; ; await setTimeout(20)) {
+      let writer: Writer | undefined;
+      try {
+        writer = await this.product.connect(node, this.folder);
+        await writer.put('first', Buffer.of(1));
+        return writer;
+      } catch (error) {
+        await writer?.close();
+        if (performance.now() > deadline) throw error;
+      }
+    }
+  }
+}
