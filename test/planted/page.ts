@@ -1,3 +1,5 @@
+import type { PlantedBug } from './bug.js';
+import { cutOffBugs } from './bugs/cut-off.js';
 import { stabilityBugs } from './bugs/stability.js';
 import { knetBugs } from './knet/bugs.js';
 import { readFound } from './knet/found.js';
@@ -10,14 +12,19 @@ export function plantedBugsPage(table: Table): string {
   return `# Planted bugs
 
 Generated from \`test/planted\`. A planted bug is a change that only a test process sees: it shows that the tests would notice the
-bug. Those that corosync had are in [known bugs](../known-bugs/README.md). Below are those of safe delivery and of the transport knet, and how many changes of
+bug. Those that corosync had are in [known bugs](../known-bugs/README.md). Below are those of safe delivery, of leases and of the transport knet, and how many changes of
 single operators the tests of the protocol notice.
 
 ## In safe delivery
 
 With these bugs a node calls a message stable that a member lacks. Random schedules find them.
 
-${table(['Bug', 'What is wrong'], stabilityRows())}
+${table(['Bug', 'What is wrong'], rowsOf(stabilityBugs))}
+## In leases
+
+With these bugs a node that is cut off loses quorum too late. Property Q8, which every schedule checks, finds them.
+
+${table(['Bug', 'What is wrong'], rowsOf(cutOffBugs))}
 ## In the transport knet
 
 The bugs are in what the transport gets from outside: its sockets, encryption, settings and time. Random schedules over several
@@ -34,8 +41,8 @@ costs only time, or has no effect outside, or is left to the slower tests, or ne
 ${table(['Where', 'Changes', 'Not noticed', 'Noticed'], operatorRows())}`;
 }
 
-function stabilityRows(): string[][] {
-  return stabilityBugs.map(({ name, what }) => [`\`${name}\``, what]);
+function rowsOf(bugs: readonly PlantedBug[]): string[][] {
+  return bugs.map(({ name, what }) => [`\`${name}\``, what]);
 }
 
 function knetRows(): string[][] {

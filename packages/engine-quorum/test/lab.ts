@@ -10,6 +10,7 @@ import {
   type Engine,
   type NodeId,
   type QuorumControl,
+  type QuorumForecast,
   type RingId,
   type SyncView,
 } from '@coterie/sdk';
@@ -46,6 +47,7 @@ const RELOADING = 'config.totemconfig_reload_in_progress';
 
 /** One node with both engines, on simulated ports. */
 export class LabNode {
+  forecast: QuorumForecast | undefined;
   readonly database = new FakeDatabase();
   readonly logger = new FakeLogger();
   readonly timers = new FakeTimers();
@@ -78,6 +80,7 @@ export class LabNode {
       provided: provider,
       reason: '',
       onSet: () => undefined,
+      forecast: (forecast) => void (this.forecast = forecast),
     };
     const primary = new PrimaryComponent(control, this.logger);
     this.primary = primary;

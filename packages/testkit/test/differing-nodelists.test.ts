@@ -5,8 +5,9 @@ import { CpgProgram, cluster, type SectionSettings, type SimulatedCluster } from
 /** corosync's default timeouts. */
 const DEFAULTS = { token: 3000, token_coefficient: 650 };
 /** Milliseconds between two messages of a program. */
-const TALK = 250;
-const MINUTE = 60_000;
+const TALK = 500;
+/** Milliseconds for which the members are watched: longer than the first wait of a node that was left out. */
+const WATCHED = 30_000;
 
 /** What the members have experienced while they talked. */
 interface Service {
@@ -75,7 +76,7 @@ for (const [name, transport, totem] of wirings) {
     ] as const) {
       it(`let the others work when node ${stranger} starts, which only ${listing.join(' and ')} list`, async () => {
         const { world, members } = await visited(stranger, listing);
-        const { longestGap, rings } = await talk(world, members, MINUTE);
+        const { longestGap, rings } = await talk(world, members, WATCHED);
         assert.ok(longestGap < 2 * TALK, `no message for ${longestGap} ms`);
         assert.ok(rings <= 1, `${rings} rings`);
         assertRing(world, members);
@@ -85,7 +86,7 @@ for (const [name, transport, totem] of wirings) {
 
     it('are named in the log, and the node joins as soon as all list it', async () => {
       const { world, members } = await visited(4, [1]);
-      await talk(world, members, MINUTE / 2);
+      await talk(world, members, WATCHED);
       for (const id of [2, 3]) {
         const lines = world.node(id).log.filter((line) => line.includes('node 4 is not in the nodelist'));
         assert.equal(lines.length, 1);
@@ -94,6 +95,20 @@ for (const [name, transport, totem] of wirings) {
       world.reload({}, 2, 3);
       await world.settled(DEFAULTS.token);
       assertRing(world, world.ids);
+    });
+
+    it('leave the stranger time for its own programs, although it hears a busy member', async () => {
+      const { world, members } = await visited(4, [1]);
+      let looks = 0;
+      let working = 0;
+      const look = (): void => {
+        looks++;
+        if (world.node(4).state === 'operational') working++;
+        world.schedule.after(100, look);
+      };
+      look();
+      await talk(world, members, WATCHED);
+      assert.ok(working > looks / 4, `it works at ${working} of ${looks} looks`);
     });
 
     it('take the node in if the reload comes while it is being refused', async () => {
@@ -112,18 +127,18 @@ for (const [name, transport, totem] of wirings) {
       world.start(1, 2, 4);
       await world.settled();
       world.start(3);
-      const { longestGap } = await talk(world, [1, 2, 4], MINUTE / 2);
+      const { longestGap } = await talk(world, [1, 2, 4], WATCHED);
       assert.ok(longestGap < 2 * TALK, `no message for ${longestGap} ms`);
       assertRing(world, [1, 2, 4]);
       world.list(world.ids);
       world.reload({}, 3);
-      await world.settled(MINUTE);
+      await world.settled(3 * WATCHED);
     });
 
     it('let the others work when the node restarts again and again', async () => {
       const { world, members } = await visited(4, [1]);
       for (let i = 1; i < 10; i++) world.schedule.after(i * 3000, () => world.restart(4));
-      const { longestGap, rings } = await talk(world, members, MINUTE / 2);
+      const { longestGap, rings } = await talk(world, members, WATCHED);
       assert.ok(longestGap < 2 * TALK && rings <= 1, `no message for ${longestGap} ms, ${rings} rings`);
     });
 
@@ -137,9 +152,9 @@ for (const [name, transport, totem] of wirings) {
         const members = world.ids.filter((id) => id !== stranger);
         world.list(members, ...members.filter((id) => id !== listing));
         world.start();
-        await world.run(MINUTE / 4);
+        await world.run(WATCHED / 2);
         assertRing(world, members);
-        const { longestGap } = await talk(world, members, MINUTE / 2);
+        const { longestGap } = await talk(world, members, WATCHED);
         assert.ok(longestGap < 2 * TALK, `no message for ${longestGap} ms`);
       }
     });
@@ -158,8 +173,8 @@ for (const [name, transport, totem] of wirings) {
         await world.run(DEFAULTS.token);
         world.list(members, ...files);
         world.reload({}, ...files);
-        await world.run(MINUTE / 2);
-        const { longestGap, rings } = await talk(world, members, MINUTE);
+        await world.run(WATCHED);
+        const { longestGap, rings } = await talk(world, members, WATCHED);
         assert.ok(longestGap < 2 * TALK && rings <= 1, `no message for ${longestGap} ms, ${rings} rings`);
         // It stays as long as the token gets through.
         assertRing(world, world.node(members[0]!).view!.members.includes(removed) ? world.ids : members);

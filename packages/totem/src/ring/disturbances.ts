@@ -20,6 +20,8 @@ interface Apart {
 export class Disturbances {
   /** When each node ended the ring last, milliseconds of the clock. */
   private readonly last = new Map<NodeId, number>();
+  /** The node that has ended the last ring. */
+  private disturber: NodeId | undefined;
   /** When the last join of each node came, milliseconds of the clock. */
   private readonly joined = new Map<NodeId, number>();
   /** Nodes that were heard here while a member gave them up, in this round, and that member. */
@@ -31,6 +33,7 @@ export class Disturbances {
     const last = this.last.get(from);
     if (last !== undefined && now - last < interval) return false;
     note(this.last, from, now);
+    this.disturber = from;
     return true;
   }
 
@@ -65,6 +68,10 @@ export class Disturbances {
     token: number,
     refused: ReadonlyMap<NodeId, number>,
   ): readonly (readonly [id: NodeId, by: NodeId])[] {
+    // The attempt took longer than the interval of `allow`, so the node's next packet would end this ring at once.
+    if (this.disturber !== undefined && !members.includes(this.disturber))
+      note(this.last, this.disturber, now);
+    this.disturber = undefined;
     const before = this.apart;
     const leftOut = [...this.leftOut].filter(([id]) => !members.includes(id) && !refused.has(id));
     this.apart = new Map();

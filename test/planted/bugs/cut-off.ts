@@ -1,0 +1,28 @@
+import type { PlantedBug } from '../bug.js';
+
+const lease = 'totem/dist/ring/lease.js';
+
+/** Bugs that let a node that is cut off keep its quorum after the others have gone on. */
+export const cutOffBugs: readonly PlantedBug[] = [
+  {
+    name: 'lease-never-ends',
+    what: 'a node that is cut off waits for its own consensus timeout',
+    file: lease,
+    find: 'this.confirmedAt + this.duration - margin',
+    replace: 'Infinity',
+  },
+  {
+    name: 'lease-from-last-token',
+    what: 'a lease counts from the last token, which the next member may never have got',
+    file: lease,
+    find: 'this.confirmedAt = lastAt',
+    replace: 'this.confirmedAt = this.r.ports.clock.now()',
+  },
+  {
+    name: 'lease-not-awaited',
+    what: 'the others give a member up at the consensus timeout, even if a join has begun the round',
+    file: 'totem/dist/ring/gather.js',
+    find: 'r.lease.protects(silent)',
+    replace: '0',
+  },
+];
