@@ -45,8 +45,13 @@ export async function configure(
     if (configuration === undefined) throw refusalOf(problems);
     for (const problem of problems) warn(problem);
     const { transportSettings: settings } = configuration;
-    const knet = settings.knet && { knet: { ...settings.knet, comparesClusterNames: true } };
-    return { ...configuration, transportSettings: { ...settings, ...knet } };
+    // Discovery decides by itself who has an id. Without block_unlisted_ips, packets may come through NAT, and a node does not know
+    // under which address the others see it.
+    const learnsMembers =
+      discover === undefined && settings.knet?.hash !== 'none' && settings.blockUnlistedIps;
+    const knet = settings.knet && { knet: { ...settings.knet, comparesClusterNames: true, learnsMembers } };
+    const totem = { ...configuration.totem, admitsUnlisted: knet !== undefined && learnsMembers };
+    return { ...configuration, totem, transportSettings: { ...settings, ...knet } };
   };
   return {
     configuration: load(first, ({ code, message }) => {

@@ -26,6 +26,8 @@ export interface TotemSettings {
   readonly cancelTokenHoldOnRetransmit: boolean;
   /** The votes of the nodes in the nodelist, where a node has one unless told. They decide who stays if not all can. */
   readonly votes?: ReadonlyMap<NodeId, number>;
+  /** True: nodes outside the nodelist may join, because the transport learns their addresses. */
+  readonly admitsUnlisted?: boolean;
   /** The most bytes of a datagram in recovery. Otherwise datagrams are 45 bytes shorter. */
   readonly netmtu: number;
 }

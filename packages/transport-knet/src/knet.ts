@@ -23,6 +23,9 @@ import { Compression } from './compression.js';
 import { Drops } from './drops.js';
 import './errors.js';
 import { FrameMemory } from './frame-memory.js';
+import { Greeter } from './greeter.js';
+import { decodeGreeting } from './greeting.js';
+import { Introductions, ROUND } from './introductions.js';
 import { Keys, type OpenSealer } from './keys.js';
 import { BUFFER_SIZE, type Interfaces, type Link } from './link.js';
 import { LinkTable } from './link-table.js';
@@ -76,6 +79,9 @@ export class Knet implements Transport {
   private readonly beatTimer: Timer;
   private nextBeat = Infinity;
   private readonly checkTimer: Timer;
+  /** Undefined: the nodelist alone says who the members are. */
+  private readonly introductions: Introductions | undefined;
+  private readonly greetTimer: Timer | undefined;
   private lastCheck = 0;
   private strangersReported = 0;
   private events: TransportEvents | undefined;
@@ -107,13 +113,16 @@ export class Knet implements Transport {
         wentUpOrDown: (path) => this.wentUpOrDown(path),
       },
     );
-    this.reception = new Reception(this.peers, keys, signals, drops);
+    this.reception = new Reception(this.peers, keys, signals, drops, (link, packet) =>
+      this.greeted(link, packet),
+    );
     this.table = new LinkTable(
       {
         openSocket,
         interfaces,
         log,
         counters: this.tally,
+        learns: () => this.introductions !== undefined,
         received: (link, batch) => this.received(link, batch),
         refused: (link, code) => this.refused(link, code),
         changed: (link) => this.updateTargets(link),
@@ -129,6 +138,17 @@ export class Knet implements Transport {
     this.complaints = new Complaints(log, clock);
     this.beatTimer = timers.timer(() => this.wake());
     this.checkTimer = timers.timer(() => this.check());
+    if (knet?.learnsMembers) {
+      const greeter = new Greeter(
+        ownId,
+        () => this.firstLink,
+        this.peers,
+        outbox,
+        () => this.arrange(),
+      );
+      this.introductions = new Introductions(ownId, clusterTag(clusterName), greeter, log, clock);
+      this.greetTimer = timers.timer(() => this.greet());
+    }
   }
 
   async open(events: TransportEvents): Promise<void> {
@@ -143,6 +163,7 @@ export class Knet implements Transport {
     }
     if (this.closed) return;
     this.reportSmallBuffers();
+    this.greetTimer?.start(0);
     this.checkTimer.start(this.context.totem.downcheck);
   }
 
@@ -226,6 +247,7 @@ export class Knet implements Transport {
     this.closed = true;
     this.beatTimer.stop();
     this.checkTimer.stop();
+    this.greetTimer?.stop();
     this.queue.clear();
     this.self.clear();
     this.table.close();
@@ -244,10 +266,30 @@ export class Knet implements Transport {
   /** Updates links and members from the context. */
   private arrange(): void {
     const { context, settings, table } = this;
-    const others = context.members.filter(({ nodeId }) => nodeId !== context.nodeId);
+    const listed = context.members.filter(({ nodeId }) => nodeId !== context.nodeId);
     table.arrange(context, settings);
+    const others = this.introductions?.apply(listed, this.firstLink?.number ?? 0) ?? listed;
     this.peers.set(others, table.links);
     for (const link of table.links.values()) link.setMembers(others);
+  }
+
+  private get firstLink(): Link | undefined {
+    return this.table.links.values().next().value;
+  }
+
+  private greet(): void {
+    if (this.keys.sealed) this.introductions!.round();
+    this.greetTimer!.start(ROUND);
+  }
+
+  private greeted(link: Link, packet: Uint8Array): boolean {
+    if (this.introductions === undefined || !this.keys.sealed || link !== this.firstLink) return false;
+    const greeting = decodeGreeting(packet, link.family);
+    if (greeting === undefined) return false;
+    // The packets in the outbox refer to the members by their places, which may change now.
+    this.outbox.flush();
+    this.introductions.received(greeting);
+    return true;
   }
 
   /** Updates the routes, because members of a link have other addresses or its socket has been opened. */

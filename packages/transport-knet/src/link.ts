@@ -9,6 +9,7 @@ import type {
 import { AddressBook, type Family, type ResolvedMember, Resolver, SendQueue } from '@coterie/sdk/transport';
 import {
   type Counters,
+  type Endpoint,
   explainOpenError,
   Inbox,
   isLinkLocal,
@@ -31,12 +32,17 @@ export const BUFFER_SIZE = 8 * 1024 * 1024;
 
 export type Interfaces = Pick<Machine, 'interfaceOf' | 'numberOf' | 'isUsable'>;
 
+/** The node of a packet from an address outside the nodelist. No node of knet has this id, so only greetings pass. */
+const UNLISTED = 0xffff_ffff;
+
 /** The transport, as its links see it. */
 export interface LinkOwner {
   readonly openSocket: OpenSocket;
   readonly interfaces: Interfaces | undefined;
   readonly counters: Counters;
   readonly log: Logger;
+  /** Whether packets from addresses outside the nodelist are needed, because they may be greetings. */
+  learns(): boolean;
   received(link: Link, batch: PacketBatch): void;
   /** The system has refused to send a packet. */
   refused(link: Link, code: string): void;
@@ -161,8 +167,16 @@ export class Link {
     if (socket === undefined || book === undefined) return;
     this.members = book.resolved();
     this.segmentation.setMembers(this.members);
-    socket.setPeers(this.members.map(({ address, port }) => ({ address, port: port || this.settings.port })));
-    socket.setSources(this.totem.blockUnlistedIps ? sourcesOf(this.members) : undefined);
+    this.applyPeers();
+    const unlisted = this.owner.learns() ? UNLISTED : undefined;
+    socket.setSources(this.totem.blockUnlistedIps ? sourcesOf(this.members) : undefined, unlisted);
+  }
+
+  /** Calls `send` while target 0 is this endpoint, which need not be a member's. */
+  sendTo({ address, port }: Endpoint, send: () => void): void {
+    this.socket?.setPeers([{ address, port }]);
+    this.probe(send);
+    this.applyPeers();
   }
 
   /** The last address outside the nodelist that has sent packets, if any. */
@@ -203,6 +217,12 @@ export class Link {
     this.book?.clear();
     this.socket?.close();
     this.socket = undefined;
+  }
+
+  private applyPeers(): void {
+    this.socket?.setPeers(
+      this.members.map(({ address, port }) => ({ address, port: port || this.settings.port })),
+    );
   }
 
   private async bind(): Promise<void> {

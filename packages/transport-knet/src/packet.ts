@@ -2,10 +2,18 @@
 
 export const VERSION = 1;
 
-export const PacketKind = { data: 0, ping: 0x81, pong: 0x82, probe: 0x83, probeReply: 0x84 } as const;
+export const PacketKind = {
+  data: 0,
+  ping: 0x81,
+  pong: 0x82,
+  probe: 0x83,
+  probeReply: 0x84,
+  greeting: 0xc0,
+} as const;
 
 /** The size in bytes of the header of a data packet. */
 export const DATA_HEADER = 14;
+export const GREETING_HEADER = 6;
 export const PING_SIZE = 26;
 /** The size in bytes of a reply to an MTU probe. The rest of a probe is padding. */
 export const PROBE_SIZE = 9;

@@ -29,6 +29,8 @@ export class Reception {
     private readonly keys: Keys,
     private readonly signals: Signals,
     private readonly drops: Drops,
+    /** Takes a greeting. Returns false if this node does not expect any, or if it is malformed. */
+    private readonly greeted: (link: Link, packet: Uint8Array) => boolean,
   ) {}
 
   /** Takes a batch of packets. Returns true if one of them may have changed the state of a path. */
@@ -50,6 +52,8 @@ export class Reception {
     const fault = faultOf(bytes, offset, length);
     // Without a key, sealed packets look as if they had another version.
     if (fault === 'version') return this.dropUnopened(link, address, now, 'rx_dropped.version');
+    const isGreeting = fault === 'kind' && bytes[offset + 1] === PacketKind.greeting;
+    if (isGreeting && this.greeted(link, bytes.subarray(offset, offset + length))) return;
     if (fault !== undefined) return this.drops.add(`rx_dropped.${fault}`);
     const sender = senderOf(bytes, offset);
     const peer = this.peers.get(sender);

@@ -60,6 +60,7 @@ class FakeSocket implements UdpSocket {
   readonly buffers = { receive: 1 << 23, send: 1 << 23 };
   private peers: Parameters<UdpSocket['setPeers']>[0] = [];
   private segmentation = true;
+  private unlisted: number | undefined;
   private sources: ReadonlyMap<string, number> | undefined;
 
   constructor(
@@ -69,8 +70,9 @@ class FakeSocket implements UdpSocket {
     listen: (take: (bytes: Uint8Array, from: string) => void) => void,
   ) {
     listen((bytes, from) => {
-      if (this.sources && !this.sources.has(from)) return options.counters.add('rx_dropped.unlisted');
-      options.inbox!.add(bytes, this.sources?.get(from) ?? 0);
+      const node = this.sources ? (this.sources.get(from) ?? this.unlisted) : 0;
+      if (node === undefined) return options.counters.add('rx_dropped.unlisted');
+      options.inbox!.add(bytes, node);
     });
   }
 
@@ -78,7 +80,8 @@ class FakeSocket implements UdpSocket {
     this.peers = peers;
   }
 
-  setSources(sources: Parameters<UdpSocket['setSources']>[0]): void {
+  setSources(sources: Parameters<UdpSocket['setSources']>[0], unlisted?: number): void {
+    this.unlisted = unlisted;
     this.sources = sources && new Map(sources.map(({ address, nodeId }) => [address, nodeId]));
   }
 

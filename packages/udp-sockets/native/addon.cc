@@ -257,7 +257,7 @@ class Socket : public Napi::ObjectWrap<Socket> {
     sender_->SetPeers(std::move(peers));
   }
 
-  /** setSources([{address, nodeId}] | undefined) sets the addresses that may send; undefined for all. */
+  /** setSources([{address, nodeId}] | undefined, unlisted?): see UdpSocket in src/socket.ts. */
   void SetSources(const Napi::CallbackInfo& info) {
     std::vector<Source> listed;
     if (info[0].IsArray()) {
@@ -270,7 +270,9 @@ class Socket : public Napi::ObjectWrap<Socket> {
       }
       std::sort(listed.begin(), listed.end());
     }
-    receiver_->SetSources(std::move(listed), info[0].IsArray());
+    const bool open = info[1].IsNumber();
+    receiver_->SetSources(std::move(listed), info[0].IsArray() && !open,
+                          open ? info[1].As<Napi::Number>().Uint32Value() : 0);
   }
 
   void SetOwn(const Napi::CallbackInfo& info) {

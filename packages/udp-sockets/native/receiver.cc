@@ -49,7 +49,8 @@ void Receiver::SetSlab(uint8_t* bytes, size_t size) {
   position_ = 0;
 }
 
-void Receiver::SetSources(std::vector<Source> listed, bool enforced) {
+void Receiver::SetSources(std::vector<Source> listed, bool enforced, uint32_t unlisted) {
+  unlisted_ = unlisted;
   listed_ = std::move(listed);
   enforced_ = enforced;
 }
@@ -98,7 +99,7 @@ bool Receiver::Accept(int index) {
   }
   const auto source = std::lower_bound(listed_.begin(), listed_.end(), Source{ip, 0});
   const bool listed = source != listed_.end() && source->ip == ip;
-  sender_ = listed ? source->node : 0;
+  sender_ = listed ? source->node : unlisted_;
   if (enforced_ && !listed) {
     counters_[kRxUnlisted] += datagrams;
     stranger_.address = sources_[index];

@@ -26,8 +26,8 @@ class Receiver {
 
   /** Sets the slab to fill. It needs at least 64 KiB, or a large datagram would never fit. */
   void SetSlab(uint8_t* bytes, size_t size);
-  /** Sets the addresses that may send, in sorted order. While `enforced` is false, all addresses may. */
-  void SetSources(std::vector<Source> listed, bool enforced);
+  /** Sets the addresses that may send, in sorted order. While `enforced` is false, others may too, as node `unlisted`. */
+  void SetSources(std::vector<Source> listed, bool enforced, uint32_t unlisted);
   /** Drops datagrams from this address, which are this node's own. */
   void SetOwn(const Endpoint& own);
 
@@ -65,6 +65,7 @@ class Receiver {
 
   std::vector<Source> listed_;
   bool enforced_ = false;
+  uint32_t unlisted_ = 0;
   Ip own_ip_{};
   uint16_t own_port_ = 0;
   Endpoint stranger_;

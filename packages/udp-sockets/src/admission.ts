@@ -9,11 +9,13 @@ export class Admission {
   stranger: string | undefined;
   /** The listed nodes by address; undefined if all addresses are accepted. */
   private sources: ReadonlyMap<string, NodeId> | undefined;
+  private unlisted: number | undefined;
   private own: Endpoint | undefined;
 
   constructor(private readonly counters: Counters) {}
 
-  setSources(sources: readonly Source[] | undefined): void {
+  setSources(sources: readonly Source[] | undefined, unlisted?: number): void {
+    this.unlisted = unlisted;
     this.sources = sources && new Map(sources.map(({ address, nodeId }) => [address, nodeId]));
   }
 
@@ -28,7 +30,7 @@ export class Admission {
       counters.add('rx_dropped.own', 1);
       return undefined;
     }
-    const node = sources === undefined ? 0 : sources.get(address);
+    const node = sources === undefined ? 0 : (sources.get(address) ?? this.unlisted);
     if (node === undefined) {
       counters.add('rx_dropped.unlisted', 1);
       this.stranger = address;

@@ -120,8 +120,8 @@ export class DgramSocket implements UdpSocket {
     this.peers = peers;
   }
 
-  setSources(sources: readonly Source[] | undefined): void {
-    this.admission.setSources(sources);
+  setSources(sources: readonly Source[] | undefined, unlisted?: number): void {
+    this.admission.setSources(sources, unlisted);
   }
 
   setOwn(own: Endpoint): void {

@@ -23,7 +23,7 @@ export interface Addon {
 interface NativeHandle {
   setSlab(bytes: Uint8Array): void;
   setPeers(peers: readonly Endpoint[]): void;
-  setSources(sources: readonly Source[] | undefined): void;
+  setSources(sources: readonly Source[] | undefined, unlisted: number | undefined): void;
   setOwn(own: Endpoint): void;
   setLoopback(on: boolean): void;
   setSegmentation(on: boolean): void;
@@ -74,8 +74,8 @@ export class NativeSocket implements UdpSocket {
     this.handle.setPeers(peers);
   }
 
-  setSources(sources: readonly Source[] | undefined): void {
-    this.handle.setSources(sources);
+  setSources(sources: readonly Source[] | undefined, unlisted?: number): void {
+    this.handle.setSources(sources, unlisted);
   }
 
   setOwn(own: Endpoint): void {

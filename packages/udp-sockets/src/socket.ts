@@ -53,8 +53,11 @@ export interface Source {
 export interface UdpSocket {
   /** Sets the endpoints to which the targets of the queue refer by index. */
   setPeers(peers: readonly Endpoint[]): void;
-  /** Drops datagrams from all other addresses; undefined accepts all. The inbox gets the node of each accepted datagram. */
-  setSources(sources: readonly Source[] | undefined): void;
+  /**
+   * Drops datagrams from all other addresses; undefined accepts all. The inbox gets the node of each accepted datagram.
+   * @param unlisted accepts the datagrams from other addresses too, with this number as their node
+   */
+  setSources(sources: readonly Source[] | undefined, unlisted?: number): void;
   /** Drops datagrams from this endpoint, which are this node's own. */
   setOwn(own: Endpoint): void;
   /** Sets whether other sockets of this machine get the packets that this one sends to a group. */

@@ -204,6 +204,11 @@ export interface KnetSettings {
    * the names, so only members without a daemon do.
    */
   readonly comparesClusterNames?: boolean;
+  /**
+   * True: with a key, this node connects to nodes that the nodelist lacks or has at another address, and waits while an older
+   * process has its own id. Only for members without a daemon, whose voters are agreed state.
+   */
+  readonly learnsMembers?: boolean;
   /** In order of the link numbers. */
   readonly links: readonly KnetLinkSettings[];
   readonly cipher: 'none' | 'aes128' | 'aes192' | 'aes256';

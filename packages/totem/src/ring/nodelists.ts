@@ -15,8 +15,8 @@ const UNLISTED_WAIT = 16;
 export type Refusal = readonly [unlisted: NodeId, by: NodeId];
 
 /** Is the node missing in this node's nodelist? Then no token can go there. Without a nodelist every node counts as listed. */
-export function isUnlisted({ votes, nodeId }: TotemSettings, id: NodeId): boolean {
-  return votes?.has(nodeId) === true && !votes.has(id);
+export function isUnlisted({ votes, nodeId, admitsUnlisted }: TotemSettings, id: NodeId): boolean {
+  return !admitsUnlisted && votes?.has(nodeId) === true && !votes.has(id);
 }
 
 /** Which nodes do not list which others, as far as the joins of this membership round tell. */
