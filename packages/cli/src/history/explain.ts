@@ -10,6 +10,8 @@ type Look = (witness: Witness) => Finding | undefined;
 
 /** The reasons of a ring that fell apart because of the token. */
 const TOKEN_LOST = /\btoken was lost\b/;
+/** The reason of a node that has withdrawn, with the cause of the stall and its description. */
+const WITHDRAWAL = /^this node holds the ring up \(([\w-]+)\): (.*)/;
 /** A member sends a token again so often before it gives it up. More often, and tokens get lost before. */
 const LAST_ATTEMPTS = 4;
 /** Fewer joins than these do not tell by themselves whether packets get lost. */
@@ -114,6 +116,21 @@ function causeOfEnd(how: string, why: string): (typeof rank)[number] {
   if (/^(told|asked) to by\b/.test(why)) return 'operator';
   return how === 'asked' ? 'goodbye' : 'failure';
 }
+
+/** A node that withdraws says goodbye, too, although nobody has stopped its daemon. */
+const withdrew: Look = (witness) => {
+  for (const { by, record } of witness.all('asked')) {
+    const [, stall, reason] = WITHDRAWAL.exec(record.why) ?? [];
+    if (reason === undefined) continue;
+    return {
+      cause: stall === 'synchronisation' ? 'failure' : 'mtu',
+      nodes: [by],
+      summary: `${witness.name(by)} withdrew, because it stalled the ring.`,
+      evidence: [{ at: record.at, text: `the ring made no progress: ${reason}` }],
+    };
+  }
+  return undefined;
+};
 
 const saidGoodbye: Look = (witness) => {
   const [found] = witness.all('goodbye');
@@ -398,7 +415,7 @@ const grown: Look = (witness) => {
 
 /** In this order: what a node says about itself counts more than what others conclude from its silence. */
 const looks: readonly Look[] = [
-  ...[otherKey, ended, saidGoodbye, crashed, paused, slowDisk, grown],
+  ...[otherKey, ended, withdrew, saidGoodbye, crashed, paused, slowDisk, grown],
   ...[differs('nodelist'), network, lossy, longPackets, asked],
   ...[differs('transport', 'crypto_cipher', 'crypto_hash', 'token', 'consensus'), late],
 ];

@@ -156,7 +156,16 @@ export function buildNode(
     (milliseconds) => history.stalled(milliseconds),
   );
   const settings = () => events.configuration().totem;
-  const progress = new ProgressWatch({ totem, synchronisation, state, database, timers, log, settings });
+  const progress = new ProgressWatch({
+    totem,
+    synchronisation,
+    state,
+    history,
+    database,
+    timers,
+    log,
+    settings,
+  });
   followers.push(progress);
   const brokenConnections = new BrokenConnections(database, totem, state);
   const nodeOf = (id: NodeId) => events.configuration().nodes.find(({ nodeId }) => nodeId === id);
