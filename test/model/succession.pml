@@ -65,6 +65,15 @@ inline choose(set) {
   if :: IN(4, set) -> pick = pick | 16 :: skip fi
 }
 
+/* The members that get a message, finish loading, or save. */
+inline some(set) {
+#ifdef IN_STEP
+  if :: pick = set :: pick = 0 fi
+#else
+  choose(set)
+#endif
+}
+
 /* Succession.isMajority */
 inline count(set) {
   votes = set;
@@ -218,8 +227,8 @@ end:
        :: pick == 0
        :: else ->
           d_step { synchronise() }
-          choose(ring & ~loaded); loaded = loaded | pick;
-          choose(ring);
+          some(ring & ~loaded); loaded = loaded | pick;
+          some(ring);
           d_step {
             current = (dataCurrent -> current | (pick & loaded) : current);
             follow()
@@ -229,7 +238,7 @@ end:
   /* Some members save the standing, and some hear that enough have. */
   :: atomic {
        begun && !confirmed;
-       choose(live);
+       some(live);
        d_step {
          savers = pick;
 #ifndef WRITES_BEFORE_SAVED
@@ -241,12 +250,12 @@ end:
        }
        if
        :: confirmed ->
-          choose(live);
+          some(live);
           d_step { if :: !writable -> voting = ring & ~bequeathed :: else fi; writable = 1; follow() }
        :: else
        fi
      }
-  :: atomic { writable; choose(live & FOLDERS); d_step { save(pick); pick = 0 } }
+  :: atomic { writable; some(live & FOLDERS); d_step { save(pick); pick = 0 } }
   /* A write is acknowledged. It builds on all earlier ones, unless no listed node has them any more. */
   :: d_step {
        writable && live == ring;
@@ -256,7 +265,7 @@ end:
   :: atomic {
        confirmed && last < STEPS && st[now].next == 0 && st[now].voters != NEW &&
          !SUPPORTED(OLD, ~updated) && SUPPORTED(NEW, updated);
-       choose(live);
+       some(live);
 #ifdef NO_JOINT_MAJORITY
        d_step { step(); st[now].voters = NEW; follow() }
 #else
@@ -265,7 +274,7 @@ end:
      }
   :: atomic {
        confirmed && last < STEPS && st[now].next != 0;
-       choose(live);
+       some(live);
        d_step { step(); st[now].voters = NEW; st[now].next = 0; follow() }
      }
   /* A node without a folder bequeaths its vote to any other. */
@@ -284,7 +293,7 @@ end:
             remembers = remembers & ~BIT(from)
 #endif
           }
-          choose(live);
+          some(live);
           d_step { follow() }
        :: else -> pick = 0
        fi
