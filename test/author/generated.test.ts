@@ -29,7 +29,7 @@ describe('A generated project', function () {
 
   it('builds, lints and passes its tests without changes: an engine', () => {
     workshop.run(engine, 'eslint', '.');
-    assert.deepEqual(tested(engine), { passes: 14, failures: 0, pending: 0 });
+    assert.deepEqual(tested(engine), { passes: 19, failures: 0, pending: 0 });
   });
 
   it('builds, lints and passes its tests without changes: a transport', () => {

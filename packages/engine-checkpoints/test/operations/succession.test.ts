@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '@coterie/sdk';
-import { serves } from '../program.js';
+import { plugin, serves } from '../program.js';
 import { Deployment } from './deployment.js';
 
 const config = { totem: { token: 400 } };
@@ -185,6 +185,32 @@ describe('founding a state', function () {
     for (const id of d.c.ids) d.c.crash(id);
     d.c.start(1, 2);
     await d.intact(15_000);
+  });
+});
+
+describe('members that are no voters', function () {
+  this.timeout(60_000);
+
+  it('are waited for if only they have the state', async () => {
+    const d = await Deployment.started({ nodes: 2, config, nodelist: { 2: { quorum_votes: 0 } } });
+    d.c.partition([1], [2]);
+    d.c.restart(1);
+    await d.c.run(30_000);
+    assert.equal(d.key(1, 'state.waiting'), 'checkpoints waits for node 2, which may have a later state');
+    d.c.heal();
+    await d.intact();
+  });
+});
+
+describe('members without the engine', function () {
+  this.timeout(60_000);
+
+  it('let the only node that has it go on', async () => {
+    const d = await Deployment.started({ nodes: 3, config, plugins: (id) => (id === 1 ? [plugin] : []) });
+    d.c.crash(3);
+    await d.ready([1]);
+    assert.ok(await d.write(1));
+    assert.deepEqual(d.missing(1), []);
   });
 });
 

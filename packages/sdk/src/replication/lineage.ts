@@ -157,7 +157,7 @@ export class Lineage implements Custodian {
   /** A message is about to change the state. */
   delivered(): void {
     if (this.standing?.minority === 1) this.changedInMinority = true;
-    if (has({ flags: this.flags }, Flag.used) || this.succession?.writable !== true) return;
+    if (this.is(Flag.used) || this.succession?.writable !== true) return;
     this.flags |= Flag.used;
     this.save();
   }

@@ -238,8 +238,9 @@ export class Succession {
 
   private newIdentity(): Stamp {
     if (this.mixed) return INHERITED;
-    // The latest clock: one that is behind must not make a new state older than those that exist.
-    const founded = Math.max(INHERITED.founded + 1, ...this.all.map(({ wall }) => wall));
+    // The median: one wrong clock must not decide which of two states is older.
+    const clocks = this.all.map(({ wall }) => wall).sort((a, b) => a - b);
+    const founded = Math.max(INHERITED.founded + 1, clocks[clocks.length >> 1]!);
     return { ...INHERITED, founded, nonce: this.all[0]!.life };
   }
 
