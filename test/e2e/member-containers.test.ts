@@ -109,6 +109,32 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     await write(cut, 'b', 'a b');
   });
 
+  it('change their size from 3 to 5 and back by rollouts', async () => {
+    const hosts = [1, 2, 3, 4, 5];
+    site.publish({ 'shop.test': hosts });
+    const all = await Promise.all(hosts.map((host) => discovering(host)));
+    const rollOut = async (size: number): Promise<void> => {
+      for (const host of hosts) {
+        all[host - 1]!.child.kill('SIGTERM');
+        await all[host - 1]!.ended();
+        all[host - 1] = await discovering(host, size);
+        await site.app.until(() => all.every((replica) => readyAs(replica) > 0), `all ready after ${host}`);
+      }
+    };
+    await settled(all, [1, 2, 3, 1001, 1002]);
+    await write(all[0]!, 'a', 'a');
+    await rollOut(5);
+    await settled(all, [1, 2, 3, 4, 5]);
+    await write(all[0]!, 'b', 'a b');
+    await rollOut(3);
+    // Two of the three voters are enough again.
+    const [first, second, ...others] = all.toSorted((a, b) => readyAs(a) - readyAs(b));
+    for (const other of others) other.child.kill('SIGKILL');
+    await Promise.all(others.map((other) => other.ended()));
+    await write(first!, 'c', 'a b c');
+    await settled([first!, second!], [1, 2]);
+  });
+
   it('found no cluster while a replica behind the name does not answer, and say so', async () => {
     const first = await discovering(1, 1);
     await first.says(/waits for an address of this host behind the name shop\.test, which has none/);
