@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { freePorts } from './loopback.js';
 import { LEAD, MemberProject, RINGS, joining, onPorts, type MemberProgram } from './member-program.js';
 
@@ -87,12 +89,21 @@ describe('Programs with members on one host', function () {
       code(node).replace('"settings":{', '"settings":{"quorum":{"founding_timeout":0},');
     const [second, third] = [app.start(patient(2) + stays), app.start(patient(3))];
     await second.says(/waits/);
-    await third.says(/joined/);
+    await Promise.all([second.says(/joined/), third.says(/joined/)]);
     assert.doesNotMatch(second.said, /^ready/m);
     second.child.kill('SIGUSR2');
     await second.says(/^ready/m);
     // The listener does not keep a program running.
     assert.equal(await third.ended(), 0, third.said);
+  });
+
+  it('run without a run folder if none can be made, and refuse one that they were given', async () => {
+    writeFileSync(join(app.folder, 'run-members'), '');
+    const options = { members: onPorts(await freePorts(1)), node: 1 };
+    const refused = app.start(joining({ ...options, runDir: 'run-members' }));
+    assert.equal(await refused.ended(), 1);
+    assert.match(refused.said, /runDir cannot be used[^]*COTERIE_E_MEMBER_OPTIONS/);
+    await app.start(joining(options) + LEAD).says(/^leads$/m);
   });
 
   it('answer coterie status and why, and have metrics', async () => {

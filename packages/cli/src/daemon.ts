@@ -59,13 +59,18 @@ function isOwn(runDir: string): boolean {
   return owner === 0 || owner === process.getuid?.();
 }
 
+function startOf(runDir: string): number {
+  return statSync(join(runDir, 'coteried.pid')).mtimeMs;
+}
+
+/** The newest first: a container that was killed leaves a pid that its next process may have. */
 function runningMembers(): readonly string[] {
   const folder = membersRunDir();
   try {
     return readdirSync(folder)
       .map((name) => join(folder, name))
       .filter(isRunning)
-      .sort();
+      .sort((a, b) => startOf(b) - startOf(a));
   } catch {
     return [];
   }

@@ -40,16 +40,14 @@ export function ownNodes(
   const idOf = (number: number): string => `${0 in members ? Number(number) + 1 : number}`;
   if (node !== undefined) return [idOf(node)];
   const [first = ''] = host.name.split('.');
-  const here = nodes.filter(
-    ({ ring0_addr: address = '' }) =>
-      address === host.name ||
-      address.split('.')[0] === first ||
-      address === 'localhost' ||
-      host.addresses.includes(address),
-  );
-  if (here.length > 1 && here.some((each) => 'ring0_port' in each))
-    return here.map(({ nodeid }) => `${nodeid}`);
-  if (here.length > 0) return [];
+  const isHere = ({ ring0_addr: address = '' }: ListedNode): boolean =>
+    [host.name, 'localhost', ...host.addresses].includes(address) || address.split('.')[0] === first;
+  const here = nodes.filter(isHere);
   const ordinal = Number(/-(\d+)$/.exec(first)?.[1]);
-  return ordinal in members ? [idOf(ordinal)] : [];
+  // Every host has the loopback addresses, so they say less than its number. But a laptop's name may end in one by chance.
+  const isLaptop = here.length > 1 && typeof members[ordinal] === 'string';
+  const isUnsure = here.every(({ ring0_addr: address = '' }) => /^(localhost$|127\.|::1$)/.test(address));
+  if (ordinal in members && isUnsure && !isLaptop) return [idOf(ordinal)];
+  const haveOwnPorts = here.length > 1 && here.some((each) => 'ring0_port' in each);
+  return haveOwnPorts ? here.map(({ nodeid }) => `${nodeid}`) : [];
 }

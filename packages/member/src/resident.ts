@@ -12,8 +12,8 @@ import type { Discover } from './options.js';
 import { Patience } from './patience.js';
 import { PortStream } from './port-stream.js';
 import { relay } from './relay.js';
-import { folderOf, runFolderOf } from './run-folder.js';
-import { occupy, removeIfEmpty, type Guest, type Owner } from './tenancy.js';
+import { folderOf, occupyRunFolder, type Occupied } from './run-folder.js';
+import { removeIfEmpty, type Guest } from './tenancy.js';
 import { SERVICE } from './wire.js';
 
 /** Milliseconds between attempts to reach a node that is starting. */
@@ -27,11 +27,8 @@ export interface ResidentEvents {
 }
 
 /** One of the members that this program may be. */
-interface Choice {
+interface Choice extends Occupied {
   readonly node: string | undefined;
-  readonly folder: string | undefined;
-  /** Undefined: without a run folder, no other process can share the node. */
-  readonly tenant: Owner | Guest | undefined;
 }
 
 /**
@@ -107,11 +104,9 @@ export class Resident {
   /** The first member that no other process runs, or else the first one. */
   private async choose(candidates: readonly (string | undefined)[]): Promise<Choice> {
     for (const node of candidates) {
-      const folder = runFolderOf(this.options, node, this.log);
+      const { folder, tenant } = await occupyRunFolder(this.options, node, this.log);
       // Nothing tells which of several is free, so the executive asks for the option `node`.
-      if (folder === undefined)
-        return { node: candidates.length === 1 ? node : undefined, folder, tenant: undefined };
-      const tenant = await occupy(folder);
+      if (tenant === undefined) return { node: candidates.length === 1 ? node : undefined, folder, tenant };
       if (tenant.role === 'owner' || candidates.length === 1) return { node, folder, tenant };
       tenant.release();
     }

@@ -7,36 +7,41 @@ import { makeFolderSync } from '@coterie/sdk/internal';
 import type { MemberConfiguration } from './configuration.js';
 import type { Log } from './log.js';
 import { refused } from './refused.js';
+import { occupy, type Guest, type Owner } from './tenancy.js';
 
 /** The longest path of a run folder that leaves room for the names of its sockets, also on macOS. */
 const LONGEST = 85;
 
+/** Both are undefined without a run folder: then no other process can share the node. */
+export interface Occupied {
+  readonly folder?: string | undefined;
+  readonly tenant?: Owner | Guest | undefined;
+}
+
 /**
- * Makes the run folder of a member. All processes that would bind the same UDP port as this member get the same one.
- * Undefined: there is none.
+ * Moves into the run folder of a member. All processes that would bind the same UDP port as this member get the same one.
  * @throws CoterieError COTERIE_E_MEMBER_OPTIONS if the folder that the options name cannot be used
  */
-export function runFolderOf(
+export async function occupyRunFolder(
   options: MemberConfiguration,
   node: string | undefined,
   log: Log,
-): string | undefined {
+): Promise<Occupied> {
   const { runDir } = options;
-  if (runDir === false) return undefined;
+  if (runDir === false) return {};
   try {
     const folder =
       runDir === undefined
         ? join(privateFolder(membersRunDir()), nameOf(options, node))
         : resolve(folderOf(options, runDir, node));
     if (Buffer.byteLength(folder) > LONGEST) throw new Error(`${folder} is over ${LONGEST} bytes long`);
-    makeFolderSync(folder, 0o700);
-    return folder;
+    return { folder, tenant: await occupy(folder) };
   } catch (error) {
     const { message } = error as Error;
     if (runDir !== undefined) throw refused(`runDir cannot be used: ${message}`);
     // Many containers have no folder that can be written to.
     log('info', `other processes cannot reach this member, unless "runDir" names a folder: ${message}`);
-    return undefined;
+    return {};
   }
 }
 

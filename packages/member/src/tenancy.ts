@@ -3,10 +3,11 @@ import { once } from 'node:events';
 import { linkSync, readdirSync, rmSync, rmdirSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { makeFolderSync } from '@coterie/sdk/internal';
 
 /** An unusable folder fails with the same errors as a lost race, but every time. */
-const ATTEMPTS = 1000;
+const ATTEMPTS = 100;
 
 /** This process runs the node of a run folder. */
 export interface Owner {
@@ -39,8 +40,11 @@ export async function occupy(folder: string): Promise<Owner | Guest> {
       if (tenant !== undefined) return tenant;
     } catch (error) {
       // Another process was faster, or has just removed what this one saw.
-      if (attempt >= ATTEMPTS || !['EEXIST', 'ENOENT', 'ECONNRESET'].includes(codeOf(error))) throw error;
+      if (attempt >= ATTEMPTS || !['EEXIST', 'ENOENT', 'ECONNRESET', 'EAGAIN'].includes(codeOf(error)))
+        throw error;
     }
+    // Two that have given way to each other must not meet again.
+    await setTimeout(Math.random() * 10);
   }
 }
 

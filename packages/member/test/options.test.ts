@@ -35,6 +35,11 @@ describe('the options of join', () => {
     assert.deepEqual(on('shop-1', { members: { 1: 'a', 2: 'b' } }).candidates, ['1']);
   });
 
+  it('let the number in the name of the host choose among loopback addresses, but not among host:port', () => {
+    assert.deepEqual(on('shop-2', { members: { 1: '127.0.0.1', 2: '127.0.0.2' } }).candidates, ['2']);
+    assert.deepEqual(on('laptop-1', { members: ['localhost:1', 'localhost:2'] }).candidates, ['1', '2']);
+  });
+
   it('are refused if they cannot work', () => {
     assert.throws(() => on('x', { members: {} }), /has to list the members/);
     assert.throws(() => on('x', { members: { 1: undefined as never } }), /member 1 has no address/);
