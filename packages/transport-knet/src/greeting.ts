@@ -1,4 +1,4 @@
-/** The packet with which members without a daemon tell each other their addresses (docs/protocol.md). It is always sealed. */
+/** The packet with which members without a daemon tell each other their addresses (README.md). It is always sealed. */
 import { isIP } from 'node:net';
 import type { NodeId } from '@coterie/sdk';
 import { GREETING_HEADER, PacketKind, senderOf, VERSION } from './packet.js';
