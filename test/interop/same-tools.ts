@@ -20,9 +20,9 @@ const missing = startsWith(
 const additional = startsWith(
   'runtime\\.config\\.totem\\.accelerated_window ',
   'runtime\\.(plugins|links|ring)\\.',
-  'runtime\\.services\\.(checkpoints|cluster-map|confdb|history|locks|reload|sam)\\.',
-  'internal_configuration\\.service\\.(65|70|71|72|74|80|81)\\.',
-  'stats\\.(cfg|checkpoints|cluster-map|cmap|confdb|cpg|history|iba|locks|members|metrics|qb|quorum|reload|sam|udp|votequorum|service|transport)\\.',
+  'runtime\\.services\\.(checkpoints|cluster-map|confdb|history|locks|reload|sam|store)\\.',
+  'internal_configuration\\.service\\.(65|70|71|72|74|80|81|82)\\.',
+  'stats\\.(cfg|checkpoints|cluster-map|cmap|confdb|cpg|history|iba|locks|members|metrics|qb|quorum|reload|sam|store|udp|votequorum|service|transport)\\.',
   'stats\\.srp\\.rx_dropped\\.',
   'stats\\.knet\\.(failures|restarts|slow_handlers)',
 );

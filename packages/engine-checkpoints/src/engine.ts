@@ -34,6 +34,7 @@ import { StateEntry, text } from './state-entry.js';
 import { TABLE_SIZE, type Table, type TableHead } from './table.js';
 import { Tables } from './tables.js';
 import { Uploads } from './uploads.js';
+import { WriteReplies, type Responder } from './write-replies.js';
 import * as wire from './wire.js';
 import {
   CheckpointsRequest,
@@ -57,6 +58,7 @@ interface Program {
   /** The tables that it has open, and how often. */
   readonly open: Map<number, number>;
   readonly lists: Lists;
+  readonly writes: WriteReplies;
 }
 
 type Accepted = Readonly<{ session: Session; accepted: RingId }>;
@@ -234,28 +236,32 @@ export class CheckpointsEngine implements Engine {
   @Request(CheckpointsRequest.write, wire.Write, { flowControl: true })
   write(request: Infer<typeof wire.Write>, client: Client): void {
     const { key, data, expires, offset, flags } = request;
-    const refuse = (error: CsError) => client.respond(CheckpointsRequest.write, error);
-    const table = this.openTable(client, CheckpointsRequest.write, request.table);
+    const { writes } = programOf(client);
+    const reply = writes.add();
+    const refuse = (error: CsError) => reply.respond(CheckpointsRequest.write, error);
+    const table = this.openTable(client, CheckpointsRequest.write, request.table, reply);
     if (table === undefined) return;
     if (data.length > MAX_PIECE) return refuse(CsError.TOO_BIG);
     const size = offset + data.length;
     const discards = (flags & WriteFlag.more) !== 0 && size === 0 && key.length <= MAX_KEY;
     const refusal = discards ? undefined : this.refusal(client, table, key, size);
     if (refusal !== undefined) return refuse(refusal);
-    const message = this.accept(client, CheckpointsRequest.write, table.record.durable);
+    const message = this.accept(client, CheckpointsRequest.write, table.record.durable, reply);
     if (message === undefined) return;
     const times = { until: this.until(expires), updated: Math.max(0, this.clock.wall()) };
     const change = { ...request, ...message, ...times };
-    this.send(client, CheckpointsRequest.write, RingMessage.write, ring.WriteMessage, change);
+    if (this.cluster.multicast(RingMessage.write, ring.WriteMessage, change)) writes.sent();
+    else refuse(CsError.TRY_AGAIN);
   }
 
   @Delivery(RingMessage.write, ring.WriteMessage)
   written(message: Infer<typeof ring.WriteMessage>): void {
     const { session, flags } = message;
     const client = this.sessions.client(session);
+    const reply = client && programOf(client).writes.nextDelivered();
     const respond = (result: { version: number } | CsError) => {
-      if (typeof result === 'number') client?.respond(CheckpointsRequest.write, result);
-      else client?.respond(CheckpointsRequest.write, CsError.OK, wire.Version, result);
+      if (typeof result === 'number') reply?.respond(CheckpointsRequest.write, result);
+      else reply?.respond(CheckpointsRequest.write, CsError.OK, wire.Version, result);
     };
     if (!this.isAccepted(message)) return respond(CsError.TRY_AGAIN);
     if ((flags & WriteFlag.more) !== 0) {
@@ -266,11 +272,11 @@ export class CheckpointsEngine implements Engine {
     const data = part ? message.data : this.uploads.complete(message);
     if (data === undefined) return respond(CsError.TRY_AGAIN);
     const result = this.tables.write(message, data);
-    if (client === undefined) return;
+    if (reply === undefined) return;
     const durable = this.isDurable(message.table);
-    if (typeof result === 'number') this.answer(session, CheckpointsRequest.write, result, durable, flags);
+    if (typeof result === 'number') this.answerTo(reply, CheckpointsRequest.write, result, durable, flags);
     else if ((flags & WriteFlag.soon) !== 0) respond(result);
-    else this.whenStable(client, CheckpointsRequest.write, durable, () => respond(result));
+    else this.whenStable(reply, CheckpointsRequest.write, durable, () => respond(result));
   }
 
   @Request(CheckpointsRequest.room, wire.Room, { readOnly: true })
@@ -419,11 +425,16 @@ export class CheckpointsEngine implements Engine {
   }
 
   /** Only a quorate member takes a request that changes something. Undefined: it has refused this one. */
-  private accept(client: Client, request: number, durable = false): Accepted | undefined {
+  private accept(
+    client: Client,
+    request: number,
+    durable = false,
+    reply: Responder = client,
+  ): Accepted | undefined {
     const { quorate, view } = this.cluster;
     const refusal = !quorate ? CsError.TRY_AGAIN : durable ? this.durabilityRefusal(false) : undefined;
     if (refusal === undefined) return { session: this.sessions.of(client), accepted: view.ring };
-    client.respond(request, refusal);
+    reply.respond(request, refusal);
     return undefined;
   }
 
@@ -447,15 +458,29 @@ export class CheckpointsEngine implements Engine {
   }
 
   /** The table, if the program has it open. Otherwise the request is refused. */
-  private openTable(client: Client, request: number, id: number): Table | undefined {
+  private openTable(
+    client: Client,
+    request: number,
+    id: number,
+    reply: Responder = client,
+  ): Table | undefined {
     const table = programOf(client).open.has(id) ? this.tables.get(id) : undefined;
-    if (table === undefined) client.respond(request, CsError.BAD_HANDLE);
+    if (table === undefined) reply.respond(request, CsError.BAD_HANDLE);
     return table;
   }
 
   private answer(session: Session, request: number, result: CsError, durable: boolean, flags = 0): void {
     const client = this.sessions.client(session);
-    if (client === undefined) return;
+    if (client !== undefined) this.answerTo(client, request, result, durable, flags);
+  }
+
+  private answerTo(
+    client: Responder,
+    request: number,
+    result: CsError,
+    durable: boolean,
+    flags: number,
+  ): void {
     const respond = () => client.respond(request, result);
     if (result === CsError.TRY_AGAIN || (flags & WriteFlag.soon) !== 0) respond();
     // A refusal, such as a conflict, reveals earlier changes. It is true only if these cannot be lost any more.
@@ -471,7 +496,7 @@ export class CheckpointsEngine implements Engine {
 
   /** Calls `respond` when the change cannot be lost any more. Answers with `unstable` if that stays uncertain. */
   private whenStable(
-    client: Client,
+    client: Responder,
     request: number,
     durable: boolean,
     respond: () => void,
@@ -483,5 +508,9 @@ export class CheckpointsEngine implements Engine {
 }
 
 function programOf(client: Client): Program {
-  return (client.state ??= { open: new Map(), lists: new Lists(client) }) as Program;
+  return (client.state ??= {
+    open: new Map(),
+    lists: new Lists(client),
+    writes: new WriteReplies(client),
+  }) as Program;
 }

@@ -19,7 +19,7 @@ export const CheckpointsRequest = {
   keep: 3,
   /** {@link Table}, {@link Status} */
   status: 4,
-  /** {@link Write}, {@link Version}: creates, replaces or changes an entry. */
+  /** {@link Write}, {@link Version}: creates, replaces or changes an entry. A daemon that knows `follow` answers pipelined writes in their order. */
   write: 5,
   /** {@link Read}, {@link Entry}: reads from this node's copy. NOT_EXIST: there is no such key. */
   read: 6,

@@ -136,8 +136,10 @@ describe('the client of tables', function () {
         bridge.before = () => undefined;
         bridge.cut();
       };
-      const [sent, ...queued] = ['sent', 'first', 'second'].map((value) => table.set('k', value));
-      const error = await fails(sent!);
+      const sent = table.set('k', 'sent');
+      // Writes behind a read are not pipelined with those before it.
+      const queued = [table.get('k'), table.set('k', 'first'), table.set('k', 'second')];
+      const error = await fails(sent);
       assert.deepEqual(
         [Reflect.get(error, 'code'), mayHaveTakenEffect(error)],
         ['COTERIE_E_CLIENT_LOST', true],

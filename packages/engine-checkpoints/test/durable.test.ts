@@ -97,6 +97,29 @@ describe('durable tables', function () {
     assert.equal(c.node(1).view, view);
   });
 
+  it('have the pipelined writes of a program answered in their order', async () => {
+    const c = await started({ nodes: 3 });
+    const { program, table } = await writer(c, 1);
+    const memory = await program.open('memory');
+    for (const node of c.ids) c.disk(node).latency = 100;
+    const writes = [
+      writeOf(table, 'a', 'v'),
+      writeOf(0, 'a', 'v'),
+      writeOf(table, 'a', 'v', { ifVersion: 0 }),
+      writeOf(memory, 'a', 'v'),
+      writeOf(memory, 'k'.repeat(2000), 'v'),
+    ];
+    const answers = writes.map((write) =>
+      program.ask(CheckpointsRequest.write, wire.Write, write, wire.Version),
+    );
+    assert.ok(await c.runUntil(() => answers.every(({ done }) => done)));
+    const { OK, BAD_HANDLE, EXIST, NAME_TOO_LONG } = CsError;
+    assert.deepEqual(
+      answers.map(({ error }) => error),
+      [OK, BAD_HANDLE, EXIST, OK, NAME_TOO_LONG],
+    );
+  });
+
   it('answer TIMEOUT if the disks hang', async () => {
     const c = await started({ nodes: 3 });
     const { set } = await writer(c, 1);

@@ -120,6 +120,18 @@ describe('client connection', () => {
       );
     });
 
+    it('sends pipelined calls together, and lets no other call overtake or join them', async () => {
+      const { call } = bound(await open());
+      const calls = [true, true, false, true].map((pipelined, n) => call(0, N, { n }, N, { pipelined }));
+      for (const [n, sent] of [2, 2, 3, 4].entries()) {
+        await until(() => daemon.requests.length >= sent);
+        await new Promise((resolve) => setImmediate(resolve));
+        assert.equal(daemon.requests.length, sent);
+        daemon.socket.write(response(n));
+      }
+      assert.deepEqual(await Promise.all(calls), [{ n: 0 }, { n: 1 }, { n: 2 }, { n: 3 }]);
+    });
+
     it('sends the value as it was at the call, and the tail behind it', async () => {
       const { call } = bound(await open());
       daemon.onRequest = () => daemon.socket.write(response(0));

@@ -9,6 +9,8 @@ const RESTART = 10_000;
 export interface Session {
   /** Another part of the cluster may have changed the tables. */
   stale: boolean;
+  /** The daemon answers pipelined writes in their order. */
+  pipelines: boolean;
   /** The last long write: the service takes the pieces of one value at a time. */
   upload: Promise<unknown> | undefined;
 }
@@ -18,9 +20,10 @@ export const CHECKPOINTS: ChannelOptions<Session> = {
   requests: CheckpointsRequest,
   grace: RESTART,
   async prepare(connection: Connection): Promise<Session> {
-    const session: Session = { stale: false, upload: undefined };
+    const session: Session = { stale: false, pipelines: false, upload: undefined };
     connection.on(STALENESS_EVENT, Staleness, ({ stale }) => void (session.stale = stale !== 0));
-    await ifKnown(connection.call(CheckpointsRequest.follow, empty, undefined, empty));
+    const following = connection.call(CheckpointsRequest.follow, empty, undefined, empty);
+    await ifKnown(following.then(() => void (session.pipelines = true)));
     return session;
   },
 };

@@ -8,10 +8,15 @@ import { ifKnown } from './session.js';
 /** A write, with the whole value. */
 export type Write = Omit<Infer<typeof wire.Write>, 'table' | 'offset'>;
 
+/** Bytes of the longest value that is pipelined. The daemon's memory limit does not count what is on its way. */
+const PIPELINED = 16 * 1024;
+
 /** Writes an entry, piece by piece if it is long. Returns its version. */
 export function write(table: OpenTable, request: Write, call: CallOptions): Promise<number> {
-  if (request.data.length <= MAX_PIECE) return send(table, request, 0, call);
   const { session } = table;
+  // Concurrent writes of a program then share a rotation of the token, and an fsync.
+  const pipelined = session.pipelines && request.data.length <= PIPELINED;
+  if (request.data.length <= MAX_PIECE) return send(table, request, 0, { ...call, pipelined });
   const next = (): Promise<number> => upload(table, request, call);
   const own = session.upload?.then(next, next) ?? next();
   session.upload = own;

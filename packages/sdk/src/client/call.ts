@@ -22,6 +22,7 @@ export class Call<T> {
     public frame: Uint8Array | undefined,
     private readonly answer: Codec<T>,
     private readonly names: RequestNames | undefined,
+    readonly pipelined: boolean,
   ) {
     this.ended = new Promise((resolve) => (this.resolve = resolve));
   }

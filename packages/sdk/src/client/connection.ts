@@ -16,12 +16,18 @@ import type { StreamSocket } from './stream-socket.js';
 /** Milliseconds that {@link Connection.close} gives the daemon to read what was sent. */
 const CLOSE_MS = 1000;
 const EVENT_LIMIT = 8192;
+const MOST_PIPELINED = 128;
 
 export interface CallOptions {
   /** Bytes after the value. */
   readonly tail?: Uint8Array;
   /** Ends the waiting. If the request was sent already, the daemon still handles it, and its answer is ignored. */
   readonly signal?: AbortSignal;
+  /**
+   * True: the request does not wait for the answers to other pipelined requests right before it, up to 128. Only for requests that
+   * the engine answers in their order.
+   */
+  readonly pipelined?: boolean;
 }
 
 export interface EventOptions {
@@ -49,8 +55,9 @@ export class Connection implements AsyncDisposable {
   readonly closed: Promise<CoterieError | undefined>;
 
   private readonly outbox: Outbox;
-  /** The first request may be sent already. The others wait for its answer. */
+  /** Requests that wait for their turn, and those that wait for their answers: one, or several that are pipelined. */
   private readonly calls = new Fifo<Call<unknown>>();
+  private readonly sent = new Fifo<Call<unknown>>();
   private readonly listeners = new Map<number, readonly Listener[]>();
   /** For each queue of {@link events}: the function that removes its handlers. */
   private readonly queues = new Map<Pick<EventQueue<unknown>, 'end'>, () => void>();
@@ -92,7 +99,8 @@ export class Connection implements AsyncDisposable {
   }
 
   /**
-   * Sends a request and waits for its answer. Requests are sent in order, each after the answer to the one before.
+   * Sends a request and waits for its answer. Requests are sent in order, each after the answer to the one before, unless
+   * both are `pipelined`.
    *
    * @throws ServiceError COTERIE_E_CLIENT_REQUEST if the service refuses; `csError` has its answer.
    * @throws TypeError for a value that `codec` cannot represent.
@@ -104,12 +112,12 @@ export class Connection implements AsyncDisposable {
     codec: Codec<Q>,
     value: Q,
     answer: Codec<A>,
-    { tail, signal }: CallOptions = {},
+    { tail, signal, pipelined = false }: CallOptions = {},
   ): Promise<A> {
     signal?.throwIfAborted();
-    const call = new Call(id, this.frameOf(id, codec, value, tail), answer, this.names);
+    const call = new Call(id, this.frameOf(id, codec, value, tail), answer, this.names, pipelined);
     this.calls.push(call as Call<unknown>);
-    this.sendCall();
+    this.sendCalls();
     // The call keeps its place: if it was sent, its answer will still arrive.
     const abort = () => call.fail(() => signal?.reason as Error);
     signal?.addEventListener('abort', abort, { once: true });
@@ -268,21 +276,24 @@ export class Connection implements AsyncDisposable {
   }
 
   private takeResponse(view: DataView, offset: number, length: number): void {
-    const call = this.calls.first;
+    const call = this.sent.shift();
     if (call === undefined) return this.abandon('an answer to no request');
     call.settle(view, offset, length);
-    this.calls.shift();
-    this.sendCall();
+    this.sendCalls();
   }
 
-  /** Sends the first call, unless it was sent already. Calls that were aborted before their turn are dropped. */
-  private sendCall(): void {
-    const { calls } = this;
-    while (calls.first?.over && calls.first.frame !== undefined) calls.shift();
-    const call = calls.first;
-    if (call?.frame !== undefined) {
-      this.outbox.appendFrame(call.frame);
+  /** Sends the calls whose turn has come. Calls that were aborted before their turn are dropped. */
+  private sendCalls(): void {
+    const { calls, sent } = this;
+    for (let call = calls.first; call !== undefined; call = calls.first) {
+      const joins = call.pipelined && sent.first?.pipelined === true && sent.length < MOST_PIPELINED;
+      if (sent.length > 0 && !joins && !call.over) break;
+      calls.shift();
+      if (call.over) continue;
+      sent.push(call);
+      const frame = call.frame!;
       call.frame = undefined;
+      this.outbox.appendFrame(frame);
     }
     this.adjustFlow();
   }
@@ -294,7 +305,7 @@ export class Connection implements AsyncDisposable {
    */
   private adjustFlow(): void {
     if (!this.reading || this.over !== undefined) return;
-    if (this.fullQueues.size > 0 && this.calls.length === 0 && !this.outbox.stuck) this.socket.pause();
+    if (this.fullQueues.size > 0 && this.sent.length === 0 && !this.outbox.stuck) this.socket.pause();
     else this.socket.resume();
   }
 
@@ -313,7 +324,7 @@ export class Connection implements AsyncDisposable {
 
   private finish(reason: CoterieError): void {
     this.over = reason;
-    for (const call of this.calls.drain())
+    for (const call of [...this.sent.drain(), ...this.calls.drain()])
       call.fail(() => withEffect(copyError(reason, call.name), call.frame === undefined));
     for (const [queue, unregister] of this.queues) {
       unregister();
