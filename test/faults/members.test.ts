@@ -82,14 +82,20 @@ describeScenarios('Programs as members', [
       }),
   },
   {
-    title: 'name the setting that they need beside a corosync with a long token timeout',
+    title: 'measure the long token timeout of corosync, and name the setting for it',
     corosync: 'cannot',
     corosyncOn: [1],
     totem: ['token: 30000'],
     run: (site) =>
       withMembers(site, async (start) => {
         site.node(1).start();
-        await start(2).says(/COTERIE_W_MEMBER_TOKEN.*node 1 /);
+        const member = start(2);
+        await member.says(/COTERIE_W_MEMBER_TOKEN.*node 1 /);
+        // corosync has 30,650 ms.
+        await member.says(/^token 3[01]\d{3}$/m);
+        const before = rings(member);
+        await delay(7000);
+        assert.equal(rings(member), before);
       }),
   },
 ]);

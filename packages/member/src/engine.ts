@@ -1,9 +1,11 @@
 import {
+  Clock,
   Cluster,
   CsError,
   HttpListener,
   Logger,
   Nodelist,
+  Observations,
   Request,
   Timers,
   type Client,
@@ -34,8 +36,10 @@ export class MemberEngine {
     @inject(Nodelist) nodelist: Nodelist,
     @inject(Timers) timers: Timers,
     @inject(Logger) log: Logger,
+    @inject(Observations) observations: Observations,
+    @inject(Clock) clock: Clock,
   ) {
-    this.sync = new TokenTimeout(cluster, database, log);
+    this.sync = new TokenTimeout(cluster, database, log, observations, clock, timers);
     this.monitoring = listener as Monitoring;
     this.quorum = new QuorumWatch(cluster, nodelist, timers, log);
   }

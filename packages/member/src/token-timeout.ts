@@ -2,16 +2,26 @@ import {
   struct,
   u32,
   value,
+  type Clock,
   type Cluster,
   type Database,
   type Logger,
   type NodeId,
+  type Observations,
   type Synchroniser,
+  type Timer,
+  type Timers,
   type ViewChange,
 } from '@coterie/sdk';
+import { HoldMeter } from './hold-meter.js';
 
 /** Milliseconds without a token after which a ring of programs alone looks for lost members. */
 export const SHORT_TOKEN = 400;
+
+/** Milliseconds. A trial of a longer timeout goes no further. */
+const LONGEST_TRIAL = 60_000;
+/** It ends after so many of its timeouts, which is time for two holds of the token. */
+const TRIAL_TIMEOUTS = 4;
 
 /** Its sender is a program that has no timeout of its own. */
 export const HELLO = 0;
@@ -28,12 +38,33 @@ export class TokenTimeout implements Synchroniser {
   /** Members that have a timeout of their own, and have not told it. */
   private untold: readonly NodeId[] = [];
   private warned = false;
+  private readonly meter: HoldMeter;
+  /** The timeout of those members. Undefined: it is not known, or no longer than corosync's default. */
+  private measured: number | undefined;
+  private isMeasured = false;
+  /** A timeout that may be long enough to see them hold the token. */
+  private trial: number | undefined;
+  private readonly trialEnd: Timer;
 
   constructor(
     private readonly cluster: Cluster,
     private readonly database: Database,
     private readonly log: Logger,
+    observations: Observations,
+    clock: Clock,
+    timers: Timers,
   ) {
+    this.trialEnd = timers.timer(() => {
+      this.trial = undefined;
+      this.adjust();
+    });
+    this.meter = new HoldMeter(observations, clock, (token) => {
+      this.isMeasured = true;
+      this.measured =
+        token > 1.05 * (3000 + 650 * Math.max(0, (cluster.nodes?.length ?? 0) - 2)) ? token : undefined;
+      // Not while the ring forwards the token.
+      this.trialEnd.start(0);
+    });
     this.configured = database.get('totem.token') !== undefined;
   }
 
@@ -43,11 +74,15 @@ export class TokenTimeout implements Synchroniser {
 
   viewChanged({ joined, left }: ViewChange): void {
     // An idle ring whose first node holds the token for longer than this one waits forms again and again.
-    if (joined.length + left.length > 0 || this.untold.length === 0 || this.warned) return;
+    if (joined.length + left.length > 0 || !this.followsUntold || this.isMeasured) return;
+    const now = Number(this.database.get('runtime.config.totem.token')?.value);
+    this.trial = Math.min(2 * now, LONGEST_TRIAL);
+    this.trialEnd.start(TRIAL_TIMEOUTS * this.trial);
+    if (this.warned) return;
     this.warned = true;
     this.log.warn(
       `COTERIE_W_MEMBER_TOKEN: the ring has formed again with the same members, and node ${this.untold.join(', ')} does not tell ` +
-        'its token timeout. If its corosync.conf sets totem.token, give join the same: settings: { totem: { token } }.',
+        'its token timeout, so this member measures it. Better give join the totem.token of that node: settings: { totem: { token } }.',
     );
   }
 
@@ -81,7 +116,19 @@ export class TokenTimeout implements Synchroniser {
       .filter((token) => typeof token === 'number');
     // Daemons have the same file, so one that tells speaks for all.
     this.untold = told.length > 0 ? [] : others;
-    this.use(others.length === 0 ? SHORT_TOKEN : told.length > 0 ? Math.max(...told) : undefined);
+    if (this.untold.length === 0) {
+      this.measured = this.trial = undefined;
+      this.isMeasured = false;
+    }
+    if (this.followsUntold && !this.isMeasured) this.meter.start();
+    else this.meter.stop();
+    if (others.length === 0) this.use(SHORT_TOKEN);
+    else this.use(told.length > 0 ? Math.max(...told) : (this.trial ?? this.measured));
+  }
+
+  /** Only the first node of a ring holds the token. */
+  private get followsUntold(): boolean {
+    return this.untold.includes(this.cluster.view.ring.representative);
   }
 
   /** @param token undefined: the default of corosync */
