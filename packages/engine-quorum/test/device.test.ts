@@ -49,7 +49,8 @@ describe('quorum device', () => {
       [1, 1],
       [2, 1],
     ]);
-    const votes = { expected: 3, highestExpected: 3, total: 2, needed: 2, members, device: undefined };
+    const counts = { expected: 3, highestExpected: 3, total: 2, needed: 2, members };
+    const votes = { ...counts, device: undefined, byMajority: false };
     assert.deepEqual(primary.countVotes?.(), votes);
     const device = new Device(lab, lab.node(2));
     device.register();
