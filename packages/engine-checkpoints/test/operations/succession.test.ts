@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '@coterie/sdk';
+import { DevicePoll, NamedDevice, VoteRequest } from '@coterie/engine-quorum/messages';
 import { plugin, serves } from '../program.js';
 import { Deployment } from './deployment.js';
 
 const config = { totem: { token: 400 } };
+const VOTEQUORUM = 5;
 const VOTERS = 'services.checkpoints.voters';
 
 for (const folders of [false, true]) {
@@ -234,6 +236,31 @@ describe('tables with two_node', function () {
     d.c.heal();
     await d.ready();
     assert.equal([1, 2].filter((id) => d.logged(id, /both sides of a partition had quorum/)).length, 1);
+  });
+});
+
+describe('tables with a quorum device', function () {
+  this.timeout(60_000);
+
+  it('go on with the node for which the device votes', async () => {
+    const quorum = { device: [{ model: 'test', votes: 1 }] };
+    const d = await Deployment.started({ nodes: 2, config: { ...config, quorum } });
+    d.c.partition([1], [2]);
+    await d.c.run(3000);
+    assert.equal(await d.write(2), false);
+    const device = d.c.node(2).connect(VOTEQUORUM);
+    device.request(VoteRequest.deviceRegister, NamedDevice, { name: 'test' });
+    await d.c.run(100);
+    device.request(VoteRequest.devicePoll, DevicePoll, {
+      name: 'test',
+      castVote: 1,
+      ring: d.c.node(2).view!.ring,
+    });
+    await d.ready([2]);
+    assert.deepEqual([await d.write(1), await d.write(2)], [false, true]);
+    device.disconnect();
+    d.c.heal();
+    await d.intact(60_000);
   });
 });
 
