@@ -8,6 +8,7 @@ import {
   Observations,
   Request,
   Timers,
+  Votes,
   type Client,
   Database,
   Delivery,
@@ -17,6 +18,7 @@ import {
   type NodeId,
   type ViewChange,
 } from '@coterie/sdk';
+import { ExpectedVotes } from './expected-votes.js';
 import type { Monitoring } from './monitoring.js';
 import { QuorumWatch } from './quorum-watch.js';
 import { HELLO, Hello, TokenTimeout } from './token-timeout.js';
@@ -28,6 +30,7 @@ export class MemberEngine {
   readonly sync: TokenTimeout;
   private readonly monitoring: Monitoring;
   private readonly quorum: QuorumWatch;
+  private readonly expected: ExpectedVotes;
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
@@ -38,10 +41,12 @@ export class MemberEngine {
     @inject(Logger) log: Logger,
     @inject(Observations) observations: Observations,
     @inject(Clock) clock: Clock,
+    @inject(Votes) votes: Votes,
   ) {
     this.sync = new TokenTimeout(cluster, database, log, observations, clock, timers);
     this.monitoring = listener as Monitoring;
     this.quorum = new QuorumWatch(cluster, nodelist, timers, log);
+    this.expected = new ExpectedVotes(cluster, database, votes, timers);
   }
 
   /** The members of the ring if it has quorum and the state, and otherwise none. */
@@ -62,6 +67,10 @@ export class MemberEngine {
       ({ status, body }) => client.respond(ASK, CsError.OK, Answer, { status, body: Buffer.from(body) }),
       () => client.respond(ASK, CsError.FAILED_OPERATION),
     );
+  }
+
+  onSynchronised(): void {
+    this.expected.check();
   }
 
   onView(change: ViewChange): void {

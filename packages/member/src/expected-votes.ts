@@ -1,0 +1,38 @@
+import { value, type Cluster, type Database, type Timer, type Timers, type Votes } from '@coterie/sdk';
+
+const VOTERS = 'runtime.services.checkpoints.voters';
+const EXPECTED = 'quorum.expected_votes';
+
+/**
+ * votequorum expects the most votes that it has seen, until an administrator lowers them. A member has none, so after a scale-down
+ * from five to three it would need all three. This lowers them once the shorter list is the agreed voters, and all of it is here.
+ */
+export class ExpectedVotes {
+  private readonly timer: Timer;
+
+  constructor(
+    private readonly cluster: Cluster,
+    private readonly database: Database,
+    private readonly votes: Votes,
+    timers: Timers,
+  ) {
+    this.timer = timers.timer(() => this.lower());
+    database.onChange([VOTERS], () => this.check());
+  }
+
+  check(): void {
+    this.timer.start(0);
+  }
+
+  private lower(): void {
+    const { cluster, database } = this;
+    const count = this.votes.count();
+    if (cluster.synchronising || count?.byMajority !== true || database.get(EXPECTED) !== undefined) return;
+    const listed = (cluster.nodes ?? []).toSorted((a, b) => a - b);
+    const agreed = database.get(VOTERS)?.value === listed.join(' ');
+    if (!agreed || count.expected <= count.total || !listed.every((node) => count.members.has(node))) return;
+    // votequorum takes a changed setting as a reload, and tells all members. It never expects fewer votes than are present.
+    database.set(EXPECTED, value.u32(listed.length));
+    database.delete(EXPECTED);
+  }
+}
