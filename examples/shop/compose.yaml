@@ -1,13 +1,21 @@
 # Three replicas. Their names are enough: a container that starts again is found under its new address.
-#   docker compose up --build
+#   SHOP_KEY=$(openssl rand -hex 32) docker compose up --build
 #   curl -X POST localhost:8081?item=tea; curl localhost:8082
 x-shop: &shop
   build: { context: ., dockerfile: Containerfile }
   environment:
-    SHOP_MEMBERS: shop-1 shop-2 shop-3
-    SHOP_KEY: ${SHOP_KEY:-only for trying it out}
+    SHOP_MEMBERS: shop-0 shop-1 shop-2
+    SHOP_KEY: ${SHOP_KEY:?make one with openssl rand -hex 32}
+  restart: unless-stopped
+  # A replica that stops may wait 20 s for a peer that is loading the orders.
+  stop_grace_period: 30s
+  healthcheck:
+    test: [CMD, node, -e, "fetch('http://localhost:8080/readyz').then(({ ok }) => process.exit(ok ? 0 : 1))"]
+    interval: 5s
 
 services:
-  shop-1: { <<: *shop, hostname: shop-1, ports: ['8081:8080'] }
-  shop-2: { <<: *shop, hostname: shop-2, ports: ['8082:8080'] }
-  shop-3: { <<: *shop, hostname: shop-3, ports: ['8083:8080'] }
+  shop-0: { <<: *shop, hostname: shop-0, ports: ['8081:8080'], volumes: ['shop-0:/data'] }
+  shop-1: { <<: *shop, hostname: shop-1, ports: ['8082:8080'], volumes: ['shop-1:/data'] }
+  shop-2: { <<: *shop, hostname: shop-2, ports: ['8083:8080'], volumes: ['shop-2:/data'] }
+
+volumes: { shop-0: {}, shop-1: {}, shop-2: {} }

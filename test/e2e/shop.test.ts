@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { project } from '../interop/nodes.js';
 import { until } from '../interop/until.js';
@@ -11,14 +13,16 @@ describe('the example shop', function () {
   this.timeout(120_000);
   const replicas: RunningProgram[] = [];
   let ports: readonly number[];
+  let folder: string;
 
   before(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'coterie-shop-'));
     ports = await freePorts(3);
     const members = ports.map((port) => `127.0.0.1:${port}`).join(' ');
-    for (const [i, port] of ports.entries()) {
+    for (const port of ports) {
       const settings = {
         SHOP_MEMBERS: members,
-        SHOP_NODE: `${i + 1}`,
+        SHOP_DATA: folder,
         SHOP_KEY: 'x'.repeat(32),
         PORT: `${port}`,
       };
@@ -26,15 +30,18 @@ describe('the example shop', function () {
     }
   });
 
-  after(() => {
+  after(async () => {
     for (const each of replicas) each.kill();
+    for (const each of replicas) await each.ended();
+    rmSync(folder, { recursive: true });
   });
 
   it('answers at each replica', async () => {
     for (const port of ports)
       await until(`an answer at port ${port}`, PATIENCE, async () => {
-        const answer = await fetch(`http://127.0.0.1:${port}`).catch(String);
-        return typeof answer === 'string' ? answer : undefined;
+        const answer = await fetch(`http://127.0.0.1:${port}/readyz`).catch(String);
+        if (typeof answer === 'string') return answer;
+        return answer.ok ? undefined : answer.text();
       });
   });
 
@@ -65,10 +72,11 @@ describe('the example shop', function () {
   }
 
   async function billed(replica: number, item: string, by: number): Promise<void> {
+    const node = Number(replicas[by]!.lines(/ bills$/)[0]!.split(' ')[1]);
     await until(`the bill for ${item}`, PATIENCE, async () => {
       const answer = await fetch(`http://127.0.0.1:${ports[replica]}`);
       const orders = (await answer.json()) as { item: string; billedBy?: number }[];
-      const found = orders.find((each) => each.item === item && each.billedBy === by + 1);
+      const found = orders.find((each) => each.item === item && each.billedBy === node);
       return found === undefined ? JSON.stringify(orders) : undefined;
     });
   }

@@ -1,0 +1,169 @@
+import assert from 'node:assert/strict';
+import { request } from 'node:http';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@coterie/test-support';
+import { project } from '../interop/nodes.js';
+import type { Containers } from './containers.js';
+import { KEY, PATIENCE, type MemberProgram } from './member-program.js';
+
+export const HOSTS = 7;
+const CUSTOMERS = 3;
+
+export interface Answer {
+  /** 0: there was no answer. */
+  readonly status: number;
+  readonly body: string;
+}
+
+/** One replica of the shop. */
+export class Pod {
+  ready = false;
+  /** It gets no further requests. */
+  terminating = false;
+  underway = 0;
+
+  constructor(
+    readonly host: number,
+    readonly socketPath: string,
+    readonly program: MemberProgram,
+  ) {}
+
+  ask(method: string, path: string): Promise<Answer> {
+    return new Promise((resolve) => {
+      const options = {
+        socketPath: this.socketPath,
+        method,
+        path,
+        agent: false,
+        signal: AbortSignal.timeout(30_000),
+      };
+      const failed = (error: Error) => resolve({ status: 0, body: error.message });
+      request(options, (response) => {
+        let body = '';
+        response.on('data', (bytes: Buffer) => (body += bytes.toString())).on('error', failed);
+        response.on('end', () => resolve({ status: response.statusCode!, body }));
+      })
+        .on('error', failed)
+        .end();
+    });
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    process.kill(-this.program.child.pid!, signal);
+  }
+
+  async probe(): Promise<void> {
+    for (; this.program.end === undefined; await sleep(200))
+      this.ready = (await this.ask('GET', '/readyz')).status === 200;
+    this.ready = false;
+  }
+
+  /** As Kubernetes ends a pod with a `preStop` hook. */
+  async terminate(): Promise<void> {
+    this.terminating = true;
+    await until(() => this.underway === 0, 'the end of its requests', PATIENCE);
+    this.program.child.kill('SIGTERM');
+    await until(
+      () => this.program.end !== undefined,
+      () => this.program.said,
+      PATIENCE,
+    );
+    assert.equal(this.program.end, 0, this.program.said);
+  }
+}
+
+/** What Kubernetes does for the StatefulSet of the shop, and customers who order at its ready replicas. */
+export class ShopDeployment {
+  /** By ordinal. */
+  readonly pods = new Map<number, Pod>();
+  readonly confirmed: string[] = [];
+  readonly failed: Answer[] = [];
+  private readonly all: Pod[] = [];
+  private readonly volumes = new Map<number, string>();
+  private customers: Promise<unknown> | undefined;
+  private open = false;
+
+  constructor(private readonly site: Containers) {}
+
+  /** Starts a pod at another address than the last one had. @param replicas the length of its list */
+  async start(ordinal: number, replicas: number, newVolume = false): Promise<Pod> {
+    const { site, all, pods, volumes } = this;
+    let host = all.at(-1)?.host ?? 0;
+    do host = (host % HOSTS) + 1;
+    while (all.some((pod) => pod.host === host && pod.program.end === undefined));
+    if (newVolume || !volumes.has(ordinal))
+      volumes.set(ordinal, join(site.app.folder, `volume-${all.length}`));
+    const settings = {
+      SHOP_MEMBERS: Array.from({ length: replicas }, (_, n) => `shop-${n}.shop`).join(' '),
+      SHOP_KEY: KEY,
+      SHOP_DATA: volumes.get(ordinal),
+      PORT: join(site.app.folder, `web-${all.length}`),
+    };
+    const shop = JSON.stringify(join(project, 'examples/shop/dist/shop.js'));
+    const code = `Object.assign(process.env, ${JSON.stringify(settings)});\nawait import(${shop});`;
+    const pod = new Pod(host, settings.PORT, await site.start(host, `shop-${ordinal}`, code));
+    all.push(pod);
+    pods.set(ordinal, pod);
+    this.publish();
+    void pod.probe();
+    return pod;
+  }
+
+  async stop(ordinal: number): Promise<void> {
+    await this.pods.get(ordinal)!.terminate();
+    this.pods.delete(ordinal);
+    this.publish();
+  }
+
+  /** Replaces these pods one after the other, each when the last one is ready. */
+  async roll(ordinals: readonly number[], replicas: number): Promise<void> {
+    for (const ordinal of ordinals) {
+      await this.stop(ordinal);
+      await this.start(ordinal, replicas);
+      await this.ready();
+    }
+  }
+
+  ready(): Promise<void> {
+    return this.site.app.until(
+      () => [...this.pods.values()].every(({ ready }) => ready),
+      'all pods are ready',
+    );
+  }
+
+  /** Waits until some more orders are confirmed. */
+  sells(): Promise<void> {
+    const enough = this.confirmed.length + 10;
+    return this.site.app.until(() => this.confirmed.length >= enough, 'further orders');
+  }
+
+  startLoad(): void {
+    this.open = true;
+    this.customers = Promise.all(Array.from({ length: CUSTOMERS }, (_, n) => this.customer(n)));
+  }
+
+  async stopLoad(): Promise<void> {
+    this.open = false;
+    await this.customers;
+  }
+
+  private async customer(turn: number): Promise<void> {
+    for (; this.open; await sleep(30)) {
+      const ready = this.all.filter((pod) => pod.ready && !pod.terminating);
+      const pod = ready[turn++ % ready.length];
+      if (pod === undefined) continue;
+      pod.underway++;
+      const answer = await pod.ask('POST', '/?item=tea');
+      pod.underway--;
+      if (answer.status === 201) this.confirmed.push(answer.body);
+      else this.failed.push(answer);
+    }
+  }
+
+  private publish(): void {
+    this.site.publish(
+      Object.fromEntries([...this.pods].map(([ordinal, { host }]) => [`shop-${ordinal}.shop`, [host]])),
+    );
+  }
+}
