@@ -19,7 +19,8 @@ const missing = startsWith(
 /** Keys that only coteried has: those of its plugins, of the links of udp, and of more services and counters. */
 const additional = startsWith(
   'runtime\\.config\\.totem\\.accelerated_window ',
-  'runtime\\.(plugins|links|ring)\\.',
+  'runtime\\.(plugins|links|ring|state)\\.',
+  'runtime\\.force_state ',
   'runtime\\.services\\.(checkpoints|cluster-map|confdb|history|locks|reload|sam|store)\\.',
   'internal_configuration\\.service\\.(65|70|71|72|74|80|81|82)\\.',
   'stats\\.(cfg|checkpoints|cluster-map|cmap|confdb|cpg|history|iba|locks|members|metrics|qb|quorum|reload|sam|store|udp|votequorum|service|transport)\\.',
