@@ -23,14 +23,19 @@ describeWith(needs, 'the native parts on arm64', function () {
   before(() => (arm64 = new Arm64()));
   after(() => cluster?.dispose(false));
 
-  it('encrypt and open packets like those for x64', () => {
-    const mocha = `${project}node_modules/mocha/bin/mocha.js`;
-    const test = `${project}packages/transport-knet/dist-test/sealer.test.js`;
+  /** Runs a test file of a package on arm64, and returns what mocha has said. */
+  function mocha(test: string): string {
     const [qemu, ...args] = arm64.command('/usr/bin/node');
-    const said = execFileSync(qemu!, [...args, mocha, '--no-config', '--timeout', `${PATIENCE}`, test], {
-      encoding: 'utf8',
-    });
-    assert.match(said, /✔\S* is native by default/);
+    const command = [`${project}node_modules/mocha/bin/mocha.js`, '--no-config', '--timeout', `${PATIENCE}`];
+    return execFileSync(qemu!, [...args, ...command, `${project}packages/${test}`], { encoding: 'utf8' });
+  }
+
+  it('encrypt and open packets like those for x64', () => {
+    assert.match(mocha('transport-knet/dist-test/sealer.test.js'), /✔\S* is native by default/);
+  });
+
+  it('write and read a store for durable state', () => {
+    assert.match(mocha('store-leveldb/dist-test/restore.test.js'), /✔\S* fills an empty folder/);
   });
 
   it('carry messages between programs of libcpg, in a ring with a corosync on x64', async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { freeUdpPort } from '@coterie/test-support';
 import { MemberProject } from '../e2e/member-program.js';
 import { files, root, text } from '../house/sources.js';
 import { User } from './user.js';
@@ -59,6 +60,7 @@ describe('A user without privileges, with a clone and without a registry that ha
   it('installs the git URL of the clone elsewhere, runs a cluster and generates an engine that works', async () => {
     const project = user.folder('from-git');
     assert.match(await user.type(project, `npm install git+file://${clone}`, DEMONSTRATION), SHOWN);
+    await assertDurable(project);
     await assertFailover(project);
     const next = named(await user.type(project, 'npx coterie generate engine my-engine --yes'));
     assert.match(await user.type(project, next), / passing \(/);
@@ -73,9 +75,31 @@ describe('A user without privileges, with a clone and without a registry that ha
       await user.type(project, 'node_modules/.bin/coterie plugins --installed'),
       /^locks +engine/m,
     );
+    await assertDurable(project);
     await assertFailover(project);
   });
 });
+
+/** A table outlives its only member. */
+async function assertDurable(project: string): Promise<void> {
+  const app = new MemberProject(project);
+  const code = `import { CheckpointsClient, join } from 'coterie';
+const member = await join({ cluster: 'alone', members: ['127.0.0.1:${await freeUdpPort()}'], key: false, folder: 'state' });
+const table = await (await CheckpointsClient.connect(member)).open('t', { durable: true });
+console.log('found', (await table.status()).entries);
+await table.set('k', new Uint8Array(1));
+await member.close();`;
+  try {
+    writeFileSync(join(app.folder, 'app.mjs'), code);
+    for (const entries of [0, 1]) {
+      const life = app.run(process.execPath, 'app.mjs');
+      await life.says(new RegExp(`^found ${entries}$`, 'm'));
+      assert.equal(await life.ended(), 0, life.said);
+    }
+  } finally {
+    await app.remove();
+  }
+}
 
 /** Runs the README's first program as it is printed, in three terminals. */
 async function assertFailover(project: string): Promise<void> {
