@@ -1,6 +1,6 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Hosts } from '../interop/hosts.js';
 import type { Outcome } from '../interop/nodes.js';
@@ -70,6 +70,12 @@ export class Machine {
       throw new Error(`${path} is shared with the machine that runs the tests`);
     mkdirSync(dirname(this.outside(path)), { recursive: true });
     writeFileSync(this.outside(path), content, { mode });
+  }
+
+  /** Like {@link write}, but no reader sees a part of the file. */
+  replace(path: string, content: string): void {
+    this.write(`${path}.new`, content);
+    renameSync(this.outside(`${path}.new`), this.outside(path));
   }
 
   edit(path: string, change: (text: string) => string): void {

@@ -1,0 +1,163 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { project as thisProject } from '../../interop/nodes.js';
+import { PATIENCE, type Site } from '../site.js';
+import { violations, type Operation } from './history.js';
+import type { Audit, Order } from './program.js';
+import { Replica } from './replica.js';
+
+export interface Start {
+  /** The machine; by default the one of the replica's last start, or the one with its id. */
+  readonly host?: number;
+  /** The length of its list of members; by default that of the deployment. */
+  readonly size?: number;
+  /** It has a folder, which moves with it as a volume does. */
+  readonly folder?: boolean;
+  /** Hours by which its clock is ahead. */
+  readonly ahead?: number;
+  /** Another built checkout. */
+  readonly project?: string;
+}
+
+/** The clock of the replicas' histories. */
+const now = (): number => Number(process.hrtime.bigint()) / 1e6;
+
+export const range = (first: number, last: number): number[] =>
+  Array.from({ length: last - first + 1 }, (_, i) => first + i);
+
+/** Replicas with @coterie/member under load, which find each other by names that follow them from machine to machine. */
+export class Deployment {
+  /** The latest process of each member. */
+  private readonly current = new Map<number, Replica>();
+  private readonly all: Replica[] = [];
+  private readonly wipes: number[] = [];
+  private megabytes = 0;
+
+  /** @param durable the tables are durable, and all replicas have a folder */
+  constructor(
+    private readonly site: Site,
+    readonly size: number,
+    private readonly durable = false,
+  ) {}
+
+  get ids(): number[] {
+    return [...this.current.keys()];
+  }
+
+  replica(id: number): Replica {
+    return this.current.get(id)!;
+  }
+
+  /** Starts a process of a member, and points the member's name to it. An earlier process may still run. */
+  start(id: number, how: Start = {}): void {
+    const { site, durable } = this;
+    const { host = this.current.get(id)?.host ?? id, size = this.size, folder = durable, ahead = 0 } = how;
+    const { machine, daemon } = site.node(host);
+    const project = how.project ?? daemon.at(-1)!;
+    const name = `member-${id}.${this.all.length}`;
+    const options = {
+      ...{ cluster: 'replicas', node: id, key: '6f1d0c7b52e94a38b7c1d5e2f0a98b34' },
+      members: Object.fromEntries(range(1, size).map((each) => [each, `member-${each}`])),
+      ...(folder ? { folder: join(site.folder, `volume-${id}`) } : {}),
+      // Many scenarios share the processors, so the token and a transfer take longer than on a machine of their own.
+      settings: {
+        totem: { token: 1000 },
+        ...(project === thisProject ? { quorum: { handover_timeout: PATIENCE } } : {}),
+      },
+    };
+    const places = new Map([...this.current].map(([each, { host: at }]) => [each, at])).set(id, host);
+    const names = [...places].map(([each, at]) => `${site.hosts.address(at)} member-${each}\n`).join('');
+    // Other programs read the file meanwhile, so it changes in one step.
+    for (const node of site.nodes) node.machine.replace('/etc/hosts', `127.0.0.1 localhost\n${names}`);
+    machine.write('/run/clock.cjs', `const { now } = Date; Date.now = () => now() + ${ahead * 3_600_000};`);
+    const log = join(site.folder, `${name}.log`);
+    const replica = new Replica(
+      { name, project, options, durable },
+      host,
+      machine,
+      log,
+      ahead ? '--require /run/clock.cjs' : '',
+    );
+    this.current.set(id, replica);
+    this.all.push(replica);
+  }
+
+  /** Starts all members, and waits until they work. */
+  async boot(how: (id: number) => Start = () => ({})): Promise<void> {
+    for (const id of range(1, this.size)) this.start(id, how(id));
+    await this.works();
+  }
+
+  async stop(ids: readonly number[]): Promise<void> {
+    await Promise.all(ids.map((id) => this.replica(id).stop()));
+  }
+
+  /** Stops all members, which ends the tables in their memory. */
+  async wipe(): Promise<void> {
+    await this.stop(this.ids);
+    this.wipes.push(now());
+  }
+
+  /** Waits until `join` has resolved. */
+  joined(ids: readonly number[]): Promise<void> {
+    return this.each(ids, 'has joined', ({ joined }) => joined);
+  }
+
+  /** Waits until each of these members has had a new write acknowledged, and a new grant. */
+  works(ids: readonly number[] = this.ids): Promise<void> {
+    const from = now();
+    return this.each(ids, 'writes and locks', ({ calls }) => {
+      const done = [...calls.values()].filter(({ start, end }) => start > from && end !== undefined);
+      return ['write', 'grant'].every((wanted) => done.some(({ kind }) => kind === wanted));
+    });
+  }
+
+  async fill(megabytes: number): Promise<void> {
+    await this.ask(1, { kind: 'fill', megabytes });
+    this.megabytes = megabytes;
+  }
+
+  async ask(id: number, order: Order): Promise<unknown> {
+    const replica = this.replica(id);
+    replica.order(order);
+    await this.each([id], `answers to ${order.kind}`, ({ answers }) => answers.length > 0);
+    return replica.answers.shift();
+  }
+
+  /** Waits until all members work, reads all entries on each, and checks the whole history. */
+  async mustHaveHeld(): Promise<void> {
+    await this.works();
+    const audits = (await Promise.all(this.ids.map((id) => this.ask(id, { kind: 'audit' })))) as Audit[];
+    const calls = this.all.flatMap((replica) => [...replica.calls.values()]);
+    const keys = [...new Set(calls.flatMap((one) => (one.kind === 'write' ? [one.key] : [])))];
+    const history = calls.concat(
+      audits.flatMap(({ start, end, entries }, i) =>
+        keys.map((key): Operation => ({
+          kind: 'read',
+          by: `audit-${this.ids[i]}`,
+          key,
+          start,
+          end,
+          version: 0,
+          ...entries[key],
+        })),
+      ),
+    );
+    const found = violations(history, this.wipes);
+    if (found.length > 0) writeFileSync(join(this.site.folder, 'history.json'), JSON.stringify(history));
+    assert.ok(found.length === 0, `${found.length} violations:\n${found.slice(0, 3).join('\n')}`);
+    for (const { megabytes } of audits)
+      assert.equal(megabytes, this.megabytes, 'megabytes of the large table');
+  }
+
+  private each(ids: readonly number[], what: string, holds: (replica: Replica) => boolean): Promise<void> {
+    const check = (): string | undefined => {
+      const crashes = this.all.flatMap(({ crash }) => crash ?? []);
+      if (crashes.length > 0) throw new Error(crashes.join('\n'));
+      const late = ids.filter((id) => !holds(this.replica(id)));
+      return late.length === 0 ? undefined : `not ${late.join()}`;
+    };
+    return this.site.until(`each member ${what}`, check, 2 * PATIENCE);
+  }
+}

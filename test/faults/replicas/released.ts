@@ -1,0 +1,19 @@
+import { execFile } from 'node:child_process';
+import { existsSync, mkdtempSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { project } from '../../interop/nodes.js';
+
+/** Returns a built checkout of a released commit: `$RELEASED_PROJECT`, or one that is built once and kept in `.git`. */
+export async function releasedProject(commit: string): Promise<string> {
+  const given = process.env['RELEASED_PROJECT'];
+  if (given) return given;
+  const run = async (script: string, ...args: string[]): Promise<string> =>
+    (await promisify(execFile)('sh', ['-ec', script, ...args], { cwd: project, maxBuffer: 1 << 26 })).stdout;
+  const folder = join((await run('git rev-parse --absolute-git-dir')).trim(), `release-${commit}`);
+  if (existsSync(folder)) return folder;
+  const draft = mkdtempSync(`${folder}-`);
+  await run('git archive "$0" | tar -x -C "$1"; cd "$1"; npm run build', commit, draft);
+  renameSync(draft, folder);
+  return folder;
+}
