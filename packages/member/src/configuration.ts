@@ -31,6 +31,8 @@ export interface MemberConfiguration {
   readonly history: string | undefined;
   readonly runDir: string | false | undefined;
   readonly stallTimeout: number | undefined;
+  /** `quorum.handover_timeout` of the settings. */
+  readonly handover: number | undefined;
   /** The settings name an address for the metrics. */
   readonly listens: boolean;
 }
@@ -70,6 +72,7 @@ export function configurationOf(
     text: text.join(''),
     candidates: listed === undefined ? [] : ownNodes(listed, nodes, host),
     stallTimeout: stallTimeoutOf(options),
+    handover: Number(settings['quorum']?.['handover_timeout']) || undefined,
     listens: 'metrics' in settings,
   };
 }

@@ -2,14 +2,18 @@ import { constants } from 'node:os';
 
 /** Milliseconds that `process.exit` waits for the goodbye to leave. */
 const EXIT_PATIENCE = 500;
-/** The same for a signal, with time for a hand-over. Kubernetes kills after 30 s. */
-const SIGNAL_PATIENCE = 25_000;
+/** The same for a signal, beyond the time for a hand-over. Kubernetes kills after 30 s. */
+const SIGNAL_MARGIN = 5000;
+/** The default of `quorum.handover_timeout`. */
+const HANDOVER = 20_000;
 
 export interface Leavable {
   leave(reason: string): void;
   readonly left: Promise<unknown>;
   /** 1 while the member's thread has a node that has to say goodbye, and 0 otherwise. */
   readonly running: Int32Array;
+  /** `quorum.handover_timeout` in milliseconds, if it is set. */
+  readonly handover?: number | undefined;
 }
 
 const members = new Set<Leavable>();
@@ -75,7 +79,7 @@ function signalled(signal: NodeJS.Signals): void {
   dying = true;
   standIn();
   for (const member of members) member.leave(`the program got ${signal}`);
-  awaitGoodbyes(SIGNAL_PATIENCE);
+  awaitGoodbyes(SIGNAL_MARGIN + Math.max(HANDOVER, ...Array.from(members, ({ handover }) => handover ?? 0)));
   process.kill(process.pid, signal);
   // The kernel drops such a signal for the first process of a container.
   if (process.pid === 1) process.exit(128 + constants.signals[signal]);

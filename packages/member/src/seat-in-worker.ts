@@ -40,7 +40,7 @@ export function seatInWorker(options: MemberConfiguration, log: Log, joined: () 
   const flag = new Int32Array(running);
   // A thread that has crashed has not cleared it.
   void left.then(() => Atomics.store(flag, 0, 0));
-  leaveAtTheEnd({ leave, left, running: flag });
+  leaveAtTheEnd({ leave, left, running: flag, handover: options.handover });
   return {
     get nodeId() {
       return nodeId;
