@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { writeKey } from 'create-coterie';
@@ -68,6 +68,7 @@ export class DevCluster {
       rmSync(this.runs, { recursive: true, force: true });
       throw error;
     }
+    forgetLargerCluster(work, nodes);
     for (const { log } of places) {
       makeFolderSync(join(log, '..'));
       rmSync(log, { force: true });
@@ -92,4 +93,16 @@ export class DevCluster {
     this.ports.release();
     rmSync(this.runs, { recursive: true, force: true });
   }
+}
+
+/** Nodes that remember more voters than there are now would wait for the others, which never start. */
+function forgetLargerCluster(work: string, nodes: number): void {
+  const standingsOf = (node: number): string[] => {
+    const folder = join(work, `node-${node}`, 'state');
+    const names = existsSync(folder) ? readdirSync(folder) : [];
+    return names.filter((name) => name.endsWith('.standing')).map((name) => join(folder, name));
+  };
+  if (standingsOf(nodes + 1).length === 0) return;
+  for (let node = 1; existsSync(join(work, `node-${node}`)); node++)
+    for (const file of standingsOf(node)) rmSync(file);
 }
