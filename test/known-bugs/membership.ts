@@ -14,6 +14,7 @@ import {
   timing,
   tokenIn,
   typeOf,
+  watched,
 } from './ring.js';
 
 export const rows: readonly KnownBug[] = [
@@ -188,7 +189,8 @@ const packet = 1300;
 /** 500 schedules, the moments of healing up to 50 ms around the end of the consensus timeouts. */
 async function healAtConsensus(): Promise<void> {
   for (let seed = 1; seed <= 500; seed++) {
-    const c = await started({ nodes: 3, seed });
+    // No quorum provider: with one, the end of the lease would stop the accusations, and hide the bug.
+    const c = await started({ nodes: 3, seed, config: { quorum: { provider: [] } } });
     // The further apart the two notice the loss of the token, the longer one is alone while the other still asks.
     c.network.latency = c.random.between(0.2, 20);
     await c.run(c.random.between(0, 500));
@@ -228,7 +230,9 @@ async function lateJoins(): Promise<void> {
 }
 
 async function answerJoin(): Promise<void> {
-  const c = await started({ nodes: [1, 2] });
+  const c = watched({ nodes: 3 });
+  c.start(1, 2);
+  await settle(c);
   await c.run(2000);
   const stranger = 3;
   const join = new DataView(new ArrayBuffer(joinSize(1, 0)));
@@ -301,7 +305,8 @@ async function restartInRecovery(): Promise<void> {
 
 /** Node 3 has got none of the messages that the nodes before it have said; node 4 is gone. */
 async function behind(seed: number, messages: number): Promise<{ c: SimulatedCluster; all: CpgProgram[] }> {
-  const c = await started({ nodes: 4, seed });
+  // The others have no majority without node 3, so it does not withdraw while it falls behind.
+  const c = await started({ nodes: 4, seed, nodelist: { 3: { quorum_votes: 3 } } });
   const all = await programs(c);
   c.network.filter = (_, to, bytes) => to !== 3 || typeOf(bytes) !== PacketType.mcast;
   let originated = 0;

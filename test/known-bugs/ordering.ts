@@ -16,6 +16,9 @@ import {
   typeOf,
 } from './ring.js';
 
+/** The others have no majority without node 3, so it does not withdraw, and corosync's own rules apply to it. */
+const NEEDED = { 3: { quorum_votes: 2 } };
+
 export const rows: readonly KnownBug[] = [
   {
     row: 'A1',
@@ -158,7 +161,7 @@ async function catchUp(): Promise<void> {
 
 async function countTokens(): Promise<void> {
   const limit = 60;
-  const c = await started({ nodes: 3, config: { totem: { fail_recv_const: limit } } });
+  const c = await started({ nodes: 3, nodelist: NEEDED, config: { totem: { fail_recv_const: limit } } });
   const [first] = await programs(c);
   const from = c.trace.events.length;
   let useless = 0;
@@ -237,7 +240,11 @@ async function lateMessages(): Promise<void> {
 
 /** A ring in which one large message of node 1 does not get through to node 3; what it hears of the wire. */
 async function largeLost(cancel: 'yes' | 'no') {
-  const c = await started({ nodes: 3, config: { totem: { cancel_token_hold_on_retransmit: cancel } } });
+  const c = await started({
+    nodes: 3,
+    nodelist: NEEDED,
+    config: { totem: { cancel_token_hold_on_retransmit: cancel } },
+  });
   const all = await programs(c);
   const lost = { packets: 0, tokens: 0 };
   const from = c.trace.events.length;

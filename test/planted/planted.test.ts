@@ -10,7 +10,7 @@ const packages = new URL('../../../packages/', import.meta.url);
 const search = new URL('programs/search.js', import.meta.url);
 const replay = new URL('programs/replay.js', import.meta.url);
 /** Random schedules that may be tried; the first one finds most of these bugs. */
-const SEEDS = 40;
+const SEEDS = 150;
 
 describe('The planted bugs', () => {
   it('have names of their own', () => {
