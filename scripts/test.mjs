@@ -1,6 +1,6 @@
 /**
- * `npm test`, and `npm run test:simulation`, `test:e2e` and `test:interop`: install, build, then the suites of that name. `npm run
- * test:slow` runs those of the last three, so that no processor waits for the end of one of them.
+ * `npm test`, and `npm run test:simulation`, `test:e2e`, `test:interop` and `test:faults`: install, build, then the suites of that name. `npm run
+ * test:slow` runs those of the last four, so that no processor waits for the end of one of them.
  * `npm test` also runs lint, beside the build and the first suite. The last line sums them up. A suite that cannot run here
  * says why and counts as skipped; with CI=true, where everything must be there, a skip is a failure.
  */
