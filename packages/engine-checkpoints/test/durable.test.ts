@@ -75,6 +75,30 @@ describe('durable tables', function () {
     }
   });
 
+  it('keep their voters until the disks of the new ones have every acknowledged write', async () => {
+    const c = await started({ nodes: 5 });
+    const before = await writer(c, 3);
+    await before.set('a');
+    for (const node of [4, 5]) c.leave(node);
+    const list = async (nodes: readonly NodeId[]): Promise<void> => {
+      c.list(nodes);
+      c.reload({}, 1, 2, 3);
+      await c.run(1000);
+    };
+    await c.run(5000);
+    await list([1, 2, 3]);
+    c.disk(3).latency = 5000;
+    // The slow disk is busy with the first write, so it has not even begun with the second.
+    for (const key of ['b', 'c']) assert.equal(typeof (await before.set(key)), 'number');
+    await list(c.ids);
+    powerLoss(c);
+    c.disk(3).latency = 0;
+    await boot(c, 3, 4, 5);
+    await c.run(15_000);
+    await boot(c, 1);
+    assert.equal(await (await writer(c, 1)).get('c'), 'c');
+  });
+
   it('wait for slow disks of a majority in groups, while the ring and tables in memory go on', async () => {
     const c = await started({ nodes: 3 });
     const writers = [];

@@ -76,6 +76,9 @@ export class DurableState<T> implements Keeper {
   /** The number of changes on that ring, which is the same on all members, and how many of them have gone into a commit. */
   private position = 0;
   private written = -1;
+  /** How many of them are on this node's disk, and who waits for more. */
+  private onDisk = -1;
+  private flushing: { readonly position: number; readonly then: () => void }[] = [];
   private busy = false;
   private failing = false;
   private unsent: Stored | undefined;
@@ -107,6 +110,11 @@ export class DurableState<T> implements Keeper {
       this.proceed();
     });
     this.timers = { write, send: port.timer(() => this.send()) };
+    this.lineage.flush = (then) => {
+      const { used, store, onDisk, position } = this;
+      if (!used || store === undefined || onDisk >= position) then();
+      else this.flushing.push({ position, then });
+    };
     cluster.onQuorum((quorate) => quorate || this.acks.fail());
     this.data.track?.((key, entry) => {
       this.changes.set(key, entry);
@@ -162,6 +170,8 @@ export class DurableState<T> implements Keeper {
   /** The ring has ended. */
   init(): void {
     this.ring = undefined;
+    this.onDisk = -1;
+    this.flushing = [];
   }
 
   /** The ring is synchronised. */
@@ -269,7 +279,14 @@ export class DurableState<T> implements Keeper {
     this.failing = this.busy = false;
     this.diff.committed();
     this.send({ ring, position, failing: 0 });
+    if (this.ring !== undefined && sameRing(ring, this.ring)) this.flushed(position);
     this.proceed();
+  }
+
+  private flushed(position: number): void {
+    this.onDisk = position;
+    while (this.flushing[0] !== undefined && this.flushing[0].position <= position)
+      this.flushing.shift()!.then();
   }
 
   private failed(ring: RingId, why: string): void {

@@ -71,6 +71,9 @@ export class Lineage implements Custodian {
   private timers!: Readonly<Record<'founding' | 'disks' | 'again' | 'linger', Timer>>;
   private disksAreLate = false;
 
+  /** Calls `then` when this node's disk has all changes so far, unless the ring ends before. Durable state sets it. */
+  flush: (then: () => void) => void = (then) => then();
+
   constructor(private readonly data: Data) {}
 
   /** The stamp of this node's complete state. A learner keeps its former one until it is complete. */
@@ -342,8 +345,15 @@ export class Lineage implements Custodian {
     this.custody!.save(fileOf(memory), (saved) => {
       if (succession !== this.succession) return;
       if (saved) {
-        this.saved = Math.max(this.saved, memory.standing.step);
-        this.changed();
+        const { step, next } = memory.standing;
+        const confirm = (): void => {
+          this.saved = Math.max(this.saved, step);
+          this.changed();
+        };
+        // A majority of the next voters must have what a majority of the present ones has acknowledged. The first commit of a
+        // new epoch has everything anyway.
+        if (step > 1 && next.length > 0) this.flush(confirm);
+        else confirm();
       } else if (this.filed === memory) {
         this.filed = undefined;
         timers.again.start(SAVE_AGAIN);
