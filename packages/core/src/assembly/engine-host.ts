@@ -137,7 +137,11 @@ export class EngineHost {
       offer.clientRouter.closeServed(identity.service, `${identity.name} gets the state of other members`);
       return;
     }
-    guard.log.info('has the state of the other members');
+    // If the node that had the state has gone, the members have only exchanged what they had before.
+    const { kind = 'writable', reason = '' } = running.participation.verdict ?? {};
+    guard.log.info(
+      kind === 'writable' ? 'has the state of the other members' : `has ended the transfer, and ${reason}`,
+    );
     guard.runReplicated('onSynchronised', () => running.engine.onSynchronised?.(), undefined);
     offer.clientRouter.resume();
   }

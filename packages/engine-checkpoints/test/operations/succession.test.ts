@@ -278,6 +278,19 @@ describe('a node that leaves', function () {
     await d.stop(1);
     assert.match(log.join('\n'), /leaves before it has handed over its state/);
   });
+
+  it('leaves no peer that claims to have the state', async () => {
+    const d = await Deployment.started({ nodes: 3, config: { ...config, quorum: { handover_timeout: 5 } } });
+    for (let n = 0; n < 40; n++) await d.write(1, 60_000);
+    for (const id of [2, 3]) d.c.restart(id);
+    await d.c.runUntil(() => d.c.stable);
+    await d.stop(1);
+    await d.c.run(3000);
+    for (const id of [2, 3]) {
+      assert.ok(d.logged(id, /waits for node 1/));
+      assert.ok(!d.logged(id, /has the state of the other members/));
+    }
+  });
 });
 
 describe('a node whose disk fails', function () {
