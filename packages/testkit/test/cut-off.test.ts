@@ -99,6 +99,13 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       });
     }
 
+    it('does so while a member restarts, which knows nothing of its lease', async () => {
+      const trial = await new Watched({ nodes: 3, ...wiring }).form();
+      trial.world.partition([1], [2, 3]);
+      trial.world.restart(2);
+      await trial.goesOnWithout([1], 'node 1');
+    });
+
     it('does so in a busy ring', async () => {
       for (const id of [1, 2, 4]) {
         const trial = await new Watched({ nodes: 4, ...wiring }).form();

@@ -118,7 +118,7 @@ export function processJoin(r: RingContext, join: Join): void {
     !(isSubset(proc, membership.proc) && isSubset(failed, membership.failed)) &&
     !membership.failed.includes(from)
   ) {
-    if (learn(r, from, proc, failed)) return r.transitions.gather('joinWithNews');
+    if (learn(r, join, proc, failed)) return r.transitions.gather('joinWithNews');
   }
   if (r.state === 'operational') r.transitions.gather('join');
 }
@@ -128,7 +128,8 @@ export function processJoin(r: RingContext, join: Join): void {
  * strangers that disagree about the failed nodes would answer each other's joins without end. The consensus timeout
  * parts them instead.
  */
-function learn(r: RingContext, from: NodeId, proc: NodeSet, failed: NodeSet): boolean {
+function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): boolean {
+  const from = join.systemFrom;
   const { me, membership, disturbances, ports, settings } = r;
   // Longer lists name nodes that do not exist, and a join with such a list would be refused everywhere.
   if (union(membership.proc, proc).length > MAX_NODES || union(membership.failed, failed).length > MAX_NODES)
@@ -141,7 +142,10 @@ function learn(r: RingContext, from: NodeId, proc: NodeSet, failed: NodeSet): bo
   }
   // Only members of this ring know which of its nodes have failed.
   else if (membership.members.includes(from)) {
-    const believed = failed.filter((id) => !isDoubtful(r, id, from));
+    // A member that has restarted comes from a later ring, and knows nothing of the leases of this one.
+    const restarted = join.nodeId !== 0 && join.ringSequence > r.ring.sequence;
+    const isLeased = (id: NodeId): boolean => restarted && id !== from && r.lease.protects([id]) > 0;
+    const believed = failed.filter((id) => !isDoubtful(r, id, from) && !isLeased(id));
     for (const id of without(believed, membership.failed))
       if (id !== from) disturbances.givenUp(id, from, ports.clock.now(), settings.token);
     membership.failed = union(membership.failed, believed);
