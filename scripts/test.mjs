@@ -55,7 +55,8 @@ async function mocha(pattern) {
   const file = join(folder, 'account.json');
   const program = join(root, 'node_modules', 'mocha', 'bin', 'mocha.js');
   const reporter = join(root, 'scripts', 'reporter.mjs');
-  const options = ['--reporter', reporter, '--reporter-option', `account=${file}`];
+  const seed = join(root, 'scripts', 'seed.mjs');
+  const options = ['--require', seed, '--reporter', reporter, '--reporter-option', `account=${file}`];
   const code = await runProgram(process.execPath, program, ...options, pattern);
   const account = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : undefined;
   rmSync(folder, { recursive: true, force: true });

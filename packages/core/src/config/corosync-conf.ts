@@ -121,7 +121,9 @@ class Parser {
   }
 
   private sectionStart(text: string, brace: number, line: number): void {
-    const name = this.secret ? 'key' : text.slice(0, brace).replace(/[ \t:]+$/, '');
+    // A key may contain a brace, and must not become the name of a section.
+    const name =
+      this.secret && !/^[\w.-]+[ \t]*\{$/.test(text) ? 'key' : text.slice(0, brace).replace(/[ \t:]+$/, '');
     const behind = trimBlanks(text.slice(brace + 1));
     if (behind !== '')
       this.syntax(

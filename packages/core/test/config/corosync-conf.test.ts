@@ -76,6 +76,10 @@ describe('parseCorosyncConf', () => {
     assert.equal(parse(`${outer} {\n${'k'.repeat(54)}: v\n}`).problems.length, 1);
   });
 
+  it('keeps the name of a section that begins with "key"', () => {
+    assert.deepEqual(shape(parse('key-a {\n}\n').root), ['', ['key-a']]);
+  });
+
   it('survives deep nesting', () => {
     const depth = 20_000;
     const { problems } = parse('s {\n'.repeat(depth) + '}\n'.repeat(depth));
