@@ -1,14 +1,19 @@
 import type { CheckpointsEngine } from '@coterie/engine-checkpoints';
 import { clusterOf } from './lineage.js';
 
+/** The SDK's `Lineage` of the engine, which bugs in the rules of succession change. */
+export function custodianOf(engine: CheckpointsEngine): object {
+  const custody = Reflect.get(clusterOf(engine).agreement!, 'custody') as object;
+  return Reflect.get(custody, 'custodian') as object;
+}
+
 /** Bugs that the schedules have to find. Each changes a port of the engine, or the engine, on every node. */
 export const plants = {
   'an answer before all members have the change': (engine) => {
     Reflect.set(engine, 'stability', { reached: (tell: (stable: boolean) => void) => tell(true) });
   },
   'a merge that does not ask who was quorate last': (engine) => {
-    const lineage = Reflect.get(engine.sync, 'lineage') as object;
-    Object.defineProperties(lineage, { quorateIn: { value: 0 }, compare: { value: () => 0 } });
+    Object.defineProperties(custodianOf(engine), { quorateIn: { value: 0 }, compare: { value: () => 0 } });
   },
   'messages that do not wait for the state of their node': (engine) => {
     const agreement = clusterOf(engine).agreement!;

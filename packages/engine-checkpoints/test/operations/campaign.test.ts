@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { CheckpointsEngine } from '@coterie/engine-checkpoints';
+import { custodianOf } from '../campaign/plants.js';
 import { runOperations } from './schedule.js';
 
 const [FIRST, LAST] = [1, 30];
@@ -34,7 +35,7 @@ describe('checkpoints under restarts, rollouts and faults', function () {
     it(`would show ${what}`, async () => {
       for (let seed = FIRST; seed <= SEARCH; seed++) {
         const { violations } = await runOperations(seed, (c, id) => {
-          Object.assign(Reflect.get(c.node(id).engine(CheckpointsEngine).sync, 'lineage') as Lineage, bug);
+          Object.assign(custodianOf(c.node(id).engine(CheckpointsEngine)), bug);
         });
         if (violations.some((violation) => violation.includes('has lost writes'))) return;
       }
