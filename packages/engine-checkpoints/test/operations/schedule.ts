@@ -70,7 +70,8 @@ class Operator {
     else if (lot === 11) this.heal();
     else this.scale();
     for (const down of this.list) if (c.alive(down) === undefined && random.chance(0.7)) this.start(down);
-    for (const old of [...this.outdated]) if (this.list.includes(old) && random.chance(0.2)) this.reload(old);
+    for (const old of [...this.outdated])
+      if (this.list.includes(old) && random.chance(0.2) && c.alive(old) !== undefined) this.reload(old);
     const end = c.now + random.pick([3, 20, 100, 450, 900, 1000, 2000]);
     while (c.now < end) {
       for (const node of c.nodes) this.deployment.ask(node.id);
