@@ -159,7 +159,8 @@ const udp = (['udpu', 'udp'] as const).map((transport): Scenario => ({
     await bootDespite(site);
     await inOneRing(site, () => overcomes(site));
     await site.logs(3, /The MTU of eth0 is 1000, but totem.netmtu is 1500/);
-    await site.logs(1, /do not reach node 3, but short ones do: the MTU/);
+    // Whichever node answers the requests for retransmission finds the cause.
+    await site.logs([1, 2], /do not reach node 3, but short ones do: the MTU/);
   },
 }));
 

@@ -33,7 +33,8 @@ describeScenarios('Nodelists that differ', [
     title: `three nodes go on when a fourth starts that only one lists, on ${transport}`,
     nodes: 4,
     transport,
-    corosync: /no message for/,
+    // On udp the stranger may never get a ring.
+    corosync: /no message for|in the log of node 4/,
     run: (site: Site) => visit(site, 4, [1]),
   })),
   {

@@ -25,8 +25,11 @@ const needs = [
   ...['corosync', 'gcc', 'ip', 'iptables', 'nsenter', 'unshare', 'setpriv', 'hostname'].map(program),
 ];
 
+/** Those runs involve no code of Coterie, and how corosync fails is partly luck. So they are a comparison on request. */
+const WITHOUT_PEER_FAILURES = '(?<!corosync fails\\))$';
+
 /** Selects by title, as in `SCENARIO='MTU.*coteried'`. mocha's `--grep` would still run the others in the background. */
-const selected = new RegExp(process.env['SCENARIO'] ?? '');
+const selected = new RegExp(process.env['SCENARIO'] ?? WITHOUT_PEER_FAILURES);
 
 /** The runs of all files that have not begun. */
 const waiting: (() => Promise<unknown>)[] = [];

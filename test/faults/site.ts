@@ -111,11 +111,11 @@ export class Site {
     return gaps.reduce((longest, gap) => Math.max(longest, gap), 0);
   }
 
-  /** Waits until the log of a node matches. */
-  async logs(id: number, pattern: RegExp, patience = PATIENCE): Promise<void> {
+  /** Waits until the log of a node matches, or that of one of several. */
+  async logs(id: number | readonly number[], pattern: RegExp, patience = PATIENCE): Promise<void> {
     const missing = (): string | undefined =>
-      pattern.test(this.node(id).log()) ? undefined : 'it is missing';
-    await this.until(`${pattern} in the log of node ${id}`, missing, patience);
+      [id].flat().some((each) => pattern.test(this.node(each).log())) ? undefined : 'it is missing';
+    await this.until(`${pattern} in the log of node ${String(id)}`, missing, patience);
   }
 
   /** Waits until `check` returns undefined instead of what is missing. Fails at once if a daemon ends by itself. */
