@@ -37,6 +37,12 @@ describe('the checker of process groups', () => {
     assert.deepEqual(check([log(one), log(two)]), []);
   });
 
+  it('lets only a coteried give up quorum on its last ring', () => {
+    const resigned = changed(two, ['ring 6 1.8', 'quorum 6 0 1.4 1,2,3\nring 6 1.8']);
+    assert.deepEqual(check([log(one), log(resigned, 'coteried')]), []);
+    assert.match(check([log(one), log(resigned)]).join(), /ring 1.4 is quorate here only/);
+  });
+
   const late = `
 start 2 3:30
 view 6 1:10,2:20,3:30 - 3:30:1

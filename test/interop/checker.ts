@@ -236,12 +236,18 @@ function checkOwn(histories: ReadonlyMap<Log, readonly Era[]>, problems: string[
 /** Checks that the members of a ring agree on its members and on quorum, and that two separate rings are never quorate together. */
 function checkQuorum(logs: readonly Log[], problems: string[]): void {
   const rings = new Map<string, { members: string; quorate: boolean; from: number; to: number }>();
-  for (const { self, lines, alive } of logs) {
+  for (const { self, lines, alive, kind } of logs) {
     const said = lines.filter((line) => line.kind === 'quorum');
+    // A coteried that is cut off gives up quorum before it has its next ring. That ends its time on the old one.
+    const resigns = (i: number): boolean => {
+      const [before, line, after] = [said[i - 1], said[i], said[i + 1]];
+      if (kind !== 'coteried' || before?.quorate !== true || line?.quorate !== false) return false;
+      return before.ring === line.ring && after?.ring !== line.ring;
+    };
     said.forEach(({ ring, members, quorate, at }, i) => {
       // After a change of the ring, quorum can change in several steps. Only the last one counts.
       const next = said[i + 1];
-      if (next?.ring === ring || (next === undefined && !alive)) return;
+      if (resigns(i) || (next?.ring === ring && !resigns(i + 1)) || (next === undefined && !alive)) return;
       const known = rings.get(ring);
       const until = next?.at ?? Infinity;
       if (known === undefined) rings.set(ring, { members: members.join(), quorate, from: at, to: until });

@@ -72,7 +72,7 @@ describeWith(needs, 'the server of ipc-qb', function () {
 
   /** Serves programs until the end of the present test. */
   const serve = (door: Door, sockets: boolean, complain: (text: string) => void = () => undefined) => {
-    running = new QbServer(loadAddon(), door, { info: () => undefined } as unknown as Logger, {
+    running = new QbServer(loadAddon(), door, { warn: () => undefined } as unknown as Logger, {
       add: (_, text) => complain(text),
     });
     assert.equal(running.serve(NAME, SERVICE, sockets), 0);

@@ -10,6 +10,7 @@ export * from './packets/packet-queue.js';
 export * from './packets/sort-queue.js';
 export * from './wire/commit-token.js';
 export * from './wire/drop-reason.js';
+export * from './wire/gap-report.js';
 export * from './wire/header.js';
 export * from './wire/hold-cancel.js';
 export * from './wire/join.js';

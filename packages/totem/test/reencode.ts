@@ -10,12 +10,14 @@ import {
   checkHeader,
   commitTokenSize,
   decodeCommitToken,
+  decodeGapReport,
   decodeHoldCancel,
   decodeJoin,
   decodeMcastHeader,
   decodeMergeDetect,
   decodeOrfToken,
   encodeCommitToken,
+  encodeGapReport,
   encodeHoldCancel,
   encodeJoin,
   encodeMcastHeader,
@@ -35,12 +37,18 @@ export function reencode(packet: Uint8Array): Uint8Array | DropReason {
       return viaObject(packet, from, new OrfToken(), decodeOrfToken, encodeOrfToken);
     case PacketType.mcast:
       return reencodeMcast(packet, from);
-    case PacketType.mergeDetect:
-      return viaObject(packet, from, new MergeDetect(), decodeMergeDetect, encodeMergeDetect);
+    case PacketType.mergeDetect: {
+      const report = decodeGapReport(from, 0, packet.length);
+      return viaObject(packet, from, new MergeDetect(), decodeMergeDetect, (head, into, offset) =>
+        report ? encodeGapReport(head, report, into, offset) : encodeMergeDetect(head, into, offset),
+      );
+    }
     case PacketType.join: {
       const { join, reason } = decodeJoin(from, 0, packet.length);
       if (reason !== undefined) return reason;
-      return encoded(joinSize(join.proc.length, join.failed.length), (into) => encodeJoin(join, into, 0));
+      return encoded(joinSize(join.proc.length, join.failed.length, join.unlisted?.length), (into) =>
+        encodeJoin(join, into, 0),
+      );
     }
     case PacketType.commitToken: {
       const { token, reason } = decodeCommitToken(from, 0, packet.length);

@@ -17,8 +17,9 @@ export class MemberKeys implements MembershipFollower {
 
   configuration({ joined, left, members }: Configuration): void {
     for (const node of left) this.status(node, 'left');
-    // The name of a member may have been resolved since it joined.
-    for (const node of members) this.showAddresses(node);
+    // The name of a member may have been resolved since it joined. A key that a program has deleted stays away, as in corosync.
+    for (const node of members)
+      if (joined.includes(node) || this.database.get(key(node, 'ip'))) this.showAddresses(node);
     for (const node of joined) {
       const joins = (this.joins.get(node) ?? 0) + 1;
       this.joins.set(node, joins);
