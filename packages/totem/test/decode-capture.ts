@@ -30,6 +30,7 @@ export function decodeCapture(file: string | URL): CaptureReport {
   const problems: string[] = [];
   const datagrams = readPcap(file);
   datagrams.forEach(({ payload }, i) => {
+    if (isFragment(payload)) return;
     const again = reencode(payload);
     if (typeof again === 'string') problems.push(`datagram ${i}: ${again}`);
     else if (!samePacket(payload, again)) problems.push(`datagram ${i}: written differently`);
@@ -39,6 +40,15 @@ export function decodeCapture(file: string | URL): CaptureReport {
   const messages = [...replay.kinds.values()].reduce((sum, count) => sum + count, 0);
   const { kinds } = replay;
   return { datagrams: datagrams.length, messages, kinds, types, problems: [...problems, ...replay.problems] };
+}
+
+/** A well-formed fragment of udp or udpu (docs/protocol.md), which heavy loss can cause. The whole packet is sent as well. */
+function isFragment(packet: Uint8Array): boolean {
+  const HEADER = 31;
+  if (packet.length <= HEADER || packet[3] !== PacketType.holdCancel) return false;
+  const view = new DataView(packet.buffer, packet.byteOffset, packet.length);
+  const fits = view.getUint16(29, true) + packet.length - HEADER <= view.getUint16(27, true);
+  return fits && packet.subarray(13, 25).every((byte) => byte === 0);
 }
 
 /** Passes a good packet to the replay. Returns 1, the number of packets seen. */

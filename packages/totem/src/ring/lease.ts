@@ -101,7 +101,8 @@ export class Lease {
   /** A packet of another ring has come. If members are quorate there, this node has missed the joins that gave it up. */
   heardOn(from: NodeId, representative: NodeId, sequence: number): void {
     const { ring, membership, me } = this.r;
-    if (!this.timer.running || from === me || sequence <= ring.sequence || !membership.members.includes(from))
+    // A representative that cannot send commits to a ring with the same sequence as that of the others.
+    if (!this.timer.running || from === me || sequence < ring.sequence || !membership.members.includes(from))
       return;
     const theirs = `${representative}.${sequence}`;
     if (this.movedOn.get(from) === theirs) return;

@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+
+const at = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
+
+describe('A representative that cannot send', () => {
+  it('loses quorum first when the others form a ring with the sequence that it has committed to', () => {
+    const command = [
+      at('packages/cli/bin/coterie.js'),
+      'sim',
+      '--schedule',
+      at('test/simulation/same-sequence.json'),
+    ];
+    assert.match(execFileSync(process.execPath, command, { encoding: 'utf8' }), /: 0 violations/);
+  });
+});
