@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
+import { createConnection, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CsError } from '@coterie/sdk';
@@ -59,6 +60,18 @@ describe('A channel', function () {
     await assert.rejects(first!, lost(true));
     await Promise.all(others);
     assert.deepEqual([received(), daemon.greeted], [[1, 2, 3], 2]);
+  });
+
+  it('opens on a member whose node ends during the first handshake', async () => {
+    await listen();
+    let attempts = 0;
+    const stream = (): Socket => {
+      const socket = createConnection(join(folder, 'coteried.sock'));
+      return attempts++ === 0 ? socket.destroy() : socket;
+    };
+    connections = new Connections({ open: stream });
+    await open();
+    assert.equal(attempts, 2);
   });
 
   it('gives up a read that ends each connection', async () => {

@@ -5,7 +5,7 @@ import type { ServiceOptions } from './connect.js';
 import type { CallOptions, Connection } from './connection.js';
 import type { Connections } from './connections.js';
 import { mayHaveTakenEffect, withEffect } from './effect.js';
-import { isLost, retry } from './retry.js';
+import { isBusy, isLost, retry } from './retry.js';
 import { unlessAborted } from './unless-aborted.js';
 
 /** A request that loses so many connections is probably the cause. */
@@ -56,6 +56,8 @@ export class Channel<S = undefined> {
     const patience = connections.patient ? Infinity : 0;
     await retry(() => channel.connect({ service, ...(requests && { requests }) }, signal), {
       patience,
+      // The process that runs a shared member may die just now. Another one takes over.
+      when: (error) => isBusy(error) || isLost(error),
       signal,
     });
     return channel;
