@@ -78,6 +78,28 @@ export const errors = declareErrors({
       'A setting has a value that is not allowed. The daemon starts and interprets the value as corosync does.',
     remedy: 'Write one of the values that the message allows.',
   },
+  COTERIE_W_STATE_WAITS: {
+    meaning:
+      'The ring has quorum, but cannot know that it has the latest state of an engine. The engine refuses writes until the named nodes are back.',
+    remedy:
+      'Start these nodes. If they are lost for good, run `coterie force`, and give up what only they had.',
+  },
+  COTERIE_W_STATE_LOST: {
+    meaning:
+      'An engine goes on without its latest state: all nodes that had it in memory have restarted, or the ring was forced on.',
+    remedy:
+      'Restart one node at a time, and wait until it is ready. Make state durable that must survive a full stop.',
+  },
+  COTERIE_E_STATE_DISCARDED: {
+    meaning:
+      'Two parts of the cluster have accepted writes without knowing of each other, and the state of this node has lost.',
+    remedy:
+      'Write again what is missing: the message names the copy in the state folder. `quorum.founding_timeout: 0` prevents a second founding.',
+  },
+  COTERIE_W_STATE_HANDOVER: {
+    meaning: 'The node has stopped while another member was still getting the replicated state from it.',
+    remedy: 'Wait until a node is ready before you stop the next one, or raise `quorum.handover_timeout`.',
+  },
 });
 
 type Codes = typeof errors;

@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
 import {
-  deliveryHandlers,
-  requestHandlers,
   type Client,
   type Cluster,
   type Codec,
@@ -15,6 +13,7 @@ import {
   type Nodelist,
   type Timers,
 } from '@coterie/sdk';
+import { deliveryHandlers, requestHandlers } from '@coterie/sdk/host';
 import { CfgEngine } from '../dist/cfg.js';
 import { ClusterReload } from '../dist/cluster-reload.js';
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { CsError, ValueType, requestHandlers, value, type Codec, type DatabaseValue } from '@coterie/sdk';
+import { CsError, ValueType, value, type Codec, type DatabaseValue } from '@coterie/sdk';
+import { requestHandlers } from '@coterie/sdk/host';
 import { type FakeClient, type Frame } from '@coterie/test-support';
 import * as lib from '../dist/client-wire.js';
 import { CHANGE_EVENT, MapNumber, MapRequest, SELECT_MAP_RESPONSE, TrackFlag } from '../dist/client-wire.js';

@@ -1,12 +1,6 @@
 import assert from 'node:assert/strict';
-import {
-  CsError,
-  requestHandlers,
-  value,
-  type Client,
-  type ConfigurationFile,
-  type DatabaseValue,
-} from '@coterie/sdk';
+import { CsError, value, type Client, type ConfigurationFile, type DatabaseValue } from '@coterie/sdk';
+import { requestHandlers } from '@coterie/sdk/host';
 import { ServiceError } from '@coterie/sdk/client';
 import { type StreamServer } from '@coterie/test-support';
 import { ObjectClient, type ConfdbObject, type ObjectChange } from '../dist/objects-client.js';

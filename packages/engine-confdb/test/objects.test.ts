@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { CsError, requestHandlers, value } from '@coterie/sdk';
+import { CsError, value } from '@coterie/sdk';
+import { requestHandlers } from '@coterie/sdk/host';
 import { FakeClient } from '@coterie/test-support';
 import { ObjectTree } from '../dist/object-tree.js';
 import { ObjectsEngine } from '../dist/objects.js';

@@ -2,8 +2,6 @@ import assert from 'node:assert/strict';
 import {
   CoterieError,
   ValueType,
-  deliveryHandlers,
-  requestHandlers,
   type Adjusted,
   type Client,
   type Cluster,
@@ -15,6 +13,7 @@ import {
   type Timers,
   type View,
 } from '@coterie/sdk';
+import { deliveryHandlers, requestHandlers } from '@coterie/sdk/host';
 import { FakeClient } from '@coterie/test-support';
 import { CmapEngine } from '../dist/cmap.js';
 import { ReplicatedMap } from '../dist/replicated-map.js';

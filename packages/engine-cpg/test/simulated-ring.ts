@@ -1,8 +1,6 @@
 import { strict as assert } from 'node:assert';
 import {
   CsError,
-  deliveryHandlers,
-  requestHandlers,
   type Client,
   type Clients,
   type Cluster,
@@ -12,6 +10,7 @@ import {
   type Timer,
   type View,
 } from '@coterie/sdk';
+import { deliveryHandlers, requestHandlers } from '@coterie/sdk/host';
 import { ClientRequest, Join, Leave, McastRequest } from '../dist/client-messages.js';
 import { CpgEngine } from '../dist/engine.js';
 import { FakeClient, encode } from './fake-client.js';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { HistoryEngine } from '@coterie/engine-history';
-import { CsError, empty, requestHandlers, type Codec } from '@coterie/sdk';
+import { CsError, empty, type Codec } from '@coterie/sdk';
+import { requestHandlers } from '@coterie/sdk/host';
 import { cluster, pluginIn, type Frame, type SimulatedCluster } from '@coterie/testkit';
 import {
   Direction,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { requestHandlers } from '@coterie/sdk';
+import { requestHandlers } from '@coterie/sdk/host';
 import { QuorumEngine } from '../dist/quorum.js';
 import { VotequorumEngine } from '../dist/votequorum.js';
 import { NodeInfo } from '../dist/wire.js';

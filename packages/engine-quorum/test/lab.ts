@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
 import {
-  deliveryHandlers,
-  requestHandlers,
   value,
   type Client,
   type Cluster,
@@ -14,6 +12,7 @@ import {
   type RingId,
   type SyncView,
 } from '@coterie/sdk';
+import { deliveryHandlers, requestHandlers } from '@coterie/sdk/host';
 import { FakeClient } from '@coterie/test-support';
 import { PrimaryComponent } from '../dist/primary.js';
 import { QuorumEngine } from '../dist/quorum.js';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { ClientRouter, Clock, Database, injectedParameters, Logger, Timers } from '@coterie/sdk';
+import { ClientRouter, Clock, Database, Logger, Timers } from '@coterie/sdk';
+import { injectedParameters } from '@coterie/sdk/host';
 import { validateManifest } from '@coterie/sdk/manifest';
 import { plugin } from '@coterie/ipc-qb';
 

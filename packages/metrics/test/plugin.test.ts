@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { injectedParameters } from '@coterie/sdk';
+import { injectedParameters } from '@coterie/sdk/host';
 import { validateManifest } from '@coterie/sdk/manifest';
 import { plugin } from '@coterie/metrics';
 

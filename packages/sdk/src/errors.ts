@@ -1,6 +1,7 @@
 /**
- * Every error of Coterie: what it means and what to do, by code. docs/errors.md is generated from this table.
- * Codes are never renamed or given another meaning.
+ * The released error codes, with the meaning and the remedy of each. The table is frozen: programs index it, so no
+ * code leaves it, and a package declares its new codes itself, with {@link declareErrors}. {@link describeError}
+ * finds both kinds.
  */
 export const errors = {
   COTERIE_E_CLIENT_ABSENT: {
@@ -495,28 +496,6 @@ export const errors = {
       'An engine of this node is suspended: it gets no messages and serves no programs. The other nodes use another version of its messages, or the engine failed.',
     remedy:
       'If the message names versions, install a version of the engine that works with the one on the other nodes. If the engine failed, look for its error in the log. Restart the daemon if the log does not say that the engine is started again.',
-  },
-  COTERIE_W_STATE_WAITS: {
-    meaning:
-      'The ring has quorum, but cannot know that it has the latest state of an engine. The engine refuses writes until the named nodes are back.',
-    remedy:
-      'Start these nodes. If they are lost for good, run `coterie force`, and give up what only they had.',
-  },
-  COTERIE_W_STATE_LOST: {
-    meaning:
-      'An engine goes on without its latest state: all nodes that had it in memory have restarted, or the ring was forced on.',
-    remedy:
-      'Restart one node at a time, and wait until it is ready. Make state durable that must survive a full stop.',
-  },
-  COTERIE_E_STATE_DISCARDED: {
-    meaning:
-      'Two parts of the cluster have accepted writes without knowing of each other, and the state of this node has lost.',
-    remedy:
-      'Write again what is missing: the message names the copy in the state folder. `quorum.founding_timeout: 0` prevents a second founding.',
-  },
-  COTERIE_W_STATE_HANDOVER: {
-    meaning: 'The node has stopped while another member was still getting the replicated state from it.',
-    remedy: 'Wait until a node is ready before you stop the next one, or raise `quorum.handover_timeout`.',
   },
   COTERIE_W_NATIVE_PART: {
     meaning:

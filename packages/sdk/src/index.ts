@@ -1,39 +1,140 @@
 // What a plugin is
-export * from './plugin/engine.js';
-export * from './plugin/inject.js';
-export * from './plugin/plugin.js';
+export {
+  Delivery,
+  type DeliveryOptions,
+  type Engine,
+  type EngineIdentity,
+  type EngineOptions,
+  type FailurePolicy,
+  Request,
+  type RequestOptions,
+  ServiceEngine,
+} from './plugin/engine.js';
+export { inject } from './plugin/inject.js';
+export {
+  definePlugin,
+  type Injectable,
+  type Plugin,
+  type PluginDefinition,
+  type Provision,
+} from './plugin/plugin.js';
 
 // What the executive gives to plugins
-export * from './ports/agreed-time.js';
-export * from './ports/client-files.js';
-export * from './ports/clients.js';
-export * from './ports/cluster.js';
-export * from './ports/config.js';
-export * from './ports/database.js';
-export * from './ports/durable-stores.js';
-export * from './ports/front-end.js';
-export * from './ports/http-listener.js';
-export * from './ports/kept-lines.js';
-export * from './ports/observations.js';
-export * from './ports/outbox.js';
-export * from './ports/processes.js';
-export * from './ports/runtime.js';
-export * from './ports/sessions.js';
-export * from './ports/slab.js';
-export * from './ports/safe-delivery.js';
-export * from './ports/stability.js';
-export * from './ports/storage.js';
-export * from './ports/token.js';
-export * from './ports/transport.js';
-export * from './ports/votes.js';
+export { AgreedTime } from './ports/agreed-time.js';
+export { type ClientFile, ClientFiles } from './ports/client-files.js';
+export { type Client, Clients } from './ports/clients.js';
+export {
+  type Agreement,
+  Cluster,
+  QuorumControl,
+  type QuorumForecast,
+  type SyncDelivery,
+  type Synchroniser,
+  type SyncView,
+} from './ports/cluster.js';
+export {
+  Config,
+  type ConfigurationFault,
+  ConfigurationFile,
+  type ConfiguredNode,
+  Nodelist,
+  type Protection,
+  type ReloadReport,
+} from './ports/config.js';
+export {
+  type Adjusted,
+  Database,
+  type DatabaseChange,
+  type DatabaseValue,
+  value,
+  ValueType,
+} from './ports/database.js';
+export {
+  type CurrentRecords,
+  type DurableStore,
+  DurableStores,
+  type StoreBatch,
+  type StoreContents,
+  type StoreRecord,
+} from './ports/durable-stores.js';
+export {
+  BEHIND,
+  ClientRouter,
+  type Connection,
+  EVENT_QUEUE_LIMIT,
+  type FrontEnd,
+  type Peer,
+  PeerCredentials,
+} from './ports/front-end.js';
+export {
+  type HttpAddress,
+  type HttpAnswer,
+  type HttpHandler,
+  HttpListener,
+  type HttpRequest,
+  type HttpServer,
+} from './ports/http-listener.js';
+export { History, type KeptLines, type LinePage, type LinesWanted, RecentLog } from './ports/kept-lines.js';
+export { Observations, type ObservedEngine, type RingStall, type RingWatcher } from './ports/observations.js';
+export { Outbox } from './ports/outbox.js';
+export {
+  CHANNEL_FD,
+  CHANNEL_LIMIT,
+  type ProcessEnd,
+  Processes,
+  type ProcessGroup,
+  type ProcessIdentity,
+  type ProcessListener,
+  type ProgramToStart,
+} from './ports/processes.js';
+export { Clock, type Counter, Counters, Logger, Random, type Timer, Timers } from './ports/runtime.js';
+export { sameSession, Session, Sessions } from './ports/sessions.js';
+export { Slab, SlabPool } from './ports/slab.js';
+export { SafeDelivery } from './ports/safe-delivery.js';
+export { Stability } from './ports/stability.js';
+export { Storage } from './ports/storage.js';
+export { type Token, token } from './ports/token.js';
+export {
+  KeyChange,
+  type KnetLinkSettings,
+  type KnetSettings,
+  Links,
+  type LinkStatus,
+  type Member,
+  type MemberLink,
+  type PacketBatch,
+  type PeerStatus,
+  type TotemTransportSettings,
+  type Transport,
+  type TransportClass,
+  TransportContext,
+  type TransportEvents,
+} from './ports/transport.js';
+export { type VoteCount, Votes } from './ports/votes.js';
 
 // Messages
-export * from './codec/bytes.js';
-export * from './codec/codec.js';
+export { boundedBytes, boundedString, bytes, cstring, raw, rest } from './codec/bytes.js';
+export type { Codec, Decoded, Infer } from './codec/codec.js';
 export { type Counted, type Field } from './codec/field.js';
-export * from './codec/list.js';
-export * from './codec/scalars.js';
-export * from './codec/struct.js';
+export { array, list } from './codec/list.js';
+export {
+  empty,
+  f32,
+  f64,
+  i16,
+  i32,
+  i64,
+  i8,
+  type Padding,
+  padding,
+  safeU64,
+  slot,
+  u16,
+  u32,
+  u64,
+  u8,
+} from './codec/scalars.js';
+export { message, packed, struct, type StructValue } from './codec/struct.js';
 
 // State that all members share
 export { BySession } from './by-session.js';
@@ -46,8 +147,34 @@ export { replicateEntries, type ReplicatedEntries } from './replication/replicat
 export { type StateCodec } from './replication/state-codec.js';
 
 // Words that all of these use
-export * from './coterie-error.js';
-export * from './cs-error.js';
-export * from './declared-errors.js';
-export * from './errors.js';
-export * from './ring.js';
+export { CoterieError } from './coterie-error.js';
+export { CsError, csErrorName } from './cs-error.js';
+export { declareErrors, describeError, type ErrorText } from './declared-errors.js';
+export { type DeclaredErrors, type ErrorCode, errors } from './errors.js';
+export {
+  formatRing,
+  MAX_NODES,
+  type NodeId,
+  type RingId,
+  sameRing,
+  type View,
+  type ViewChange,
+} from './ring.js';
+
+// Aliases of released names
+export {
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  type DeliveryHandler,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  deliveryHandlers,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  engineIdentity,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  type InjectedParameter,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  injectedParameters,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  type RequestHandler,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  requestHandlers,
+} from './host.js';

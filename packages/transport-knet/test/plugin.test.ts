@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { Clock, injectedParameters, Logger, Timers, TransportContext } from '@coterie/sdk';
+import { Clock, Logger, Timers, TransportContext } from '@coterie/sdk';
+import { injectedParameters } from '@coterie/sdk/host';
 import { validateManifest } from '@coterie/sdk/manifest';
 import { plugin } from '@coterie/transport-knet';
 

@@ -2,13 +2,13 @@ import {
   Clients,
   Cluster,
   Counters,
-  engineIdentity,
   Logger,
   Timers,
   type Engine,
   type EngineOptions,
   type Injectable,
 } from '@coterie/sdk';
+import { engineIdentity } from '@coterie/sdk/host';
 import type { EngineOffer } from './offer.js';
 import type { PluginContainer } from '../plugins/container.js';
 import { EngineCluster } from '../engines/engine-cluster.js';

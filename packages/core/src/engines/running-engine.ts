@@ -1,13 +1,10 @@
+import { type Engine, type EngineIdentity, type EngineOptions, type FailurePolicy } from '@coterie/sdk';
 import {
   deliveryHandlers,
   requestHandlers,
   type DeliveryHandler,
-  type Engine,
-  type EngineIdentity,
-  type EngineOptions,
-  type FailurePolicy,
   type RequestHandler,
-} from '@coterie/sdk';
+} from '@coterie/sdk/host';
 import type { Guard } from './guard.js';
 import type { Participation } from './participation.js';
 import type { RingFollower } from './ring-follower.js';

@@ -1,5 +1,6 @@
 import 'reflect-metadata';
-import { CoterieError, injectedParameters, type Injectable, type Token } from '@coterie/sdk';
+import { CoterieError, type Injectable, type Token } from '@coterie/sdk';
+import { injectedParameters } from '@coterie/sdk/host';
 import { container as globalContainer, instanceCachingFactory, type DependencyContainer } from 'tsyringe';
 import { parameterProblems } from './parameters.js';
 import type { LoadedPlugin } from './plugin-package.js';

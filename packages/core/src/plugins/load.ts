@@ -1,11 +1,5 @@
-import {
-  CoterieError,
-  engineIdentity,
-  type Clock,
-  type Injectable,
-  type Plugin,
-  type Timers,
-} from '@coterie/sdk';
+import { CoterieError, type Clock, type Injectable, type Plugin, type Timers } from '@coterie/sdk';
+import { engineIdentity } from '@coterie/sdk/host';
 import { parameterProblems } from './parameters.js';
 import type { LoadedPlugin, PluginPackage, PluginProblem } from './plugin-package.js';
 import { describeThrown } from './thrown.js';

@@ -1,4 +1,5 @@
-import { injectedParameters, type Injectable } from '@coterie/sdk';
+import { type Injectable } from '@coterie/sdk';
+import { injectedParameters } from '@coterie/sdk/host';
 import type { PluginProblem } from './plugin-package.js';
 
 /**

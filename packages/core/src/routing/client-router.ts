@@ -9,10 +9,10 @@ import {
   type Logger,
   type Observations,
   type ObservedEngine,
-  type RequestHandler,
   type Timer,
   type Timers,
 } from '@coterie/sdk';
+import { type RequestHandler } from '@coterie/sdk/host';
 import type { ConnectionKeys } from '../observe/connections.js';
 import type { HandlerWatch } from '../engines/handler-watch.js';
 import type { ClusterState } from '../engines/cluster-state.js';

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { BEHIND, CsError, engineIdentity, value, type DatabaseValue, type Peer } from '@coterie/sdk';
+import { BEHIND, CsError, value, type DatabaseValue, type Peer } from '@coterie/sdk';
+import { engineIdentity } from '@coterie/sdk/host';
 import { MemoryDatabase } from '../../dist/database/database.js';
 import { ConnectionKeys } from '../../dist/observe/connections.js';
 import { LocalClientRouter } from '../../dist/routing/client-router.js';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { engineIdentity, rest, struct, type Cluster, type Engine } from '@coterie/sdk';
+import { rest, struct, type Cluster, type Engine } from '@coterie/sdk';
+import { engineIdentity } from '@coterie/sdk/host';
 import type { Deliver, Totem } from '@coterie/totem';
 import type { Tell } from '../../dist/sync/stable-messages.js';
 import { ClusterState } from '../../dist/engines/cluster-state.js';

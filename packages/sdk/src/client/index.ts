@@ -4,8 +4,25 @@ export { type ConnectOptions, type DaemonOptions, type ServiceOptions, connect }
 export { type CallOptions, type Connection, type EventOptions } from './connection.js';
 export { Connections } from './connections.js';
 export { mayHaveTakenEffect, withEffect } from './effect.js';
-export * from './frame-reader.js';
-export * from './frames.js';
+export { FrameReader } from './frame-reader.js';
+export {
+  defaultRunDir,
+  ERROR_AT,
+  EVENT,
+  Hello,
+  HELLO_ID,
+  ID_AT,
+  KIND_AT,
+  membersRunDir,
+  REQUEST_HEADER,
+  RESPONSE,
+  RESPONSE_HEADER,
+  SIZE_AT,
+  SOCKET_NAME,
+  STREAM_VERSION,
+  SYSTEM_RUN_DIR,
+  Welcome,
+} from './frames.js';
 export { leavable } from './leavable.js';
 export { SystemProcesses, type SystemProcessesOptions } from './processes.js';
 export { type RequestNames } from './request-name.js';

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { engineIdentity, type EngineIdentity, type Injectable, type NodeId } from '@coterie/sdk';
+import { type EngineIdentity, type Injectable, type NodeId } from '@coterie/sdk';
+import { engineIdentity } from '@coterie/sdk/host';
 import type { SimulatedClient } from '../simulation/client.js';
 import { SimulatedCluster, type ClusterOptions } from '../simulation/cluster.js';
 import type { Settings } from '../simulation/configuration.js';

@@ -5,10 +5,8 @@ import {
   Request,
   ServiceEngine,
   definePlugin,
-  deliveryHandlers,
   inject,
   raw,
-  requestHandlers,
   rest,
   struct,
   u32,
@@ -16,6 +14,7 @@ import {
   type Infer,
   type Plugin,
 } from '@coterie/sdk';
+import { deliveryHandlers, requestHandlers } from '@coterie/sdk/host';
 import { Prng } from '../simulation/prng.js';
 import type { Demand } from './demand.js';
 import { EngineBench, type EngineSubject } from './engine-bench.js';

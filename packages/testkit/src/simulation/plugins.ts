@@ -5,7 +5,8 @@ import type { LoadedPlugin, SectionSchema } from '@coterie/core';
 import { plugin as confdb } from '@coterie/engine-confdb';
 import { plugin as cpg } from '@coterie/engine-cpg';
 import { plugin as quorum } from '@coterie/engine-quorum';
-import { engineIdentity, type Plugin } from '@coterie/sdk';
+import { type Plugin } from '@coterie/sdk';
+import { engineIdentity } from '@coterie/sdk/host';
 
 /** A plugin that the nodes of a simulated cluster run. */
 export interface SimulatedPlugin {
