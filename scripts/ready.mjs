@@ -3,6 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { prune } from './prune.mjs';
 
 export const root = fileURLToPath(new URL('..', import.meta.url));
 /** The compiler. Lint and the pages need an older one, whose parts can be called: the package `typescript`. */
@@ -22,8 +23,11 @@ export async function ready(...folders) {
 }
 
 /** Builds what has changed, and checks its types. What was built without that check counts as changed. */
-export function build(...folders) {
-  return compile('-b', '.', ...folders);
+export async function build(...folders) {
+  if (!(await compile('-b', '.', ...folders))) return false;
+  for (const { path } of read('tsconfig.json').references)
+    prune(join(root, path, read(join(path, 'tsconfig.json')).compilerOptions.outDir));
+  return true;
 }
 
 /** Builds the packages for users, without a check of types. */

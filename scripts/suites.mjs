@@ -1,25 +1,24 @@
-/** Test files that run many schedules of faults, or large ones, on the simulated cluster. */
-const schedules =
-  'broken-connections|campaign|cut-off|damaged-files|differing-nodelists|exhaustive|large-rings|link-campaign|long-messages|pool|replicate-entries|results|schedules|sim|simulated-ring|succession|wrap-around';
-/** Test files that start daemons and other processes of packages, and wait for them. */
-const processes =
-  'class-of-service|coteried|development-cluster|full-disk|level-store|lifetime|member|netns|processes|register|renamed|slow-disk|supervise|unusable-paths';
+/**
+ * The suites of `npm test` and `npm run test:NAME`: patterns of test files, with a mocha process for each. A test's
+ * folder decides its suite. In a package, `test/simulation/` is for long runs of the simulated cluster,
+ * `test/processes/` for tests that start daemons and other processes, and all else belongs to `npm test`.
+ */
+const quick = '{*.test.js,!(simulation|processes)/**/*.test.js}';
 
-/** The suites of `npm run test:NAME`, and of `npm test`: patterns of test files, with a mocha process for each. */
 export const suites = {
   test: [
-    `packages/{core,engine-*,testkit}/dist-test/**/!(${processes}|${schedules}).test.js`,
-    `{packages/!(core|engine-*|testkit),examples/*}/dist-test/**/!(${processes}|${schedules}).test.js`,
+    `packages/{core,engine-*,testkit}/dist-test/${quick}`,
+    `{packages/!(core|engine-*|testkit),examples/*}/dist-test/${quick}`,
     'test/dist-test/!(interop|faults|e2e|author|known-bugs|model|packaging|planted|simulation|install)/**/*.test.js',
   ],
   simulation: [
-    `packages/*/dist-test/**/@(${schedules}).test.js`,
+    '{packages,examples}/*/dist-test/simulation/**/*.test.js',
     'test/dist-test/{known-bugs,model,planted,simulation}/**/*.test.js',
   ],
   e2e: [
     'test/dist-test/e2e/tutorial.test.js',
     'test/dist-test/e2e/rings.test.js',
-    `packages/*/dist-test/**/@(${processes}).test.js`,
+    '{packages,examples}/*/dist-test/processes/**/*.test.js',
     'test/dist-test/e2e/!(rings|tutorial).test.js',
     'test/dist-test/packaging/*.test.js',
     'test/dist-test/author/**/*.test.js',

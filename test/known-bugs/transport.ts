@@ -4,7 +4,7 @@ import { loadConfiguration, type Configuration } from '@coterie/core';
 import type { KnownBug } from './known-bug.js';
 import { changes, holds, settle, started } from './ring.js';
 
-const interfaces = 'packages/transport-udp/test/netns.test.ts';
+const interfaces = 'packages/transport-udp/test/processes/netns.test.ts';
 
 export const rows: readonly KnownBug[] = [
   {
