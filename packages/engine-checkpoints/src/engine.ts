@@ -235,7 +235,7 @@ export class CheckpointsEngine implements Engine {
 
   @Request(CheckpointsRequest.write, wire.Write, { flowControl: true })
   write(request: Infer<typeof wire.Write>, client: Client): void {
-    const { key, data, expires, offset, flags } = request;
+    const { key, data, ifVersion, expires, offset, flags } = request;
     const { writes } = programOf(client);
     const reply = writes.add();
     const refuse = (error: CsError) => reply.respond(CheckpointsRequest.write, error);
@@ -248,8 +248,21 @@ export class CheckpointsEngine implements Engine {
     if (refusal !== undefined) return refuse(refusal);
     const message = this.accept(client, CheckpointsRequest.write, table.record.durable, reply);
     if (message === undefined) return;
-    const times = { until: this.until(expires), updated: Math.max(0, this.clock.wall()) };
-    const change = { ...request, ...message, ...times };
+    const { session, accepted } = message;
+    const [until, updated] = [this.until(expires), Math.max(0, this.clock.wall())];
+    const change = {
+      session,
+      accepted,
+      table: request.table,
+      ifVersion,
+      expires,
+      until,
+      updated,
+      offset,
+      flags,
+      key,
+      data,
+    };
     if (this.cluster.multicast(RingMessage.write, ring.WriteMessage, change)) writes.sent();
     else refuse(CsError.TRY_AGAIN);
   }

@@ -103,10 +103,14 @@ export const StateEntry: Codec<StateEntry> = {
 
 function fieldsOf(entry: StateEntry): { codec: Codec<unknown>; value: unknown } {
   if ('value' in entry) {
-    const value = { ...entry, kind: Kind.section, key: Buffer.from(entry.key, 'latin1') };
-    return { codec: SectionFields as Codec<unknown>, value };
+    // No spread: V8 makes a new hidden class each time that a field is added to one.
+    const { table, version, expires, until, updated, value } = entry;
+    const key = Buffer.from(entry.key, 'latin1');
+    const fields = { kind: Kind.section, table, version, expires, until, updated, key, value };
+    return { codec: SectionFields as Codec<unknown>, value: fields };
   }
-  if ('last' in entry) return { codec: LastFields as Codec<unknown>, value: { ...entry, kind: Kind.last } };
+  if ('last' in entry)
+    return { codec: LastFields as Codec<unknown>, value: { kind: Kind.last, last: entry.last } };
   const { name } = entry;
   const named = name === undefined ? 0 : 1;
   const durable = new Uint8Array(entry.durable ? 1 : 0);

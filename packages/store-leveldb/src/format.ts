@@ -24,7 +24,7 @@ export function checksum(key: Uint8Array, value: Uint8Array): number {
 }
 
 export function encode<T>(codec: Codec<T>, value: T): Buffer {
-  const bytes = Buffer.alloc(codec.size(value));
+  const bytes = Buffer.allocUnsafe(codec.size(value)).fill(0);
   codec.encode(value, new DataView(bytes.buffer, bytes.byteOffset), 0);
   return bytes;
 }

@@ -16,7 +16,7 @@ export function write(table: OpenTable, request: Write, call: CallOptions): Prom
   const { session } = table;
   // Concurrent writes of a program then share a rotation of the token, and an fsync.
   const pipelined = session.pipelines && request.data.length <= PIPELINED;
-  if (request.data.length <= MAX_PIECE) return send(table, request, 0, { ...call, pipelined });
+  if (request.data.length <= MAX_PIECE) return send(table, request, 0, { pipelined, ...call });
   const next = (): Promise<number> => upload(table, request, call);
   const own = session.upload?.then(next, next) ?? next();
   session.upload = own;
@@ -44,10 +44,10 @@ async function upload(table: OpenTable, request: Write, call: CallOptions): Prom
 
 async function send(
   { connection, id }: OpenTable,
-  request: Write,
+  { ifVersion, expires, flags, key, data }: Write,
   offset: number,
   call: CallOptions,
 ): Promise<number> {
-  const message = { ...request, table: id, offset };
+  const message = { table: id, ifVersion, expires, offset, flags, key, data };
   return (await connection.call(CheckpointsRequest.write, wire.Write, message, wire.Version, call)).version;
 }

@@ -59,6 +59,7 @@ export class DurableAcks {
     }
     this.failing.delete(from);
     this.positions.set(from, position);
+    if (position <= this.stored) return;
     const nodes = new Set<NodeId>();
     for (const [node, reached] of [...this.positions].sort(([, a], [, b]) => b - a)) {
       if (reached <= this.stored) return;

@@ -1,13 +1,13 @@
 import type { Codec } from '../codec/codec.js';
 import type { StoreBatch } from '../ports/durable-stores.js';
 import { ENTRY } from './durable-format.js';
-import { encoded } from './entry-messages.js';
 
 export type Keyed<T> = readonly [key: string, entry: T];
 
 /** Keys, and bytes of entries, that one step handles. */
 const AT_ONCE = 5000;
 const BYTES_AT_ONCE = 1024 * 1024;
+const BLOCK = 32 * 1024;
 
 /** Finds what a store lacks of the state. Entries never change, so their identity tells. */
 export class DurableDiff<T> {
@@ -15,6 +15,8 @@ export class DurableDiff<T> {
   private stored = new Map<string, T | undefined>();
   /** Undefined: the key is gone. It stays here until a commit has succeeded. */
   private readonly unwritten = new Map<string, T | undefined>();
+  private block = new DataView(new ArrayBuffer(0));
+  private filled = 0;
 
   /** @param entry undefined if it has to be written again */
   loaded(key: string, entry: T | undefined): void {
@@ -48,7 +50,7 @@ export class DurableDiff<T> {
   *fill(batch: StoreBatch, codec: Codec<T>): Generator<undefined, void> {
     let work = 0;
     for (const [key, entry] of this.unwritten) {
-      const bytes = entry === undefined ? undefined : encoded(codec, entry);
+      const bytes = entry === undefined ? undefined : this.encoded(codec, entry);
       if (bytes === undefined) batch.delete(ENTRY + key);
       else batch.put(ENTRY + key, bytes);
       work += 1 / AT_ONCE + (bytes?.length ?? 0) / BYTES_AT_ONCE;
@@ -60,5 +62,18 @@ export class DurableDiff<T> {
 
   committed(): void {
     this.unwritten.clear();
+  }
+
+  /** Entries share blocks, because an ArrayBuffer for each costs more than encoding it. */
+  private encoded(codec: Codec<T>, entry: T): Uint8Array {
+    const size = codec.size(entry);
+    if (this.filled + size > this.block.byteLength) {
+      this.block = new DataView(new ArrayBuffer(Math.max(size, BLOCK)));
+      this.filled = 0;
+    }
+    const at = this.filled;
+    this.filled += Math.ceil(size / 8) * 8;
+    codec.encode(entry, this.block, at);
+    return new Uint8Array(this.block.buffer, at, size);
   }
 }
