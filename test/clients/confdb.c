@@ -38,24 +38,33 @@ static void note(const char *what, const void *name, size_t name_length, const v
 		(int)more_length, (const char *)more);
 }
 
+/* The daemon's counters change at any time, and who tracks the root hears of them too. */
+static int is_ours(const void *name, size_t length)
+{
+	return (length == 7 && memcmp(name, "tracked", 7) == 0) || (length == 4 && memcmp(name, "part", 4) == 0);
+}
+
 static void on_key(confdb_handle_t handle, confdb_change_type_t type, hdb_handle_t parent, hdb_handle_t object,
 	const void *object_name, size_t object_name_len, const void *key, size_t key_len, const void *value, size_t value_len)
 {
 	static const char *const names[] = { "created", "replaced", "deleted" };
-	(void)handle, (void)parent, (void)object, (void)object_name, (void)object_name_len;
-	note(names[type], key, key_len, value, value_len > 0 ? strnlen(value, value_len) : 0);
+	(void)handle, (void)parent, (void)object;
+	if (is_ours(object_name, object_name_len))
+		note(names[type], key, key_len, value, value_len > 0 ? strnlen(value, value_len) : 0);
 }
 
 static void on_create(confdb_handle_t handle, hdb_handle_t parent, hdb_handle_t object, const void *name, size_t length)
 {
 	(void)handle, (void)parent, (void)object;
-	note("object", name, length, "", 0);
+	if (is_ours(name, length))
+		note("object", name, length, "", 0);
 }
 
 static void on_delete(confdb_handle_t handle, hdb_handle_t parent, const void *name, size_t length)
 {
 	(void)handle, (void)parent;
-	note("gone", name, length, "", 0);
+	if (is_ours(name, length))
+		note("gone", name, length, "", 0);
 }
 
 static void on_reload(confdb_handle_t handle, confdb_reload_type_t type)

@@ -9,6 +9,11 @@ import { freePorts } from '../../dist/free-ports.js';
 const NAMED = fileURLToPath(new URL('../named.js', import.meta.url));
 const PATIENCE = 30_000;
 
+/** The members that a program has printed last. Its warnings come in between. */
+function membersIn(lines: readonly string[]): string | undefined {
+  return lines.findLast((line) => /^[\d ]+$/.test(line));
+}
+
 /** Programs that see a hosts file of this test in the place of the machine's. */
 describeWith([root, program('unshare')], 'a container that starts again with another address', function () {
   this.timeout(120_000);
@@ -44,13 +49,13 @@ describeWith([root, program('unshare')], 'a container that starts again with ano
   it('is found by its name', async () => {
     place('127.0.8.1', '127.0.8.2', '127.0.8.3');
     const replicas = [1, 2, 3].map(start);
-    const whole = () => replicas.every(({ lines }) => lines.at(-1) === '1 2 3');
+    const whole = () => replicas.every(({ lines }) => membersIn(lines) === '1 2 3');
     const seen = () => JSON.stringify(replicas.map(({ lines }) => lines));
     await until(whole, seen, PATIENCE);
 
     const [, , last] = replicas;
     last!.child.kill('SIGKILL');
-    await until(() => replicas.slice(0, 2).every(({ lines }) => lines.at(-1) === '1 2'), seen, PATIENCE);
+    await until(() => replicas.slice(0, 2).every(({ lines }) => membersIn(lines) === '1 2'), seen, PATIENCE);
     place('127.0.8.1', '127.0.8.2', '127.0.8.4');
     replicas[2] = start(3);
     const began = performance.now();
