@@ -1,9 +1,11 @@
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
-import { Command, Flags } from '@oclif/core';
+import { Args, Command, Flags } from '@oclif/core';
 import { ADDRESS } from '../dev/corosync-conf.js';
 import { DevCluster, type DevPlan } from '../dev/dev-cluster.js';
 import type { NodeProcess } from '../dev/node-process.js';
-import { projectAt } from '../dev/running-cluster.js';
+import { projectAt, workFolder } from '../dev/running-cluster.js';
 import { reservePorts } from '../dev/ports.js';
 import { Demo } from '../dev/demo.js';
 import { interruption } from '../interruption.js';
@@ -17,8 +19,16 @@ const RESTART_DELAY = 10_000;
 export default class Dev extends Command {
   static override summary = 'Run a cluster on this machine and show it at work';
   static override description =
-    'Each node is a daemon on 127.0.0.1, with the plugins of the project at or above the current folder, or without a project with those that came with this command. The cluster stays up until Ctrl-C and leaves no process behind.';
+    'Each node is a daemon on 127.0.0.1, with the plugins of the project at or above the current folder, or without a project with those that came with this command. In the folder of a plugin, the daemons run that plugin. The cluster stays up until Ctrl-C and leaves no process behind.';
+  static override examples = ['<%= config.bin %> dev', '<%= config.bin %> dev --watch my-engine'];
+  static override args = {
+    folder: Args.string({ description: 'Folder of a daemon or of a plugin; default: the current project' }),
+  };
   static override flags = {
+    watch: Flags.boolean({
+      summary: 'Rebuild and restart on each save, and show errors; installs missing dependencies',
+      exclusive: ['exit-after-demo'],
+    }),
     nodes: Flags.integer({ summary: 'Number of nodes', default: 3, min: 1, max: 16 }),
     'base-port': Flags.integer({
       summary: 'UDP port of the first node; the other nodes get the next ports',
@@ -39,10 +49,10 @@ export default class Dev extends Command {
   };
 
   async run(): Promise<void> {
-    const { flags } = await this.parse(Dev);
+    const { args, flags } = await this.parse(Dev);
     const interrupted = interruption();
-    const ended = new Promise<void>((resolve) =>
-      interrupted.addEventListener('abort', () => resolve(), { once: true }),
+    const ended = new Promise<void>((end) =>
+      interrupted.addEventListener('abort', () => end(), { once: true }),
     );
     let onDeath: (node: NodeProcess, how: string) => void = () => undefined;
     const failed = new Promise<never>((_, reject) => {
@@ -50,12 +60,26 @@ export default class Dev extends Command {
     });
     failed.catch(() => undefined);
 
-    const plan = { ...planOf(flags), plugins: await pluginProject() };
+    // "--help" imports every command, and would be slow with the executive.
+    const { composeDaemon, isPlugin } = await import('../dev/plugin-daemon.js');
+    const project = projectAt(process.cwd());
+    const folder = args.folder === undefined ? project : projectIn(args.folder);
+    const composed = isPlugin(folder) ? join(workFolder(project), 'daemon') : undefined;
+    const compose = (): void => (composed === undefined ? undefined : composeDaemon(folder, composed));
+    const plan = { ...planOf(flags), plugins: composed ?? (await pluginProject(args.folder)) };
     const ports = await reservePorts(ADDRESS, plan.nodes * plan.links, flags['base-port']);
-    const cluster = new DevCluster(projectAt(process.cwd()), ports, plan, (node, how) => onDeath(node, how));
+    const cluster = new DevCluster(project, ports, plan, (node, how) => onDeath(node, how));
+    if (flags.watch) {
+      const { DevLoop } = await import('../dev/dev-loop.js');
+      const print = (line: string): void => this.log(line);
+      const loop = new DevLoop({ folder, compose, print, revive: (...death) => this.restart(...death) });
+      onDeath = (node, how) => loop.died(node, how);
+      return loop.run(cluster, interrupted).finally(() => cluster.stop());
+    }
     const demo = new Demo(cluster, (line) => this.log(line));
     try {
       this.log(`The cluster uses the configuration ${cluster.configuration}`);
+      compose();
       cluster.start();
       await Promise.race([this.show(demo, flags.demo), failed, ended]);
       if (flags['exit-after-demo'] || interrupted.aborted) return;
@@ -101,6 +125,15 @@ export default class Dev extends Command {
     }, RESTART_DELAY);
     interrupted.addEventListener('abort', () => clearTimeout(timer), { once: true });
   }
+}
+
+/** @throws CoterieError COTERIE_E_USAGE */
+function projectIn(folder: string): string {
+  if (existsSync(join(folder, 'package.json'))) return resolve(folder);
+  throw new CoterieError(
+    'COTERIE_E_USAGE',
+    `${resolve(folder)} has no package.json: name the folder of a daemon or of a plugin`,
+  );
 }
 
 /** @throws CoterieError COTERIE_E_USAGE if the transport cannot have several links or encryption */

@@ -6,12 +6,14 @@ import { makeFolderSync } from '@coterie/sdk/internal';
 
 const END_WITH_PARENT = new URL('./end-with-parent.js', import.meta.url).href;
 
-/** The program `coteried` of the installed core package. */
-const coteried = join(
-  dirname(createRequire(import.meta.url).resolve('@coterie/core/package.json')),
-  'bin',
-  'coteried.js',
-);
+/** The program `coteried` of a project, which shares the SDK with its plugins; otherwise that of this command. */
+function coteriedOf(project: string): string {
+  const own = join(project, 'node_modules/@coterie/core');
+  const core = existsSync(own)
+    ? own
+    : dirname(createRequire(import.meta.url).resolve('@coterie/core/package.json'));
+  return join(core, 'bin', 'coteried.js');
+}
 
 export interface NodePlace {
   readonly nodeId: number;
@@ -48,7 +50,8 @@ export class NodeProcess {
     options.push('--run-dir', runDir, '--state-dir', stateDir);
     // In a folder without a project, the daemon runs the plugins that are installed with it.
     if (existsSync(join(this.project, 'package.json'))) options.push('--project', this.project);
-    const child = spawn(process.execPath, ['--import', END_WITH_PARENT, coteried, ...options], {
+    const flags = ['--enable-source-maps', '--import', END_WITH_PARENT];
+    const child = spawn(process.execPath, [...flags, coteriedOf(this.project), ...options], {
       cwd: this.project,
       // The daemon ends with its standard input. It is detached so that Ctrl-C does not reach it before `leave` does.
       stdio: ['pipe', out, out],

@@ -1,0 +1,71 @@
+import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { findPackage, packageFiles } from '@coterie/core';
+import { makeFolderSync } from '@coterie/sdk/internal';
+
+/** What a daemon has around a plugin under development, as far as it is installed. */
+const AROUND = [
+  'core',
+  'engine-cfg',
+  'engine-confdb',
+  'engine-cpg',
+  'engine-history',
+  'engine-quorum',
+  'store-leveldb',
+  'transport-knet',
+  'transport-udp',
+].map((name) => `@coterie/${name}`);
+
+export interface PackageJson {
+  readonly name?: string;
+  readonly scripts?: Readonly<Record<string, string>>;
+  readonly dependencies?: Readonly<Record<string, string>>;
+  readonly devDependencies?: Readonly<Record<string, string>>;
+  readonly coterie?: { readonly manifest?: unknown; readonly name?: string; readonly entry?: string };
+}
+
+/** Empty if the folder has none that can be read: npm or the daemon says what is wrong with it. */
+export function packageJsonIn(folder: string): PackageJson {
+  try {
+    return (JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as PackageJson | null) ?? {};
+  } catch {
+    return {};
+  }
+}
+
+export function isPlugin(folder: string): boolean {
+  return packageJsonIn(folder).coterie?.manifest !== undefined;
+}
+
+/** The names of the packages that a project needs, with the folder of each that is installed. */
+export function dependenciesOf(folder: string): ReadonlyMap<string, string | undefined> {
+  const { dependencies, devDependencies } = packageJsonIn(folder);
+  const names = Object.keys({ ...dependencies, ...devDependencies });
+  return new Map(names.map((name) => [name, findPackage(name, folder, packageFiles)]));
+}
+
+/**
+ * Writes the project of a daemon that runs the plugin in `folder`, and the plugins that it depends on. The plugin's own
+ * installation of Coterie comes before that of this command, so that daemon and plugin share one SDK.
+ */
+export function composeDaemon(folder: string, project: string): void {
+  const packages = new Map<string, string>();
+  for (const name of AROUND) {
+    const found =
+      findPackage(name, folder, packageFiles) ?? findPackage(name, import.meta.dirname, packageFiles);
+    if (found !== undefined) packages.set(name, found);
+  }
+  for (const [name, found] of dependenciesOf(folder))
+    if (found !== undefined && isPlugin(found)) packages.set(name, found);
+  const { name = 'plugin' } = packageJsonIn(folder);
+  packages.set(name, folder);
+
+  rmSync(project, { recursive: true, force: true });
+  for (const [packageName, found] of packages) {
+    const link = join(project, 'node_modules', packageName);
+    makeFolderSync(dirname(link));
+    symlinkSync(found, link);
+  }
+  const dependencies = Object.fromEntries([...packages.keys()].map((each) => [each, '*']));
+  writeFileSync(join(project, 'package.json'), JSON.stringify({ private: true, dependencies }, undefined, 2));
+}
