@@ -28,12 +28,27 @@ describe('A generated project', function () {
   after(() => workshop.remove());
 
   it('builds, lints and passes its tests without changes: an engine', () => {
-    workshop.run(engine, 'eslint', '.');
+    workshop.run(engine, 'oxlint');
     assert.deepEqual(tested(engine), { passes: 19, failures: 0, pending: 0 });
   });
 
+  for (const [code, rule] of [
+    ['Math.random()', 'no-restricted-properties'],
+    ['Date.now()', 'no-restricted-globals'],
+    ['new Date()', 'no-restricted-globals'],
+    ['0; Promise.resolve()', 'no-floating-promises'],
+  ] as const) {
+    it(`has a lint that names the line of ${code}`, () => {
+      const spoilt = workshop.spoil(engine, 'src/engine.ts', '', `\n\nexport const value = ${code};\n`);
+      assert.throws(
+        () => workshop.run(spoilt, 'oxlint', '--format', 'unix'),
+        new RegExp(`src/engine\\.ts:3:.*${rule}`),
+      );
+    });
+  }
+
   it('builds, lints and passes its tests without changes: a transport', () => {
-    workshop.run(transport, 'eslint', '.');
+    workshop.run(transport, 'oxlint');
     assert.deepEqual(tested(transport), { passes: 14, failures: 0, pending: 0 });
   });
 

@@ -29,7 +29,7 @@ describeWith([program('setpriv'), program('git')], 'docs/writing-a-transport.md'
   after(() => workshop.remove());
 
   it('has changes with which the transport lints and passes its tests', () => {
-    workshop.run(transport, 'eslint', '.');
+    workshop.run(transport, 'oxlint');
     assert.match(workshop.run(transport, 'mocha', 'dist-test/**/*.test.js'), / 14 passing /);
   });
 

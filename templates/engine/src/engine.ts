@@ -20,7 +20,7 @@ export class __Name__Engine {
   /** The shared state. Only deliveries change it, so all members make the same changes. */
   board: Infer<typeof Kept> = { said: 0, lines: [] };
 
-  /** After a partition, all members get the board of the larger side. */
+  /** After a partition, all members get the board of the side that was quorate last. */
   readonly sync = replicate(Kept, {
     snapshot: () => this.board,
     restore: (board) => (this.board = board),
