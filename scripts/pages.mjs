@@ -20,7 +20,7 @@ export function pages() {
   return {
     'docs/errors.md': fillIn(text('docs/errors.md'), 'codes', explainedCodes()),
     'docs/configuration.md': fillIn(text('docs/configuration.md'), 'settings', settings()),
-    'docs/operating.md': fillIn(text('docs/operating.md'), 'metrics', metrics()),
+    'docs/monitoring.md': fillIn(text('docs/monitoring.md'), 'metrics', metrics()),
     'docs/verification.md': simulationParts(
       text('docs/verification.md'),
       readJson('docs/simulation.json'),
