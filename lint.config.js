@@ -6,10 +6,12 @@ import { defineConfig } from 'oxlint';
 const arrows = {
   sdk: [],
   totem: ['sdk'],
-  core: ['sdk', 'totem'],
+  config: ['sdk', 'totem'],
+  core: ['sdk', 'totem', 'config'],
   testkit: [
     'sdk',
     'totem',
+    'config',
     'core',
     'engine-confdb',
     'engine-cpg',
@@ -23,7 +25,7 @@ const arrows = {
   'transport-*': ['sdk', 'udp-sockets'],
   metrics: ['sdk'],
   'create-coterie': ['sdk'],
-  member: ['sdk', 'core'],
+  member: ['sdk', 'config', 'core'],
 };
 
 /** Those of the arrows whose packages are plugins. */
@@ -184,11 +186,11 @@ export default defineConfig({
       files: ['packages/totem/src/**/*.ts'],
       rules: { ...sansIo, ...imports(outsideOwnPackage, onlyOurs(arrows.totem), noNode) },
     },
-    {
-      files: ['packages/core/src/**/*.ts'],
-      excludeFiles: ['packages/core/src/adapters/**'],
-      rules: { ...sansIo, ...imports(outsideOwnPackage, onlyOurs(arrows.core), noNodeInput) },
-    },
+    ...['config', 'core'].map((name) => ({
+      files: [`packages/${name}/src/**/*.ts`],
+      excludeFiles: [`packages/${name}/src/adapters/**`],
+      rules: { ...sansIo, ...imports(outsideOwnPackage, onlyOurs(arrows[name]), noNodeInput) },
+    })),
     { files: [dates], rules: { 'no-restricted-globals': ['error', ...globals] } },
   ],
 });

@@ -1,7 +1,7 @@
 /** The settings of corosync.conf, from the schemas that check it: for docs/configuration.md and the manual. */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { coreSchemas } from '../packages/core/dist/config/schema-sections.js';
+import { coreSchemas } from '@coterie/config';
 
 const packages = join(import.meta.dirname, '..', 'packages');
 

@@ -143,13 +143,13 @@ export const rows: readonly KnownBug[] = [
     'Cannot occur: a reload clears only uidgid.config, and programs use other keys.',
   ),
   found('125848d8', 'A key that was removed from the file kept its effect after a reload.', {
-    file: `${core}/config/reload.test.ts`,
+    file: 'packages/config/test/reload.test.ts',
     test: 'sets what changed and deletes what went',
     property: 'The key is removed, and its default applies.',
     finds: ['125848d8-removed-keys-stay'],
   }),
   found('997074cc', 'Two nodes of the nodelist could have the same id.', {
-    file: `${core}/config/load.test.ts`,
+    file: 'packages/config/test/load.test.ts',
     test: 'needs one nodelist, with addresses and without duplicates',
     property: 'The configuration is refused, and the error names both lines.',
     finds: ['997074cc-duplicate-nodes'],
@@ -167,7 +167,7 @@ export const rows: readonly KnownBug[] = [
   leftOut(
     '77d9ea3c',
     'Non-breaking spaces became part of the names of keys, where nobody could see them.',
-    'Cannot occur: non-breaking spaces count as blanks (core/test/config/as-people-write-it.test.ts).',
+    'Cannot occur: non-breaking spaces count as blanks (config/test/as-people-write-it.test.ts).',
   ),
   found(
     '791cc6c9, 461cf494, 9ff50d8e',

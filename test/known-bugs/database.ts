@@ -33,7 +33,7 @@ export const rows: readonly KnownBug[] = [
     symptom: 'The daemon crashed when a second reload failed, and when a reload added an interface.',
     tests: [
       {
-        file: 'packages/core/test/config/reload.test.ts',
+        file: 'packages/config/test/reload.test.ts',
         test: 'refuses to move a node or to become another one',
         property: 'An impossible reload is refused as a whole.',
         finds: ['i3-node-moves'],

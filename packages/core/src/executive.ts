@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { sameKey, type Configuration, type Problem, type Reload } from '@coterie/config';
 import {
   CoterieError,
   CsError,
@@ -15,9 +16,6 @@ import { buildNode, type NodeParts } from './assembly/node.js';
 import { SilentMembers } from './assembly/silent-members.js';
 import { StartedParts } from './assembly/started-parts.js';
 import { members, sealedContext, transportContext } from './assembly/transport-context.js';
-import type { Configuration, Problem } from './config/configuration.js';
-import type { Reload } from './config/reload.js';
-import { sameKey } from './config/shared-key.js';
 import type { MemoryDatabase } from './database/database.js';
 import { closeFollowers, loadFollowers, type RunningEngine } from './engines/running-engine.js';
 import type { Ending, ExecutivePorts } from './executive-ports.js';

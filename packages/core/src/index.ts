@@ -2,15 +2,8 @@ export { systemClock } from './adapters/clock.js';
 export { defaultStateDir } from './adapters/command-line.js';
 export { FileStorage } from './adapters/file-storage.js';
 export { HISTORY_FOLDER, HistoryFiles, historyFiles } from './adapters/history-files.js';
-export { readHost } from './adapters/host.js';
 export { SystemHttpListener } from './adapters/http-listener.js';
-export {
-  hostSdk,
-  projectAround,
-  readConfiguration,
-  readPlugins,
-  type Place,
-} from './adapters/installation.js';
+export { hostSdk, projectAround, readPlugins, type Place } from './adapters/installation.js';
 export { Logging } from './adapters/logging.js';
 export { packageFiles } from './adapters/package-files.js';
 export { systemProcesses } from './adapters/processes.js';
@@ -19,14 +12,6 @@ export { ReservedRingIds } from './adapters/reserved-ring-ids.js';
 export { StoredRingId } from './adapters/ring-id-store.js';
 export { SystemTimers } from './adapters/timers.js';
 export { UnixListener, serve } from './adapters/unix-listener.js';
-export * from './config/configuration.js';
-export { loadConfiguration } from './config/load.js';
-export { namesToResolve } from './config/names-to-resolve.js';
-export { keyFileOf } from './config/key.js';
-export { isNetmtuAutomatic } from './config/netmtu.js';
-export { planReload, type Reload } from './config/reload.js';
-export { parseCorosyncConf, type Section } from './config/corosync-conf.js';
-export { formatProblem } from './config/problems.js';
 export { MemoryDatabase } from './database/database.js';
 export { Executive } from './executive.js';
 export type { Ending, ExecutivePorts, RingObserver } from './executive-ports.js';
@@ -48,3 +33,32 @@ export * from './plugins/report.js';
 export { hashPacket } from './trace/packet-hash.js';
 export type { Origin, RingEvent, RingHappening } from './trace/ring-event.js';
 export { parseRingLine, ringDetails, traceLine } from './trace/ring-line.js';
+
+/** @deprecated Import these from `@coterie/config`. */
+export {
+  formatProblem,
+  isNetmtuAutomatic,
+  keyFileOf,
+  loadConfiguration,
+  namesToResolve,
+  parseCorosyncConf,
+  planReload,
+  readConfiguration,
+  readHost,
+  type Configuration,
+  type Host,
+  type KeyFile,
+  type LoadInput,
+  type Loaded,
+  type LogLevel,
+  type LoggingSettings,
+  type NamesToResolve,
+  type NodeSettings,
+  type Problem,
+  type Reload,
+  type Section,
+  type SectionSchema,
+  type SourceFile,
+  type SubsystemLogging,
+  type SystemSettings,
+} from '@coterie/config';

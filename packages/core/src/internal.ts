@@ -1,8 +1,6 @@
 /** For tests in other packages, and for the build. These exports are not public. */
-export { textOf } from './adapters/installation.js';
+export { compileSchema, coreSchemas, textOf } from '@coterie/config';
 export { rehearse } from './adapters/rehearsal.js';
-export { coreSchemas } from './config/schema-sections.js';
-export { compileSchema } from './config/schema-compiler.js';
 export { isDatabaseKey } from './database/database.js';
 export { MAX_FRAME } from './ipc/stream-connection.js';
 export { StreamServer, type StreamServerPorts } from './ipc/stream-server.js';

@@ -3,3 +3,4 @@ export { makeFolder, makeFolderSync } from './make-folder.js';
 export { schemaKey, validatorOf } from './schema-validators.js';
 export type { Durability, DurableAgreement, Keeper } from './ports/durability.js';
 export type { CustodialAgreement, Custodian, Custody, CustodyVerdict } from './ports/custody.js';
+export { checkValue, integerRange, sameValue, stepped } from './database-values.js';

@@ -55,7 +55,7 @@ export const knownClientBugs: readonly PlantedBug[] = [
     name: 'i3-node-moves',
     what: 'a reload may change the address of a node',
     row: 'I3',
-    file: 'core/dist/config/moved-links.js',
+    file: 'config/dist/moved-links.js',
     find: "problems.error('COTERIE_E_CONFIG_RELOAD_ADDRESS'",
     replace: "problems.warning('COTERIE_E_CONFIG_RELOAD_ADDRESS'",
   },

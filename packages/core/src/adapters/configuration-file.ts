@@ -1,12 +1,15 @@
+import {
+  formatProblem,
+  planReload,
+  readConfiguration,
+  sameKey,
+  type Configuration,
+  type Reload,
+} from '@coterie/config';
 import type { ConfigurationFile, Logger, ReloadReport } from '@coterie/sdk';
-import type { Configuration } from '../config/configuration.js';
-import { formatProblem } from '../config/problems.js';
-import { planReload, type Reload } from '../config/reload.js';
-import { sameKey } from '../config/shared-key.js';
 import type { Executive } from '../executive.js';
 import type { PluginPlan } from '../plugins/plan.js';
 import type { CommandLine } from './command-line.js';
-import { readConfiguration } from './installation.js';
 import type { Logging } from './logging.js';
 import { logFileProblems } from './places.js';
 import { protectionOf } from './protection.js';

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import type { LoggingSettings } from '../config/configuration.js';
+import type { LoggingSettings } from '@coterie/config';
 
 /** Listed here, because Intl takes 8 MB of memory to name them. */
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];

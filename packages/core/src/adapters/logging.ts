@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
+import type { LoggingSettings, LogLevel, SubsystemLogging } from '@coterie/config';
 import { CoterieError, type Logger } from '@coterie/sdk';
 import { makeFolderSync } from '@coterie/sdk/internal';
-import type { LoggingSettings, LogLevel, SubsystemLogging } from '../config/configuration.js';
 import type { Logs } from '../observe/logs.js';
 import { RecentLines } from '../observe/recent-lines.js';
 import { systemClock } from './clock.js';

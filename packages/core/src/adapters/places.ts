@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path';
+import type { Configuration, Problem } from '@coterie/config';
 import { SOCKET_NAME, defaultRunDir } from '@coterie/sdk/client';
-import type { Configuration, Problem } from '../config/configuration.js';
 import { defaultStateDir, type CommandLine } from './command-line.js';
 import { HISTORY_FOLDER } from './history-files.js';
 import { LONGEST_PATH } from './unix-listener.js';

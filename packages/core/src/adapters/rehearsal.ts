@@ -1,5 +1,5 @@
+import type { Configuration, Problem } from '@coterie/config';
 import type { Logger } from '@coterie/sdk';
-import type { Configuration, Problem } from '../config/configuration.js';
 import { Executive } from '../executive.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';

@@ -1,6 +1,6 @@
+import type { Configuration } from '@coterie/config';
 import { DurableStores, PeerCredentials, Votes, type FrontEnd, type Transport } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
-import type { Configuration } from '../config/configuration.js';
 import type { EngineOutbox } from '../engines/engine-outbox.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { StateKeys } from '../observe/state-keys.js';

@@ -1,7 +1,12 @@
+import {
+  isNetmtuAutomatic,
+  LARGEST_NETMTU,
+  LEAST_NETMTU,
+  withNetmtu,
+  type Configuration,
+} from '@coterie/config';
 import { CoterieError, type Timers } from '@coterie/sdk';
 import { transportContext } from './transport-context.js';
-import type { Configuration } from '../config/configuration.js';
-import { isNetmtuAutomatic, LARGEST_NETMTU, LEAST_NETMTU, withNetmtu } from '../config/netmtu.js';
 import { START_TIMEOUT, within } from '../plugins/load.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 

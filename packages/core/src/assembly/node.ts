@@ -1,8 +1,8 @@
+import type { Configuration } from '@coterie/config';
 import type { Cluster, FrontEnd, Logger, NodeId, RingId, Transport } from '@coterie/sdk';
 import { createTotem, type Configuration as RingConfiguration, type Totem } from '@coterie/totem';
-import type { Configuration } from '../config/configuration.js';
-import { gatherOnDemand } from '../config/force-gather.js';
-import { followTiming } from '../config/live-timing.js';
+import { gatherOnDemand } from './force-gather.js';
+import { followTiming } from './live-timing.js';
 import { MemoryDatabase } from '../database/database.js';
 import { ClusterState } from '../engines/cluster-state.js';
 import { HandlerWatch } from '../engines/handler-watch.js';

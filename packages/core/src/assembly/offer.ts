@@ -1,6 +1,6 @@
+import type { Configuration } from '@coterie/config';
 import type { Cluster, Database, DurableStores, Nodelist, Votes } from '@coterie/sdk';
 import type { Totem } from '@coterie/totem';
-import type { Configuration } from '../config/configuration.js';
 import type { ClusterState } from '../engines/cluster-state.js';
 import type { EngineOutbox } from '../engines/engine-outbox.js';
 import type { RunningEngine } from '../engines/running-engine.js';

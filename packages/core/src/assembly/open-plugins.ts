@@ -1,6 +1,6 @@
+import type { Configuration } from '@coterie/config';
 import { CoterieError, TransportContext, type Transport } from '@coterie/sdk';
-import type { Configuration } from '../config/configuration.js';
-import { LiveNodelist, LiveSection } from '../config/live.js';
+import { LiveNodelist, LiveSection } from './live.js';
 import { EngineTimers } from '../engines/engine-timers.js';
 import { Guard } from '../engines/guard.js';
 import { PluginContainers, type PluginContainer } from '../plugins/container.js';

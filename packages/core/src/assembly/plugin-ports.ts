@@ -23,7 +23,7 @@ import {
   type Token,
   type Transport,
 } from '@coterie/sdk';
-import type { LiveNodelist, LiveSection } from '../config/live.js';
+import type { LiveNodelist, LiveSection } from './live.js';
 import type { EngineTimers } from '../engines/engine-timers.js';
 import type { Ports } from '../plugins/container.js';
 import type { PluginOffer } from './offer.js';

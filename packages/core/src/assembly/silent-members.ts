@@ -1,6 +1,5 @@
+import { isHostName, type NodeSettings } from '@coterie/config';
 import type { NodeId, Timer, Timers } from '@coterie/sdk';
-import { isHostName } from '../config/address.js';
-import type { NodeSettings } from '../config/configuration.js';
 
 /** Milliseconds between two looks. */
 const INTERVAL = 1000;

@@ -6,9 +6,9 @@ import {
   type DatabaseChange,
   type DatabaseValue,
 } from '@coterie/sdk';
+import { checkValue, sameValue, stepped } from '@coterie/sdk/internal';
 import { readOnlyKeys, readOnlyPrefixes } from './read-only.js';
 import { SortedKeys } from './sorted-keys.js';
-import { checkValue, sameValue, stepped } from './value.js';
 
 const KEY = /^[A-Za-z0-9._\-/:]{3,255}$/;
 

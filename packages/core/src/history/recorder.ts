@@ -1,6 +1,6 @@
+import type { Configuration } from '@coterie/config';
 import { formatRing, type Clock, type LinkStatus, type NodeId } from '@coterie/sdk';
 import type { Configuration as RingConfiguration, RingIdStore, RingState, Totem } from '@coterie/totem';
-import type { Configuration } from '../config/configuration.js';
 import type { MembershipFollower } from '../executive-ports.js';
 import { Allowance } from './allowance.js';
 import { FORMAT, recordLine, type Noted, type RecordKind } from './record.js';

@@ -1,5 +1,5 @@
+import { loopbackNames } from '@coterie/config';
 import type { ConfiguredNode, Logger, Transport } from '@coterie/sdk';
-import { loopbackNames } from '../config/loopback-names.js';
 import type { MembershipFollower } from '../executive-ports.js';
 
 /** Logs each name for which the transport uses a loopback address, once. */

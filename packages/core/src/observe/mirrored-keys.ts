@@ -1,6 +1,6 @@
 import type { Database, DatabaseValue } from '@coterie/sdk';
+import { sameValue } from '@coterie/sdk/internal';
 import { isDatabaseKey } from '../database/database.js';
-import { sameValue } from '../database/value.js';
 
 /** Copies a set of values to the database, and removes the keys that are no longer in the set. */
 export class MirroredKeys {

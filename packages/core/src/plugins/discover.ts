@@ -1,7 +1,6 @@
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { compileSchema, type SectionSchema } from '@coterie/config';
 import type { Manifest } from '@coterie/sdk/manifest';
-import type { SectionSchema } from '../config/configuration.js';
-import { compileSchema } from '../config/schema-compiler.js';
 import { parseJson } from './json.js';
 import { readManifest } from './manifest.js';
 import type { PackageFiles, PluginPackage, PluginProblem } from './plugin-package.js';

@@ -1,7 +1,7 @@
+import { coreSchemas } from '@coterie/config';
 import { validateManifest, type Manifest } from '@coterie/sdk/manifest';
 import Range from 'semver/classes/range.js';
 import validRange from 'semver/ranges/valid.js';
-import { coreSchemas } from '../config/schema-sections.js';
 import type { PluginProblem } from './plugin-package.js';
 
 type Report = (code: PluginProblem['code'], message: string) => void;

@@ -1,6 +1,6 @@
+import type { SectionSchema } from '@coterie/config';
 import type { ErrorCode, Plugin } from '@coterie/sdk';
 import type { Manifest } from '@coterie/sdk/manifest';
-import type { SectionSchema } from '../config/configuration.js';
 
 /** An installed package with a manifest. None of its code has run. */
 export interface PluginPackage {

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { accountOf, readHost } from '../../dist/adapters/host.js';
+import { readHost } from '@coterie/config';
+import { accountOf } from '../../dist/adapters/host.js';
 
 describe('the accounts of this machine', () => {
   const folder = mkdtempSync(join(tmpdir(), 'coterie-accounts-'));

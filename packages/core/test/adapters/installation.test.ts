@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { projectAround, readConfiguration, type PluginPlan } from '../../dist/index.js';
-import { threeNodes, totem } from '../config/files.js';
+import { threeNodes, totem } from '../../../config/dist-test/files.js';
 
 describe('what a daemon reads at its place', () => {
   const folder = mkdtempSync(join(tmpdir(), 'coterie-place-'));

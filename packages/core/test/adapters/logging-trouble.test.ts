@@ -3,9 +3,9 @@ import { execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import type { LoggingSettings } from '@coterie/config';
 import { describeWith, program, root, until } from '@coterie/test-support';
 import { Logging } from '../../dist/adapters/logging.js';
-import type { LoggingSettings } from '../../dist/config/configuration.js';
 import { SmallDisk } from './small-disk.js';
 
 function settings(more: Partial<LoggingSettings>): LoggingSettings {

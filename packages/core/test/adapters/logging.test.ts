@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { LoggingSettings } from '@coterie/config';
 import { CoterieError } from '@coterie/sdk';
 import { Logging } from '../../dist/adapters/logging.js';
-import type { LoggingSettings } from '../../dist/config/configuration.js';
 
 describe('log lines', () => {
   let folder: string;

@@ -3,7 +3,7 @@ import { definePlugin, value, type TransportClass, type TransportContext } from 
 import { settleNetmtu } from '../../dist/assembly/netmtu.js';
 import type { LoadedPlugin } from '../../dist/plugins/plugin-package.js';
 import { ManualTime } from '../manual-time.js';
-import { loaded, threeNodes, totemWith } from '../config/files.js';
+import { loaded, threeNodes, totemWith } from '../../../config/dist-test/files.js';
 
 /** A plugin whose transport has this way to find out what it carries. */
 function plugin(largestDatagram: TransportClass['largestDatagram']): LoadedPlugin {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import type { Configuration, LoadInput } from '@coterie/config';
 import {
   KeyChange,
   Links,
@@ -13,9 +14,8 @@ import {
   type Transport,
 } from '@coterie/sdk';
 import type { Manifest } from '@coterie/sdk/manifest';
-import type { Configuration, LoadInput } from '../../dist/config/configuration.js';
 import { Executive, StoredRingId, planReload } from '../../dist/index.js';
-import { keyFile, loaded, nodelist } from '../config/files.js';
+import { keyFile, loaded, nodelist } from '../../../config/dist-test/files.js';
 import { ManualTime } from '../manual-time.js';
 import { RecordedLog } from '../recorded-logs.js';
 

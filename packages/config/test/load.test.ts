@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { value } from '@coterie/sdk';
-import { namesToResolve } from '../../dist/config/names-to-resolve.js';
+import { namesToResolve } from '../dist/names-to-resolve.js';
 import { load, loaded, messagesOf, nodelist, problemsOf, threeNodes, totem, totemWith } from './files.js';
 
 describe('loadConfiguration', () => {

@@ -1,4 +1,5 @@
-import { CoterieError, ValueType, type DatabaseValue } from '@coterie/sdk';
+import { CoterieError } from './coterie-error.js';
+import { ValueType, type DatabaseValue } from './ports/database.js';
 
 /** Bytes that a string or binary value may have (ICMAP_MAX_VALUE_LEN). */
 const MAX_LENGTH = 16 * 1024;

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { Configuration } from '@coterie/config';
 import type { Config, ConfiguredNode, Nodelist } from '@coterie/sdk';
-import type { Configuration } from './configuration.js';
 
 /** Calls the listeners to reloads. If one throws, the others are called all the same. */
 class Listeners<T> {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { value } from '@coterie/sdk';
-import { followTiming } from '../../dist/config/live-timing.js';
+import { followTiming } from '../../dist/assembly/live-timing.js';
 import { MemoryDatabase } from '../../dist/database/database.js';
 import { RecordedLog } from '../recorded-logs.js';
-import { loaded, threeNodes, totemWith } from './files.js';
+import { loaded, threeNodes, totemWith } from '../../../config/dist-test/files.js';
 
 describe('the timing of the ring', () => {
   const configuration = loaded(totemWith('token: 1000', 'token_coefficient: 0') + threeNodes);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import type { SectionSchema } from '../../dist/config/configuration.js';
+import type { SectionSchema } from '../dist/configuration.js';
 import { load, messagesOf, nodelist, problemsOf, totem, totemWith } from './files.js';
 
 const own = ['ring0_addr: 127.0.0.1', 'nodeid: 1', 'name: two'];
@@ -162,7 +162,7 @@ describe('corosync.conf as people write and save it', () => {
 
   it('may have values in quorum that corosync keeps as they are', () => {
     const quorum = (...lines: string[]) => `${good}quorum {\n${lines.join('\n')}\n}\n`;
-    const schema = new URL('../../../engine-quorum/config.schema.json', import.meta.url);
+    const schema = new URL('../../engine-quorum/config.schema.json', import.meta.url);
     const section = JSON.parse(readFileSync(schema, 'utf8')) as SectionSchema;
     const more = { pluginSchemas: new Map([['quorum', section]]) };
     for (const line of [

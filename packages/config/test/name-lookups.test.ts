@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { HostNames } from '@coterie/sdk/transport';
-import { readHost } from '../../dist/adapters/host.js';
-import { namesToResolve } from '../../dist/config/names-to-resolve.js';
-import { nodelist, totem } from '../config/files.js';
+import { readHost } from '../dist/adapters/host.js';
+import { namesToResolve } from '../dist/names-to-resolve.js';
+import { nodelist, totem } from './files.js';
 
 describe('the lookups for a configuration', function () {
   this.timeout(20_000);

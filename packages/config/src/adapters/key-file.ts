@@ -1,5 +1,5 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
-import type { KeyFile } from '../config/configuration.js';
+import type { KeyFile } from '../configuration.js';
 
 /** The key has at most so many bytes, as in corosync (TOTEM_PRIVATE_KEY_LEN_MAX). */
 const LONGEST = 4096;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import type { Configuration, KeyFile, Loaded, LoadInput } from '../../dist/config/configuration.js';
-import { loadConfiguration } from '../../dist/config/load.js';
-import { formatProblem } from '../../dist/config/problems.js';
+import type { Configuration, KeyFile, Loaded, LoadInput } from '../dist/configuration.js';
+import { loadConfiguration } from '../dist/load.js';
+import { formatProblem } from '../dist/problems.js';
 
 export const totem = 'totem {\nversion: 2\ntransport: udpu\ncluster_name: wire\ncrypto_cipher: none\n}\n';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Host } from '../../dist/config/configuration.js';
+import type { Host } from '../dist/configuration.js';
 import {
   keyFile,
   load,

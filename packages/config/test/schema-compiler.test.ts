@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
 import * as fc from 'fast-check';
-import { compileSchema, coreSchemas } from '@coterie/core/internal';
+import { compileSchema, coreSchemas } from '@coterie/config';
 
 type Schema = Readonly<Record<string, unknown>>;
 
-const packages = new URL('../../../', import.meta.url);
+const packages = new URL('../../', import.meta.url);
 const ofPlugins = readdirSync(packages).flatMap((name) => {
   const folder = new URL(`${name}/`, packages);
   return readdirSync(folder).includes('config.schema.json')

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { value } from '@coterie/sdk';
-import { withNetmtu } from '../../dist/config/netmtu.js';
-import { planReload } from '../../dist/config/reload.js';
-import { MemoryDatabase } from '../../dist/database/database.js';
-import type { Configuration } from '../../dist/config/configuration.js';
+import { withNetmtu } from '../dist/netmtu.js';
+import { planReload } from '../dist/reload.js';
+import { MemoryDatabase } from '@coterie/core';
+import type { Configuration } from '../dist/configuration.js';
 import { load, loaded, nodelist, threeNodes, totem, totemWith } from './files.js';
 
 const quorum = { type: 'object', properties: { provider: { type: 'string' }, votes: { type: 'integer' } } };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { value } from '@coterie/sdk';
-import { retune } from '../../dist/config/runtime-keys.js';
-import { MemoryDatabase } from '../../dist/database/database.js';
+import { retune } from '../dist/runtime-keys.js';
+import { MemoryDatabase } from '@coterie/core';
 import { loaded, threeNodes, totemWith } from './files.js';
 
 describe('retune', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { parseCorosyncConf, type Section } from '../../dist/config/corosync-conf.js';
+import { parseCorosyncConf, type Section } from '../dist/corosync-conf.js';
 
 const parse = (text: string) => {
   const { root, problems } = parseCorosyncConf({ file: 'test.conf', text });

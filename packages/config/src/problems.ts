@@ -1,5 +1,5 @@
 import type { ErrorCode } from '@coterie/sdk';
-import '../errors.js';
+import './errors.js';
 import type { Problem } from './configuration.js';
 
 /** Collects the problems of one file. */

@@ -1,5 +1,5 @@
 import { ValueType } from '@coterie/sdk';
-import { integerRange } from '../database/value.js';
+import { integerRange } from '@coterie/sdk/internal';
 import { didYouMean } from './did-you-mean.js';
 import { escapePointer, leaveOut, replaceAt, unescapePointer } from './pointer.js';
 import type { Problems } from './problems.js';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import type { SectionSchema } from '../../dist/config/configuration.js';
+import type { SectionSchema } from '../dist/configuration.js';
 import { load, threeNodes, totem } from './files.js';
 
 /**
@@ -195,6 +195,6 @@ function inSections(setting: string, value: string): string {
 }
 
 function schemaOf(plugin: string): SectionSchema {
-  const file = new URL(`../../../engine-${plugin}/config.schema.json`, import.meta.url);
+  const file = new URL(`../../engine-${plugin}/config.schema.json`, import.meta.url);
   return JSON.parse(readFileSync(file, 'utf8')) as SectionSchema;
 }

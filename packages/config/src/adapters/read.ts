@@ -1,0 +1,84 @@
+import { isUtf8 } from 'node:buffer';
+import { readFileSync, readdirSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { CoterieError } from '@coterie/sdk';
+import type { Manifest } from '@coterie/sdk/manifest';
+import type { Loaded, SectionSchema, SourceFile } from '../configuration.js';
+import { keyFileOf } from '../key.js';
+import { loadConfiguration } from '../load.js';
+import { namesToResolve } from '../names-to-resolve.js';
+import { type HostOptions, readHost } from './host.js';
+import { readKeyFile } from './key-file.js';
+
+/** The places of the configuration and of the plugins. */
+export interface Place {
+  /** Path of corosync.conf. */
+  readonly config: string;
+  /** Folder of the daemon's project. */
+  readonly project: string;
+  /** `--node` */
+  readonly node: string | undefined;
+}
+
+/** What the configuration needs to know of the installed plugins. */
+export interface Installed {
+  readonly found: readonly { readonly manifest: Manifest; readonly schema: SectionSchema | undefined }[];
+}
+
+/**
+ * Reads the configuration file and makes all checks.
+ * @param strict no daemon starts with it now: problems with which one would start are errors too
+ * @param running at a reload, the id of this daemon's node
+ * @throws CoterieError COTERIE_E_CONFIG_READ
+ */
+export async function readConfiguration(
+  place: Place,
+  plan: Installed,
+  strict = false,
+  { running, ...options }: HostOptions & { readonly running?: number } = {},
+): Promise<Loaded> {
+  const sources = {
+    ...readSource(place.config),
+    running,
+    uidgidFiles: readFolder(join(dirname(place.config), 'uidgid.d')),
+    ...(place.node === undefined ? {} : { node: place.node }),
+  };
+  const keyFile = keyFileOf(sources);
+  const manifests = plan.found.map(({ manifest, schema }) => ({ name: manifest.name, schema, manifest }));
+  const pluginSchemas = new Map(
+    manifests.flatMap(({ name, schema }) => (schema === undefined ? [] : [[name, schema]])),
+  );
+  return loadConfiguration({
+    ...sources,
+    pluginSchemas,
+    strict,
+    host: await readHost(namesToResolve({ ...sources, pluginSchemas }), options),
+    // Read it last, so that the key is not in memory while names are resolved.
+    ...(keyFile === undefined ? {} : { key: readKeyFile(keyFile) }),
+    transports: manifests.flatMap(({ manifest }) => manifest.transports),
+  });
+}
+
+/** The text of a configuration file, whatever it was saved as. */
+export function textOf(bytes: Buffer): Pick<SourceFile, 'text' | 'isLegacy'> {
+  return isUtf8(bytes) ? { text: bytes.toString() } : { text: bytes.toString('latin1'), isLegacy: true };
+}
+
+function readSource(file: string): SourceFile {
+  try {
+    const readableByOthers = (statSync(file).mode & 0o004) !== 0;
+    return { file, ...textOf(readFileSync(file)), readableByOthers };
+  } catch (cause) {
+    throw new CoterieError('COTERIE_E_CONFIG_READ', `cannot read ${file}: ${(cause as Error).message}`, {
+      cause,
+    });
+  }
+}
+
+/** The files in a folder, and those to which its links lead, as corosync reads them. */
+function readFolder(folder: string): SourceFile[] {
+  const status = (path: string) => statSync(path, { throwIfNoEntry: false });
+  if (!status(folder)?.isDirectory()) return [];
+  const paths = readdirSync(folder).map((name) => join(folder, name));
+  return paths.filter((path) => status(path)?.isFile()).map(readSource);
+}

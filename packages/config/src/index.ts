@@ -1,0 +1,16 @@
+export { readHost, type HostOptions } from './adapters/host.js';
+export { readConfiguration, textOf, type Installed, type Place } from './adapters/read.js';
+export { isHostName } from './address.js';
+export type * from './configuration.js';
+export { parseCorosyncConf, type Section } from './corosync-conf.js';
+export { keyFileOf } from './key.js';
+export { loadConfiguration } from './load.js';
+export { loopbackNames } from './loopback-names.js';
+export { namesToResolve } from './names-to-resolve.js';
+export { isNetmtuAutomatic, LARGEST_NETMTU, LEAST_NETMTU, withNetmtu } from './netmtu.js';
+export { formatProblem } from './problems.js';
+export { planReload, type Reload } from './reload.js';
+export { retune } from './runtime-keys.js';
+export { compileSchema } from './schema-compiler.js';
+export { coreSchemas } from './schema-sections.js';
+export { sameKey, SharedKey } from './shared-key.js';
