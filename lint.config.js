@@ -21,6 +21,7 @@ const arrows = {
     'transport-knet',
   ],
   'udp-sockets': ['sdk'],
+  'cli-kit': ['sdk'],
   '{engine,ipc,store}-*': ['sdk'],
   'transport-*': ['sdk', 'udp-sockets'],
   metrics: ['sdk'],
@@ -177,6 +178,11 @@ export default defineConfig({
         ...(plugins.test(name) ? [noHttp] : []),
       ),
     })),
+    {
+      // Commands and doctor checks run in the CLI, as clients: no daemon loads them.
+      files: ['packages/*/src/cli/**/*.ts'],
+      rules: imports(outsideOwnPackage, onlyOurs(['sdk', 'cli-kit', 'engine-confdb'])),
+    },
     {
       // As anybody's: examples may import what a plugin or a program of a user imports.
       files: ['examples/*/src/**/*.ts'],

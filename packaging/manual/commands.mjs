@@ -8,7 +8,7 @@ const UNLIMITED = 1_000_000;
 
 /** Lists the topics, such as quorum, with their `name` and `description`. */
 export async function readTopics() {
-  const { topics } = await Config.load(discovery([]));
+  const { topics } = await Config.load(await discovery([]));
   // oclif makes a topic of each command, too.
   return topics.filter(({ name, hidden }) => !hidden && !name.includes(':'));
 }
@@ -18,7 +18,7 @@ export async function readTopics() {
  * label and a text, `groups` of further flags by name, and `examples`. `manifest` has what oclif knows of the command.
  */
 export async function readCommands() {
-  const config = await Config.load(discovery([]));
+  const config = await Config.load(await discovery([]));
   return config.commands
     .filter(({ hidden }) => !hidden)
     .sort((a, b) => (a.id < b.id ? -1 : 1))

@@ -1,6 +1,6 @@
 import { CoterieError, CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
-import { Errors, run, settings } from '@oclif/core';
+import { run, settings, type Errors } from '@oclif/core';
 import { errorCode } from './command.js';
 import { runningCluster } from './dev/running-cluster.js';
 import { discovery } from './discovery.js';
@@ -14,9 +14,11 @@ export async function main(given: string[]): Promise<void> {
   // The help command of oclif is a separate package; --help does the same.
   const args = given[0] === 'help' ? [...given.slice(1), '--help'] : given;
   try {
-    await run(args, discovery(args));
+    await run(args, await discovery(args, process.cwd()));
   } catch (error) {
-    if (error instanceof Errors.ExitError) process.exitCode = error.oclif.exit ?? 0;
+    // A plugin may bring its own copy of oclif, so instanceof does not tell.
+    const { code, oclif } = Object(error) as Partial<Errors.ExitError>;
+    if (code === 'EEXIT') process.exitCode = oclif?.exit ?? 0;
     else {
       process.stderr.write(`${describe(error)}\n`);
       process.exitCode ??= 1;

@@ -1,17 +1,2 @@
-const closed = new AbortController();
-
-/** Aborts when the reader of the output has gone, as in `coterie events | head -1`. Only the next write notices that. */
-export const readerGone: AbortSignal = closed.signal;
-
-process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
-  // oclif also listens, and throws any other error.
-  if (code === 'EPIPE') closed.abort();
-});
-process.stderr.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code !== 'EPIPE') throw error;
-});
-
-/** Resolves when the reader has taken the whole output, or has gone. oclif's own `flush` waits even for a reader that has gone. */
-export function outputWritten(): Promise<void> {
-  return new Promise((resolve) => process.stdout.write('', () => resolve()));
-}
+export { readerGone } from '@coterie/cli-kit';
+export { outputWritten } from '@coterie/cli-kit/internal';

@@ -1,8 +1,1 @@
-/**
- * Divides a command line at the first "--" into the arguments of the command and the program to run. The parser must not
- * see the program, because it moves words that equal the value of a flag.
- */
-export function divideAtDashes(argv: readonly string[]): { own: string[]; program: string[] } {
-  const at = argv.indexOf('--');
-  return at < 0 ? { own: [...argv], program: [] } : { own: argv.slice(0, at), program: argv.slice(at + 1) };
-}
+export { divideAtDashes } from '@coterie/cli-kit';

@@ -179,7 +179,7 @@ describe('The command line', function () {
 describe('The usage of each command', () => {
   it('has no empty parts', async function () {
     this.timeout(120_000);
-    const config = await Config.load(discovery([]));
+    const config = await Config.load(await discovery([]));
     assert.ok(config.commands.length > 20);
     for (const command of config.commands) {
       const help = new CommandHelp(command, config, { maxWidth: 1000, stripAnsi: true }).generate();

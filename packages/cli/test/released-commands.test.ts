@@ -51,7 +51,7 @@ interface Option {
 
 describe('A released command takes what it took', () => {
   let config: Config;
-  before(async () => (config = await Config.load(discovery([]))));
+  before(async () => (config = await Config.load(await discovery([]))));
 
   for (const [name, words] of Object.entries(released)) {
     it(`coterie ${name}`, () => {

@@ -24,7 +24,7 @@ export type { Logs } from './observe/logs.js';
 export { RecentLines } from './observe/recent-lines.js';
 export type { HostSdk } from './plugins/compatibility.js';
 export { PluginContainers, PluginContainer, type Ports } from './plugins/container.js';
-export { findPackage, findProject } from './plugins/discover.js';
+export { findPackage, findProject } from './plugins/installed.js';
 export { LISTED_PROJECT, listedProject } from './plugins/listed-project.js';
 export { loadPlugins, START_TIMEOUT, within, type LoadPorts, type LoadResult } from './plugins/load.js';
 export { planPlugins, type PluginPlan } from './plugins/plan.js';

@@ -26,6 +26,10 @@ export interface Manifest {
   readonly optional: readonly string[];
   /** The JSON Schema of the plugin's section of corosync.conf: a path relative to the package. */
   readonly config: string | undefined;
+  /** The folder with the plugin's commands for `coterie`: a path relative to the package. No daemon loads it. */
+  readonly commands?: string;
+  /** The module that exports `check` for `coterie doctor`: a path relative to the package. No daemon loads it. */
+  readonly doctor?: string;
 }
 
 /**
@@ -130,6 +134,16 @@ export const manifestSchema = {
       pattern: `^${RELATIVE}\\.json$`,
       description: 'the path of a JSON Schema within the package like "./config.schema.json"',
     },
+    commands: {
+      type: 'string',
+      pattern: `^${RELATIVE}$`,
+      description: 'the path of a folder within the package like "./dist/cli/commands"',
+    },
+    doctor: {
+      type: 'string',
+      pattern: `^${RELATIVE}\\.[cm]?js$`,
+      description: 'the path of a module within the package like "./dist/cli/doctor.js"',
+    },
   },
   required: ['manifest', 'kind', 'name', 'entry', 'sdk'],
   additionalProperties: false,
@@ -195,6 +209,8 @@ export function validateManifest(
       requires: written.requires ?? [],
       optional: written.optional ?? [],
       config: written.config,
+      ...(written.commands !== undefined && { commands: written.commands }),
+      ...(written.doctor !== undefined && { doctor: written.doctor }),
     },
   };
 }

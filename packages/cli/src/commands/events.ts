@@ -3,7 +3,7 @@ import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { QuorumClient } from '@coterie/engine-quorum/client';
 import { formatRing } from '@coterie/sdk';
 import { DaemonCommand } from '../command.js';
-import { plainValue } from '../db/value.js';
+import { plainValue } from '@coterie/engine-confdb/internal';
 import { interruption } from '../interruption.js';
 import { readerGone } from '../output.js';
 

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { value } from '@coterie/sdk';
 import { DaemonCommand, NOT_QUORATE } from '../command.js';
-import { explainRefusal } from '../db/command.js';
+import { explainRefusal } from '@coterie/engine-confdb/internal';
 import { printable } from '../paint.js';
 import { readRing } from '../status/read.js';
 

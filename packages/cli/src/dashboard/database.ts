@@ -1,5 +1,5 @@
 import { ConfdbClient } from '@coterie/engine-confdb/client';
-import { showValue, typeName } from '../db/value.js';
+import { showValue, typeName } from '@coterie/engine-confdb/internal';
 import type { Listing } from '../../page/update.js';
 
 /** Keys after which the list ends: each costs the daemon two requests. */

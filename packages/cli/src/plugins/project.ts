@@ -1,12 +1,10 @@
 import { resolve } from 'node:path';
+import { projectAround } from '@coterie/core/project';
 
 /**
  * The project whose plugins a command is about: that of its option `--project`, otherwise that of the daemon around the
  * current folder.
  */
 export async function pluginProject(given?: string): Promise<string> {
-  if (given !== undefined) return resolve(given);
-  // "--help" imports every command, and would be slow with the executive.
-  const { projectAround } = await import('@coterie/core');
-  return projectAround(process.cwd());
+  return given === undefined ? projectAround(process.cwd()) : resolve(given);
 }

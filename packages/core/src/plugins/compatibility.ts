@@ -2,7 +2,7 @@ import parse from 'semver/functions/parse.js';
 import prerelease from 'semver/functions/prerelease.js';
 import satisfies from 'semver/functions/satisfies.js';
 import { FIRST_FOREIGN_SERVICE, FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
-import { findPackage, packageVersion } from './discover.js';
+import { findPackage, packageVersion } from './installed.js';
 import type { PackageFiles, PluginPackage, PluginProblem } from './plugin-package.js';
 
 /** The SDK that the daemon itself uses. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findProject } from '../../dist/plugins/discover.js';
+import { findProject } from '../../dist/plugins/installed.js';
 import { planPlugins } from '../../dist/plugins/plan.js';
 import { reportKeys, reportPlugins } from '../../dist/plugins/report.js';
 import { fakeFiles, manifest, project, sdk, type Json } from './packages.js';

@@ -1,0 +1,74 @@
+import { CoterieError, type ErrorCode } from '@coterie/sdk';
+import { Args, Command, Flags } from '@oclif/core';
+import { runDirOf, type OnSkipped } from './daemon.js';
+import { paint } from './paint.js';
+
+/** Exit code of a command that reads, when the node is not quorate. */
+export const NOT_QUORATE = 2;
+
+const MAX_U32 = 0xffff_ffff;
+
+/** A node id or a number of votes. oclif's own integers report a wrong value with a stack trace. */
+export const numberArg = Args.custom<number>({
+  parse: async (text) => {
+    const number = /^\d{1,10}$/.test(text) ? Number(text) : 0;
+    if (number >= 1 && number <= MAX_U32) return number;
+    throw new CoterieError('COTERIE_E_USAGE', `"${text}" is not a number from 1 to ${MAX_U32}`);
+  },
+});
+
+/** A command that talks to a daemon of this machine. */
+export abstract class DaemonCommand extends Command {
+  static override baseFlags = {
+    'run-dir': Flags.string({
+      summary:
+        'Run folder of the daemon; default: $COTERIE_RUN_DIR, else that of the development cluster, else that of this machine',
+      helpGroup: 'DAEMON',
+      helpValue: 'FOLDER',
+    }),
+    node: Flags.integer({
+      summary: 'Node of the development cluster of this project; default: the first node that runs',
+      min: 1,
+      helpGroup: 'DAEMON',
+      helpValue: 'ID',
+    }),
+  };
+
+  protected runDir(
+    flags: { 'run-dir'?: string | undefined; node?: number | undefined },
+    skipped: OnSkipped = reportSkipped,
+  ): string {
+    return runDirOf({ runDir: flags['run-dir'], node: flags.node }, process.cwd(), skipped);
+  }
+
+  protected override toErrorJson(error: unknown): unknown {
+    return errorJson(error);
+  }
+}
+
+function reportSkipped(nodes: readonly number[], instead: number): void {
+  const stopped = nodes.length > 1 ? `nodes ${nodes.join(', ')} do` : `node ${nodes.join()} does`;
+  process.stderr.write(`${paint.quiet(`${stopped} not run: node ${instead} answers instead`)}\n`);
+}
+
+/** @throws CoterieError COTERIE_E_USAGE if the text is too long for a message to the daemon */
+export function checkLength(what: string, text: string, bytes: number): void {
+  const length = Buffer.byteLength(text);
+  if (length > bytes) {
+    throw new CoterieError('COTERIE_E_USAGE', `${what} has ${length} bytes, and the limit is ${bytes}`);
+  }
+}
+
+/** What a command with --json prints for an error. */
+export function errorJson(error: unknown): unknown {
+  return {
+    error: { code: errorCode(error), message: error instanceof Error ? error.message : String(error) },
+  };
+}
+
+/** The code of an error that the user or the cluster caused; undefined for a defect of the command. */
+export function errorCode(error: unknown): ErrorCode | undefined {
+  if (error instanceof CoterieError) return error.code;
+  // An error of any copy of oclif.
+  return error instanceof Error && 'oclif' in error ? 'COTERIE_E_USAGE' : undefined;
+}

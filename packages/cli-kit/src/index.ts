@@ -1,0 +1,9 @@
+export { Args, Command, Flags } from '@oclif/core';
+export { DaemonCommand, NOT_QUORATE, checkLength, errorJson, numberArg } from './command.js';
+export type { DoctorCheck, DoctorContext, Examined, Finding } from './doctor.js';
+export { EventLines, times } from './event-lines.js';
+export { explainErrors } from './explain-errors.js';
+export { interruption } from './interruption.js';
+export { readerGone } from './output.js';
+export { columns, paint, printable } from './paint.js';
+export { divideAtDashes, launchCode } from './program-line.js';

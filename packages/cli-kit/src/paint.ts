@@ -1,0 +1,47 @@
+import { styleText } from 'node:util';
+import stringWidth from 'string-width';
+
+/** Files and programs that read the output get no colours. */
+const coloured = process.stdout.isTTY && process.stderr.isTTY && !process.env['NO_COLOR'];
+
+type Style = Parameters<typeof styleText>[0];
+
+function painter(style: Style): (text: string) => string {
+  return coloured ? (text) => styleText(style, text) : (text) => text;
+}
+
+export const paint = {
+  good: painter('green'),
+  bad: painter('red'),
+  warn: painter('yellow'),
+  title: painter('bold'),
+  quiet: painter('gray'),
+};
+
+/**
+ * Lines of cells, each column as wide as its widest cell. The last column is not padded.
+ * @param numbers the first column that is aligned to the right, as are those after it
+ */
+export function columns(rows: readonly (readonly string[])[], indent = '  ', numbers = Infinity): string[] {
+  const widths: number[] = [];
+  for (const row of rows) row.forEach((cell, i) => (widths[i] = Math.max(widths[i] ?? 0, stringWidth(cell))));
+  return rows.map((row) => {
+    const cells = row.map((cell, i) => {
+      const width = widths[i] ?? 0;
+      if (i >= numbers) return cell.padStart(width);
+      return i === row.length - 1 ? cell : cell + ' '.repeat(width - stringWidth(cell));
+    });
+    return `${indent}${cells.join('  ')}`.trimEnd();
+  });
+}
+
+/**
+ * Escapes control characters, and those that change the direction of the line, because names and messages from
+ * elsewhere must not command the terminal.
+ */
+export function printable(text: string): string {
+  return text.replace(/[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g, (char) => {
+    const code = char.charCodeAt(0).toString(16);
+    return code.length > 2 ? `\\u${code}` : `\\x${code.padStart(2, '0')}`;
+  });
+}

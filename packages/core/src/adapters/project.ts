@@ -1,0 +1,29 @@
+/** `@coterie/core/project`: finds a project and its packages without loading the executive or ajv. */
+import { dirname, resolve } from 'node:path';
+import { addedProject, findProject } from '../plugins/installed.js';
+import { packageFiles } from './package-files.js';
+
+export { installedPackages, readPackageJson, type InstalledPackage } from '../plugins/installed.js';
+export { packageFiles };
+
+/**
+ * The project of a program: the one around the path with which it was called, otherwise the one to which that path
+ * leads.
+ */
+export function projectOf(program: string): string | undefined {
+  const called = resolve(program);
+  return (
+    findProject(dirname(called), packageFiles) ??
+    findProject(dirname(packageFiles.realpath(called) ?? called), packageFiles)
+  );
+}
+
+/**
+ * The project of the daemon that a command in `folder` is about: the nearest one at or above it, otherwise the one that has this
+ * package. A project that is added to the latter has no daemon of its own.
+ */
+export function projectAround(folder: string): string {
+  const near = findProject(resolve(folder), packageFiles);
+  const own = findProject(import.meta.dirname, packageFiles) ?? folder;
+  return near === undefined || near === addedProject(own, packageFiles) ? own : near;
+}

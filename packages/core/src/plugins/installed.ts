@@ -1,0 +1,136 @@
+import { dirname, join, resolve } from 'node:path';
+import { parseJson } from './json.js';
+import type { PackageFiles, PluginProblem } from './plugin-package.js';
+
+/** A dependency of a project. Nothing of it has been checked. */
+export interface InstalledPackage {
+  readonly packageName: string;
+  readonly directory: string;
+  /** Undefined: its package.json is not a JSON object. */
+  readonly json: PackageJson | undefined;
+}
+
+export interface PackageJson {
+  readonly name?: unknown;
+  readonly version?: unknown;
+  readonly dependencies?: unknown;
+  readonly coterie?: unknown;
+}
+
+const PACKAGE_NAME = /^(@[a-z0-9~-][a-z0-9._~-]*\/)?[a-z0-9~-][a-z0-9._~-]*$/i;
+
+/**
+ * The folder of the daemon's project: of the first package.json from `start` upwards that is not this
+ * package's own. Undefined if there is none.
+ */
+export function findProject(start: string, files: PackageFiles): string | undefined {
+  for (const directory of upwards(start)) {
+    const text = files.readFile(join(directory, 'package.json'));
+    if (text !== undefined && parse(text)?.name !== '@coterie/core') return directory;
+  }
+  return undefined;
+}
+
+/**
+ * The second project of a daemon, whose plugins come after its own. A project that a package manager of the system has installed
+ * names it as `coterie.project`, because nobody else may write into that one. Undefined: there is none, or it has no package.json.
+ */
+export function addedProject(project: string, files: PackageFiles): string | undefined {
+  const { project: added } = objectOrEmpty(readPackageJson(project, files)?.coterie) as {
+    project?: unknown;
+  };
+  if (typeof added !== 'string') return undefined;
+  const folder = resolve(project, added);
+  return files.readFile(join(folder, 'package.json')) === undefined ? undefined : folder;
+}
+
+/** The dependencies of the daemon's project and of the one that is added to it; for each that is missing, a problem. */
+export function* installedPackages(
+  project: string,
+  files: PackageFiles,
+): Generator<InstalledPackage | PluginProblem> {
+  yield* installedIn(project, files);
+  const added = addedProject(project, files);
+  if (added !== undefined) yield* installedIn(added, files);
+}
+
+/**
+ * Finds a project's dependencies by path, as Node finds packages: a package that hides its package.json behind
+ * `exports`, or is linked, is found too. Those with `"coterie": { "plugins": "dependencies" }` stand for their own
+ * dependencies, which `from` may place in one of their folders.
+ */
+function* installedIn(project: string, files: PackageFiles): Generator<InstalledPackage | PluginProblem> {
+  const text = files.readFile(join(project, 'package.json'));
+  const own = text === undefined ? undefined : parse(text);
+  if (own === undefined) {
+    const what = text === undefined ? 'does not exist' : 'is not a JSON object';
+    const message = `${join(project, 'package.json')} ${what}.`;
+    yield { code: 'COTERIE_E_PROJECT', severity: 'error', packageName: undefined, message };
+    return;
+  }
+  /** Where each dependency is looked for, by its name. */
+  const wanted = new Map(dependencies(own).map((packageName) => [packageName, project]));
+  for (const [packageName, from] of wanted) {
+    const directory = PACKAGE_NAME.test(packageName) ? findPackage(packageName, from, files) : undefined;
+    if (directory === undefined) {
+      const message = `${packageName}: ${join(from, 'package.json')} depends on it, but it is not installed.`;
+      yield { code: 'COTERIE_E_PLUGIN_NOT_INSTALLED', severity: 'error', packageName, message };
+      continue;
+    }
+    const json = readPackageJson(directory, files);
+    if (standsForDependencies(json)) {
+      // The project's own choice of a package comes first.
+      const { from: inner } = json.coterie as { from?: unknown };
+      const home = typeof inner === 'string' ? join(directory, inner) : directory;
+      for (const name of dependencies(json)) if (!wanted.has(name)) wanted.set(name, home);
+    } else yield { packageName, directory, json };
+  }
+}
+
+/** Undefined: there is none, or it is not a JSON object. */
+export function readPackageJson(directory: string, files: PackageFiles): PackageJson | undefined {
+  return parse(files.readFile(join(directory, 'package.json')) ?? '');
+}
+
+function dependencies(json: PackageJson): string[] {
+  return Object.keys(objectOrEmpty(json.dependencies)).sort();
+}
+
+function standsForDependencies(json: PackageJson | undefined): json is PackageJson {
+  return (objectOrEmpty(json?.coterie) as { plugins?: unknown }).plugins === 'dependencies';
+}
+
+/** The folder of an installed package, symlinks resolved, as seen from a folder. */
+export function findPackage(packageName: string, from: string, files: PackageFiles): string | undefined {
+  for (const directory of upwards(from)) {
+    const candidate = join(directory, 'node_modules', packageName);
+    if (files.readFile(join(candidate, 'package.json')) !== undefined) return files.realpath(candidate);
+  }
+  return undefined;
+}
+
+/** The version that a package says it has; undefined if that cannot be read. */
+export function packageVersion(directory: string, files: PackageFiles): string | undefined {
+  const version = readPackageJson(directory, files)?.version;
+  return typeof version === 'string' ? version : undefined;
+}
+
+function* upwards(start: string): Generator<string> {
+  for (let directory = resolve(start); ; directory = dirname(directory)) {
+    yield directory;
+    if (directory === dirname(directory)) return;
+  }
+}
+
+function parse(text: string): PackageJson | undefined {
+  try {
+    const json = parseJson(text);
+    return typeof json === 'object' && json !== null && !Array.isArray(json) ? json : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function objectOrEmpty(value: unknown): object {
+  return typeof value === 'object' && value !== null ? value : {};
+}

@@ -1,0 +1,50 @@
+import { Args, Flags } from '@coterie/cli-kit';
+import { CoterieError } from '@coterie/sdk';
+import { DatabaseCommand, explainRefusal } from '../../database-command.js';
+import { parseValue, plainValue, typeName, typeNames, type TypeName } from '../../value.js';
+
+export default class DbSet extends DatabaseCommand {
+  static override summary = 'Set a key of the database';
+  static override description =
+    'All nodes share the keys below "cluster."; the command ends when this node has the new value. Write integers as decimals or 0x..., and binaries as hexadecimal digits.';
+  static override examples = [
+    '<%= config.bin %> db set cluster.app.limit 250 --type u8',
+    '<%= config.bin %> db set cluster.app.limit 200 --if 250',
+  ];
+  static override args = {
+    key: Args.string({ description: 'The complete key', required: true }),
+    value: Args.string({ description: 'The new value', required: true }),
+  };
+  static override flags = {
+    type: Flags.option({
+      summary: 'Type of the value; default: the present type of the key, or str for a new key',
+      options: typeNames,
+    })(),
+    if: Flags.string({
+      summary: 'Set the key only if it has this value now (compare and set)',
+      exclusive: ['if-absent'],
+    }),
+    'if-absent': Flags.boolean({ summary: 'Set the key only if it does not exist' }),
+  };
+  static override enableJsonFlag = true;
+
+  async run(): Promise<{ key: string; type: TypeName; value: string | number }> {
+    const { args, flags } = await this.parse(DbSet);
+    const { key } = args;
+    await using database = await this.open(flags, key);
+    const now = await explainRefusal(key, database.get(key));
+    const type = flags.type ?? (now ? typeName(now.type) : 'str');
+    const value = parseValue(args.value, type);
+    if (flags.if === undefined && !flags['if-absent']) {
+      await explainRefusal(key, database.set(key, value));
+    } else {
+      const expected =
+        flags.if === undefined ? undefined : parseValue(flags.if, now ? typeName(now.type) : type);
+      if (!(await explainRefusal(key, database.compareAndSet(key, expected, value)))) {
+        const reason = flags.if === undefined ? 'exists already' : `does not have the value ${flags.if}`;
+        throw new CoterieError('COTERIE_E_DB_CHANGED', `${key} ${reason}: it stays as it is`);
+      }
+    }
+    return { key, ...plainValue(value) };
+  }
+}

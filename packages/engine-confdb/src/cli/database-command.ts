@@ -1,0 +1,65 @@
+import { DaemonCommand, Flags, checkLength } from '@coterie/cli-kit';
+import { CoterieError, CsError } from '@coterie/sdk';
+import { ServiceError } from '@coterie/sdk/client';
+import { ConfdbClient } from '../client.js';
+
+const MAX_KEY = 255;
+const maps = ['icmap', 'stats', 'cluster'] as const;
+
+/** Why the database refuses a request, by CS_ERR. */
+const reasons: ReadonlyMap<number, string> = new Map([
+  [CsError.ACCESS, 'it is read-only, or this user may only read (section readers of corosync.conf)'],
+  [CsError.NAME_TOO_LONG, 'this is not a valid key: a key has 3 to 255 characters of A-Z a-z 0-9 . _ - / :'],
+  [CsError.INVALID_PARAM, 'the value does not fit: strings and binaries have at most 16,384 bytes'],
+  [CsError.TRY_AGAIN, 'the node is not quorate, or its ring is changing: see "coterie status"'],
+  [CsError.NO_SPACE, 'the cluster map is full (4 MiB)'],
+  [
+    CsError.NOT_SUPPORTED,
+    'statistics can only be cleared: set stats.clear.totem, .ipc, .knet, .schedmiss or .all',
+  ],
+]);
+
+/** A command that reads or writes the database. */
+export abstract class DatabaseCommand extends DaemonCommand {
+  static override baseFlags = {
+    ...DaemonCommand.baseFlags,
+    map: Flags.option({
+      summary:
+        'Part of the database: icmap (all but the statistics), stats, or cluster (what all nodes share)',
+      options: maps,
+      default: 'icmap' as const,
+    })(),
+  };
+
+  /** The map with the key, unless the user has chosen another one. */
+  protected mapOf(key: string, map: (typeof maps)[number]): (typeof maps)[number] {
+    return map === 'icmap' && key.startsWith('stats.') ? 'stats' : map;
+  }
+
+  protected async open(
+    flags: { 'run-dir'?: string | undefined; node?: number | undefined; map: (typeof maps)[number] },
+    key: string,
+    signal?: AbortSignal,
+  ): Promise<ConfdbClient> {
+    checkLength('the key', key, MAX_KEY);
+    const map = this.mapOf(key, flags.map);
+    return ConfdbClient.connect({ runDir: this.runDir(flags), map, ...(signal ? { signal } : {}) });
+  }
+}
+
+/** Waits for the answer of the database. @throws CoterieError COTERIE_E_DB_REFUSED, COTERIE_E_DB_MISSING */
+export async function explainRefusal<T>(key: string, answer: Promise<T>): Promise<T> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (!(error instanceof ServiceError)) throw error;
+    if (error.csError === CsError.NOT_EXIST) throw missing(key);
+    const reason = reasons.get(error.csError);
+    if (reason === undefined) throw error;
+    throw new CoterieError('COTERIE_E_DB_REFUSED', `${key}: ${reason}`, { cause: error });
+  }
+}
+
+export function missing(key: string): CoterieError {
+  return new CoterieError('COTERIE_E_DB_MISSING', `there is no key ${key}`);
+}

@@ -1,0 +1,114 @@
+import { constants } from 'node:os';
+import { setTimeout } from 'node:timers/promises';
+import { Args, DaemonCommand, Flags, divideAtDashes, launchCode, paint } from '@coterie/cli-kit';
+import { CoterieError, type ProcessEnd, type ProcessGroup } from '@coterie/sdk';
+import { SystemProcesses } from '@coterie/sdk/client';
+import { LocksClient, type Lock as HeldLock } from '../../client/index.js';
+
+/** The exit code if the program did not get the lock: EX_TEMPFAIL of sysexits.h. */
+const NOT_LOCKED = 75;
+/** Milliseconds from SIGTERM to SIGKILL, when the lock is lost. */
+const KILL_TIMEOUT = 10_000;
+/** Milliseconds between two looks at the processes that are left. */
+const LOOK = 50;
+
+export default class Lock extends DaemonCommand {
+  static override summary = 'Run a program while it has a lock of the cluster';
+  static override description = `The program runs on one node at a time, or with --shared beside others that share the lock. It finds the fencing number of the lock in COTERIE_LOCK_FENCE. If the lock is lost, because this node is cut off from the cluster or its daemon ends, the program and all processes that it has started get SIGTERM, and SIGKILL ${KILL_TIMEOUT / 1000} seconds later. Exit code: that of the program; ${NOT_LOCKED} if it did not get the lock, 127 if the program does not exist, 126 if it cannot run.`;
+  static override usage = 'lock NAME [FLAGS] -- PROGRAM [ARGUMENTS]';
+  static override examples = [
+    '<%= config.bin %> lock invoices -- ./print.sh',
+    '<%= config.bin %> lock backup --if-available -- ./backup.sh /var/lib',
+  ];
+  static override strict = false;
+  static override args = { name: Args.string({ description: 'Name of the lock', required: true }) };
+  static override flags = {
+    shared: Flags.boolean({ summary: 'Share the lock with others that use this flag' }),
+    'if-available': Flags.boolean({
+      summary: 'Do not wait: run the program only if nobody has the lock',
+      exclusive: ['wait'],
+    }),
+    wait: Flags.integer({
+      summary: 'How long to wait for the lock; default: no limit',
+      min: 1,
+      helpValue: 'SECONDS',
+    }),
+  };
+
+  async run(): Promise<void> {
+    const line = divideAtDashes(this.argv);
+    const { args, argv, flags } = await this.parse(Lock, line.own);
+    const [file, ...rest] = [...(argv as string[]).slice(1), ...line.program];
+    if (file === undefined)
+      throw new CoterieError('COTERIE_E_USAGE', 'there is no program to run: write lock NAME -- PROGRAM');
+    const runDir = this.runDir(flags);
+    await using locks = await LocksClient.connect({ runDir });
+    const lock = await this.acquire(locks, args.name, flags);
+    const end = await runWith(lock, [file, ...rest], runDir);
+    if (end.kind === 'not-started') {
+      process.exitCode = launchCode(end.reason);
+      throw new CoterieError('COTERIE_E_USAGE', `cannot run ${file}: ${end.reason}`);
+    }
+    process.exitCode = codeOf(end);
+  }
+
+  private async acquire(
+    locks: LocksClient,
+    name: string,
+    flags: { readonly shared: boolean; readonly 'if-available': boolean; readonly wait?: number | undefined },
+  ): Promise<HeldLock> {
+    const { wait, shared, 'if-available': ifAvailable } = flags;
+    const patience = wait === undefined ? undefined : AbortSignal.timeout(wait * 1000);
+    const options = { mode: shared ? 'shared' : 'exclusive', ifAvailable } as const;
+    try {
+      const lock = await locks.acquire(name, { ...options, ...(patience && { signal: patience }) });
+      if (lock !== undefined) return lock;
+    } catch (error) {
+      if (!patience?.aborted) throw error;
+    }
+    process.exitCode = NOT_LOCKED;
+    const waited = wait === undefined ? '' : `; waited ${wait} s`;
+    throw new CoterieError('COTERIE_E_LOCK_TAKEN', `another program has lock ${name}${waited}`);
+  }
+}
+
+/** Runs a program, and ends it with all its processes if the lock is lost. */
+async function runWith(lock: HeldLock, command: [string, ...string[]], runDir: string): Promise<ProcessEnd> {
+  const environment = {
+    ...(process.env as Record<string, string>),
+    COTERIE_RUN_DIR: runDir,
+    COTERIE_LOCK_FENCE: `${lock.fence}`,
+  };
+  let group: ProcessGroup | undefined;
+  const ended = new Promise<ProcessEnd>((resolve) => {
+    const processes = new SystemProcesses({ input: 'shared' });
+    group = processes.start({ command, environment, channel: false }, { ended: resolve });
+  });
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
+    process.on(signal, () => group?.signal(signal));
+  let cleared: Promise<void> | undefined;
+  const lost = () => {
+    process.stderr.write(`${paint.quiet((lock.signal.reason as Error).message)}\n`);
+    cleared = group && clear(group);
+  };
+  if (lock.signal.aborted) lost();
+  else lock.signal.addEventListener('abort', lost, { once: true });
+  const end = await ended;
+  await cleared;
+  return end;
+}
+
+/** Ends all processes of the group. */
+async function clear(group: ProcessGroup): Promise<void> {
+  group.signal('SIGTERM');
+  const deadline = performance.now() + KILL_TIMEOUT;
+  while (group.signal(undefined)) {
+    if (performance.now() > deadline) return void group.signal('SIGKILL');
+    await setTimeout(LOOK);
+  }
+}
+
+function codeOf(end: ProcessEnd): number {
+  if (end.kind === 'exit') return end.code;
+  return end.kind === 'signal' ? 128 + (constants.signals[end.signal as NodeJS.Signals] ?? 0) : 1;
+}

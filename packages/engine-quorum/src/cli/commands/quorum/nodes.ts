@@ -1,0 +1,25 @@
+import { DaemonCommand, NOT_QUORATE, columns, printable } from '@coterie/cli-kit';
+import { QuorumClient } from '../../../client.js';
+import { nodeVotes, type NodeVotes } from '../../node-votes.js';
+
+export default class QuorumNodes extends DaemonCommand {
+  static override summary = 'Show the votes of every node';
+  static override description = 'Exit code 2: the node is not quorate.';
+  static override enableJsonFlag = true;
+
+  async run(): Promise<{ nodes: NodeVotes[] }> {
+    const { flags } = await this.parse(QuorumNodes);
+    const runDir = this.runDir(flags);
+    await using client = await QuorumClient.connect({ runDir });
+    const list = await nodeVotes(client, runDir);
+    const rows = list.map(({ nodeId, name, votes, state }) => [
+      `${nodeId}`,
+      printable(name ?? ''),
+      `${votes}`,
+      state,
+    ]);
+    for (const line of columns([['node', 'name', 'votes', 'state'], ...rows], '')) this.log(line);
+    if (!(await client.quorate())) process.exitCode = NOT_QUORATE;
+    return { nodes: list };
+  }
+}

@@ -1,0 +1,26 @@
+import { Args, DaemonCommand, checkLength, explainErrors } from '@coterie/cli-kit';
+import { CsError } from '@coterie/sdk';
+import { SamClient } from '../../../client/index.js';
+
+const MAX_ID = 255;
+
+export default class SamStop extends DaemonCommand {
+  static override summary =
+    'Stop a supervised program and all processes that it has started, and wait for their end';
+  static override description =
+    'A program of the configuration starts again with the daemon. A program that has already failed is only removed from the list. This command cannot stop programs that use libsam.';
+  static override args = {
+    id: Args.string({ description: 'Id of the program in "coterie sam list"', required: true }),
+  };
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(SamStop);
+    checkLength('the id', args.id, MAX_ID);
+    await using client = await SamClient.connect({ runDir: this.runDir(flags) });
+    await explainErrors(client.stop(args.id), {
+      [CsError.NOT_EXIST]: `there is no supervised program ${args.id}: see "coterie sam list"`,
+      [CsError.NOT_SUPPORTED]: `${args.id} uses libsam: stop the program itself`,
+      [CsError.FAILED_OPERATION]: `the supervisor of ${args.id} ended meanwhile: see "coterie sam list"`,
+    });
+  }
+}

@@ -1,0 +1,19 @@
+import { resolve } from 'node:path';
+import { Args, DaemonCommand, printable } from '@coterie/cli-kit';
+import { backup } from '../../client.js';
+
+export default class Backup extends DaemonCommand {
+  static override summary = 'Write the durable state of all engines to a file, while the cluster works';
+  static override description = 'Only the owner can read the file. The command never overwrites a file.';
+  static override enableJsonFlag = true;
+  static override examples = ['<%= config.bin %> backup monday.backup'];
+  static override args = { file: Args.string({ description: 'The new file', required: true }) };
+
+  async run(): Promise<{ file: string; bytes: number }> {
+    const { args, flags } = await this.parse(Backup);
+    const file = resolve(args.file);
+    const bytes = await backup(file, { runDir: this.runDir(flags) });
+    this.log(`A backup of ${bytes} bytes is in ${printable(file)}.`);
+    return { file, bytes };
+  }
+}
