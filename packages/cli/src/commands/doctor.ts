@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
-import type { Configuration } from '@coterie/core';
+import type { Examined } from '@coterie/cli-kit';
+import type { Configuration, PluginPlan } from '@coterie/core';
 import { CoterieError, describeError } from '@coterie/sdk';
 import { Flags } from '@oclif/core';
 import { DaemonCommand } from '../command.js';
@@ -8,24 +9,20 @@ import * as checks from '../doctor/checks.js';
 import { configurationOf } from '../doctor/configuration-file.js';
 import { checkLinks } from '../doctor/links.js';
 import { thisMachine } from '../doctor/machine.js';
-import { examineRdma } from '../doctor/rdma.js';
+import { checkCommands, pluginChecks } from '../doctor/plugin-checks.js';
+import { outputWritten } from '../output.js';
 import { paint, printable } from '../paint.js';
+import { distrustOf } from '../plugins/commands.js';
 import { installedPlugins } from '../plugins/installed.js';
 import { pluginProject } from '../plugins/project.js';
 import { findings, type Finding } from '../status/findings.js';
 import { readKeys, readRing } from '../status/read.js';
 import { snapshot } from '../status/snapshot.js';
 
-/** An area that the command has checked, and its problems. */
-interface Examined {
-  readonly area: string;
-  readonly findings: readonly Finding[];
-}
-
 export default class Doctor extends DaemonCommand {
   static override summary = 'Find what keeps a daemon of this project from working well, and say what to do';
   static override description =
-    'Checks the installed plugins without running them, corosync.conf, this machine (MTU, multicast, socket buffers, clock, firewall) and the daemon. Exit code 1: there are errors.';
+    'Checks the installed plugins, corosync.conf, this machine (MTU, multicast, socket buffers, clock, firewall) and the daemon, and runs the checks that plugins bring. Exit code 1: there are errors.';
   static override enableJsonFlag = true;
   static override flags = {
     config: Flags.string({
@@ -54,42 +51,51 @@ export default class Doctor extends DaemonCommand {
     };
 
     const { plugins, problems } = await installedPlugins(project);
-    examine(
-      'plugins',
-      problems.map(({ severity, message, code, remedy }) => ({
+    examine('plugins', [
+      ...problems.map(({ severity, message, code, remedy }) => ({
         severity,
         what: `${message} [${code}]`,
         hint: remedy,
       })),
-    );
+      ...(await checkCommands(project)),
+    ]);
     examine('native parts', checks.checkAddons(plugins, thisMachine));
 
     const { file, node } = flags.config
       ? { file: resolve(flags.config) }
       : configurationOf(project, flags.node);
-    const { configuration, found } = await readFile(file, project, flags.name ?? node);
+    // "--help" imports every command, and would be slow with the executive.
+    const plan = (await import('@coterie/core')).readPlugins({ project });
+    const runDir = this.runDir(flags);
+    const { configuration, found } = await readFile(file, project, plan, flags.name ?? node);
     examine(file, found);
     if (configuration !== undefined) {
       examine('MTU', checks.checkMtu(configuration, thisMachine));
       if (configuration.transportSettings.knet !== undefined)
         examine('links', checkLinks(configuration, thisMachine));
-      for (const { area, findings } of await examineRdma(configuration, plugins)) examine(area, findings);
+    }
+    const distrust = flags.project === undefined ? distrustOf(project) : undefined;
+    for await (const { area, findings } of pluginChecks(plan, configuration, runDir, distrust))
+      examine(area, findings);
+    if (configuration !== undefined) {
       examine('multicast', await checks.checkMulticast(configuration, thisMachine));
       examine('firewall', checks.checkFirewall(configuration, thisMachine));
     }
     examine('socket buffers', checks.checkBuffers(thisMachine));
     examine('clock', checks.checkClock(thisMachine));
-    examine('daemon', await this.daemon(this.runDir(flags)));
+    examine('daemon', await this.daemon(runDir));
     if (examined.some((each) => each.findings.some(({ severity }) => severity === 'error')))
       process.exitCode = 1;
+    // The check of a plugin may have left a socket or a timer open.
+    setTimeout(() => void outputWritten().then(() => process.exit()), 100).unref();
     return { examined };
   }
 
   private show(area: string, found: readonly Finding[]): void {
-    if (found.length === 0) this.log(`${paint.good('ok')}       ${area}`);
+    if (found.length === 0) this.log(`${paint.good('ok')}       ${printable(area)}`);
     for (const { severity, what, hint } of found) {
       const mark = severity === 'error' ? paint.bad('error') + '    ' : paint.warn('warning') + '  ';
-      this.log(`${mark}${area}: ${printable(what)}\n         ${printable(hint)}`);
+      this.log(`${mark}${printable(area)}: ${printable(what)}\n         ${printable(hint)}`);
     }
   }
 
@@ -119,15 +125,13 @@ export default class Doctor extends DaemonCommand {
 async function readFile(
   file: string,
   project: string,
+  plan: PluginPlan,
   node: string | undefined,
 ): Promise<{ configuration: Configuration | undefined; found: Finding[] }> {
   // "--help" imports every command, and would be slow with the executive.
-  const { formatProblem, readConfiguration, readPlugins } = await import('@coterie/core');
+  const { formatProblem, readConfiguration } = await import('@coterie/core');
   try {
-    const { configuration, problems } = await readConfiguration(
-      { config: file, project, node },
-      readPlugins({ project }),
-    );
+    const { configuration, problems } = await readConfiguration({ config: file, project, node }, plan);
     const found = problems.map((problem): Finding => ({
       severity: problem.severity,
       what: formatProblem(problem),

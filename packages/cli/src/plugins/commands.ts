@@ -1,4 +1,4 @@
-import { readdirSync, statSync } from 'node:fs';
+import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   installedPackages,
@@ -43,10 +43,14 @@ export function commandSources(folder: string | undefined, wanted?: string): Com
   const problems: CoterieError[] = [];
   const owners = new Map([['help', 'coterie itself']]);
   const seen = new Set<string>();
-  for (const { packageName: name, directory: root, json } of candidates(folder)) {
+  for (const { packageName: name, directory: root, json, distrust } of candidates(folder)) {
     const target = root === cli ? './dist/commands' : (json?.coterie as { commands?: unknown })?.commands;
     if (typeof target !== 'string' || seen.has(name)) continue;
     seen.add(name);
+    if (distrust !== undefined) {
+      problems.push(unusable(name, `its commands are ignored: ${distrust}`));
+      continue;
+    }
     const words: string[] = [];
     try {
       for (const word of wordsIn(join(root, target))) {
@@ -70,12 +74,14 @@ export function unusable(packageName: string, what: string, cause?: unknown): Co
 }
 
 /**
- * Whether the CLI may run code of this project unasked. Anybody can put a package.json into /tmp, and root may type
- * `coterie --help` there.
+ * Why the CLI must not run code of this project unasked; undefined if it may. Anybody can put a package.json into /tmp, and
+ * root may type `coterie --help` there.
  */
-export function isTrusted(project: string): boolean {
-  const owner = statSync(join(project, 'package.json'), { throwIfNoEntry: false })?.uid;
-  return owner === 0 || owner === process.getuid?.() || project === installation();
+export function distrustOf(project: string): string | undefined {
+  const file = join(project, 'package.json');
+  const owner = lstatSync(file, { throwIfNoEntry: false })?.uid;
+  const trusted = owner === 0 || owner === process.getuid?.() || project === installation();
+  return trusted ? undefined : `${file} belongs to another user`;
 }
 
 /** The project that has the CLI among its dependencies. */
@@ -83,11 +89,15 @@ function installation(): string {
   return projectAround('/');
 }
 
-function* candidates(folder: string | undefined): Generator<InstalledPackage> {
+function* candidates(
+  folder: string | undefined,
+): Generator<InstalledPackage & { distrust?: string | undefined }> {
   yield* withDependencies(cli);
   if (folder === undefined) return;
-  for (const project of new Set([installation(), projectAround(folder)]))
-    if (isTrusted(project)) yield* withDependencies(project);
+  for (const project of new Set([installation(), projectAround(folder)])) {
+    const distrust = distrustOf(project);
+    for (const found of withDependencies(project)) yield { ...found, distrust };
+  }
 }
 
 /** A project may be a plugin itself, whose author wants to try its commands. */

@@ -1,41 +1,21 @@
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import type { DoctorCheck, Examined, Finding } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
-import type { Finding } from '../status/findings.js';
-import type { PluginStatus } from '../status/snapshot.js';
-import type { NetworkSettings } from './checks.js';
+import { rdmaDevices, type Device, type DevicePort } from '../devices.js';
 
-/** The part of a device's description from @coterie/transport-ib that the checks use. */
-export interface RdmaDevice {
-  readonly name: string;
-  readonly ports: readonly {
-    readonly port: number;
-    readonly state: string;
-    readonly linkLayer: string;
-    readonly activeMtu: number;
-    /** IPv6 addresses. An IPv4 address is written as `::ffff:a.b.c.d`. */
-    readonly gids: readonly { readonly gid: string }[];
-  }[];
-}
+type RdmaPort = Pick<DevicePort, 'port' | 'state' | 'linkLayer' | 'activeMtu'> & {
+  readonly gids: readonly { readonly gid: string }[];
+};
+
+/** The part of a device's description that the checks use. */
+export type RdmaDevice = Pick<Device, 'name'> & { readonly ports: readonly RdmaPort[] };
 
 /** Returns an area for each port of a device, whose name describes the port, and one with the problems of `transport: iba`. */
-export async function examineRdma(
-  settings: NetworkSettings,
-  plugins: readonly PluginStatus[],
-): Promise<{ area: string; findings: Finding[] }[]> {
-  const { transport, transportSettings } = settings;
-  const plugin = plugins.find(({ packageName }) => packageName === '@coterie/transport-ib');
-  if (transport !== 'iba' || plugin === undefined) return [];
-  const { address } = settings.local;
-  // "--help" imports this file, and would be slow with the executive.
-  const { isNetmtuAutomatic } = await import('@coterie/core');
+export const check: DoctorCheck = ({ configuration }) => {
+  if (configuration?.transport !== 'iba') return [];
   // With auto, the daemon takes the MTU of the port.
-  const netmtu = isNetmtuAutomatic(settings) ? 0 : transportSettings.netmtu;
+  const { address, netmtu = 0 } = configuration;
   try {
-    const module = (await import(pathToFileURL(join(plugin.directory, 'dist/index.js')).href)) as {
-      rdmaDevices(): readonly RdmaDevice[];
-    };
-    return examineDevices(module.rdmaDevices(), { address, netmtu });
+    return examineDevices(rdmaDevices(), { address, netmtu });
   } catch (error) {
     if (!(error instanceof CoterieError)) throw error;
     const what = `${error.message} [${error.code}]`;
@@ -43,12 +23,12 @@ export async function examineRdma(
       'Install the RDMA libraries. On Debian: apt-get install librdmacm1 libibverbs1 ibverbs-providers rdma-core';
     return [{ area: 'RDMA', findings: [{ severity: 'error', what, hint }] }];
   }
-}
+};
 
 export function examineDevices(
   devices: readonly RdmaDevice[],
   { address, netmtu }: { readonly address: string; readonly netmtu: number },
-): { area: string; findings: Finding[] }[] {
+): Examined[] {
   const ports = devices.flatMap(({ name, ports }) => ports.map((port) => ({ name, ...port })));
   const areas = ports.map(({ name, port, state, linkLayer, activeMtu, gids }) => ({
     area: `RDMA device ${name} port ${port}: ${linkLayer}, ${state}, MTU ${activeMtu}, ${gids.map(({ gid }) => plain(gid)).join(' ') || 'no GID'}`,
@@ -57,7 +37,7 @@ export function examineDevices(
   return [...areas, { area: 'RDMA', findings: findingsOf(ports, address, netmtu) }];
 }
 
-type Port = { readonly name: string } & RdmaDevice['ports'][number];
+type Port = { readonly name: string } & RdmaPort;
 
 function findingsOf(ports: readonly Port[], address: string, netmtu: number): Finding[] {
   const error = (what: string, hint: string): Finding[] => [{ severity: 'error', what, hint }];

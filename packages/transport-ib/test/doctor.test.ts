@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
-import { examineDevices, type RdmaDevice } from '../dist/doctor/rdma.js';
+import { examineDevices, type RdmaDevice } from '../dist/cli/doctor.js';
 
-function device(state: string, activeMtu: number, ...gids: string[]): RdmaDevice {
-  const port = { port: 1, state, linkLayer: 'Ethernet', activeMtu, gids: gids.map((gid) => ({ gid })) };
+function device(state: 'active' | 'down', activeMtu: number, ...gids: string[]): RdmaDevice {
+  const port = {
+    port: 1,
+    state,
+    linkLayer: 'Ethernet',
+    activeMtu,
+    gids: gids.map((gid) => ({ gid })),
+  } as const;
   return { name: 'rxe0', ports: [port] };
 }
 
