@@ -5,6 +5,7 @@ import { screen } from '../dist/status/screen.js';
 import { snapshot, type Snapshot } from '../dist/status/snapshot.js';
 
 interface Path {
+  readonly code?: string;
   readonly reason?: string;
   readonly mtu?: number;
   readonly latency?: number;
@@ -52,8 +53,9 @@ function seen({
     state(`runtime.links.${link}`, `198.51.100.${link}`, closed[link]);
     for (const id of ids.slice(1)) {
       const prefix = `runtime.links.${link}.peers.${id}`;
-      const { reason = closed[link], mtu = 1409, latency = 0.2 } = path(link, id);
+      const { reason = closed[link], code, mtu = 1409, latency = 0.2 } = path(link, id);
       state(prefix, `203.0.113.${id}`, reason);
+      if (code !== undefined) keys.set(`${prefix}.code`, value.string(code));
       keys.set(`${prefix}.latency_us`, value.u32(1000 * latency));
       keys.set(`${prefix}.mtu`, value.u32(mtu));
     }
@@ -104,6 +106,11 @@ describe('The findings of status about links', () => {
 
   it('name a node without an address', () => {
     const path = only(1, [2], { reason: 'has no address for link 1' });
+    assert.deepEqual(wrong({ path }), ['Node 2 has no address for link 1.']);
+  });
+
+  it('go by the code of a reason, and not by its words', () => {
+    const path = only(1, [2], { reason: 'its key differs', code: 'noAddress' });
     assert.deepEqual(wrong({ path }), ['Node 2 has no address for link 1.']);
   });
 

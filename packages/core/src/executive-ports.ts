@@ -2,10 +2,12 @@ import type {
   ClientFiles,
   Clock,
   ConfigurationFile,
+  GatherReason,
   HttpListener,
   KeptLines,
   Processes,
   Random,
+  ShutdownReason,
   Storage,
   Timers,
 } from '@coterie/sdk';
@@ -21,7 +23,7 @@ import type { Logs } from './observe/logs.js';
 
 /** Follows the membership of this node. It is called before the engines. */
 export interface MembershipFollower {
-  state?(state: RingState, cause: string): void;
+  state?(state: RingState, cause: string, code?: GatherReason): void;
   configuration?(configuration: RingConfiguration): void;
   /** Synchronisation of the last regular configuration has ended. */
   synchronised?(): void;
@@ -71,6 +73,8 @@ export interface Ending {
    */
   readonly kind: 'asked' | 'engine' | 'failure';
   readonly reason: string;
+  /** What an engine has said, if one has stopped the daemon. */
+  readonly code?: ShutdownReason;
   /** The error behind a `failure`. */
   readonly error?: unknown;
 }

@@ -68,10 +68,11 @@ export class Executive {
       participationChanged: (running) => this.engines.participationChanged(running),
       suspect: (running, where) => this.failures.suspect(running, where),
       quorumHeard: (ring) => this.node.state.hearQuorum(ring),
-      shutdown: (reason, asked) => void this.stop({ kind: asked ?? 'engine', reason }),
+      shutdown: (reason, code) =>
+        void this.stop({ kind: code === 'asked' ? code : 'engine', reason, ...(code && { code }) }),
       fail: (error) => void this.fail(error),
     });
-    const { database, clientRouter, plugins: built, counters, totem, state, synchronisation } = this.node;
+    const { database, clientRouter, plugins: built, counters, state, synchronisation } = this.node;
     state.quorumFound = () => synchronisation.tellQuorum(state.view.ring);
     this.tokens = synchronisation.tokens = new TokenKeys(database, () => this.configuration.totem.token);
     this.silentMembers = new SilentMembers(
@@ -87,10 +88,7 @@ export class Executive {
       counters,
       retire: (running, reason) => this.retire(running, reason),
       renew: (running) => built.renew(running),
-      gather: () => {
-        this.node.history.asked('an engine has failed and started again');
-        totem.linkChanged(true);
-      },
+      gather: () => this.node.gather('engineRestarted'),
       fail: (error) => void this.fail(error),
       leaving: () => this.leaving,
     });
@@ -246,8 +244,7 @@ export class Executive {
       },
       linkChanged: (up) => {
         this.log.warn(`this node's interface is ${up ? 'up' : 'down'}`);
-        this.node.history.asked(`the interface of this node is ${up ? 'up' : 'down'}`);
-        totem.linkChanged(up);
+        this.node.gather('interfaceChanged', `the interface of this node is ${up ? 'up' : 'down'}`);
       },
     });
   }
@@ -283,10 +280,8 @@ export class Executive {
    */
   private catchUp(): void {
     if (!this.node.synchronisation.missed()) return;
-    const why = 'a message was cut when this node came: the members synchronise again';
-    this.log.info(why);
-    this.node.history.asked(why);
-    this.ports.timers.timer(() => this.node.totem.linkChanged(true)).start(0);
+    this.log.info('a message was cut when this node came: the members synchronise again');
+    this.ports.timers.timer(() => this.node.gather('resynchronise')).start(0);
   }
 
   private synchronised(): void {
@@ -331,7 +326,7 @@ export class Executive {
     if (this.leaving) return this.ended;
     this.leaving = true;
     this.log.info(`leaving: ${ending.reason}`);
-    this.node.history.ended(ending.kind, ending.reason);
+    this.node.history.ended(ending.kind, ending.reason, ending.code);
     const failed = new Promise<void>((resolve) => (this.stopWaiting = resolve));
     const quiet = ending.kind === 'failure' ? undefined : this.engines.quiesce();
     if (quiet !== undefined) await Promise.race([failed, quiet]);

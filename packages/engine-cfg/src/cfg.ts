@@ -86,7 +86,7 @@ export class CfgEngine implements Engine {
   @Delivery(Message.kill, lib.Kill)
   onKill({ node, reason }: Infer<typeof lib.Kill>, from: NodeId): void {
     this.log.warn(`node ${from} tells node ${node} to stop: ${reason}`);
-    if (node === this.cluster.nodeId) this.cluster.shutdown(`told to by node ${from}: ${reason}`);
+    if (node === this.cluster.nodeId) this.cluster.shutdown(`told to by node ${from}: ${reason}`, 'killed');
   }
 
   /** A node that shuts down tells all members. It stops when its own message is delivered (cfg.c). */

@@ -57,7 +57,7 @@ export class ConfigVersion implements Synchroniser {
     if (own === 0n || this.highest === own) return;
     const reason = `config_version ${own} of this node is older than ${this.highest} of another member`;
     this.logger.error(reason);
-    this.cluster.shutdown(reason);
+    this.cluster.shutdown(reason, 'configVersion');
   }
 
   abort(): void {}

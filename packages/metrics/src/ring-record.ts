@@ -1,14 +1,41 @@
-import type { Clock, RingWatcher } from '@coterie/sdk';
+import type { Clock, GatherReason, RingWatcher } from '@coterie/sdk';
 import { Durations } from './durations.js';
 
+/** The values of the label `reason`, which are public. */
+const LABELS: Readonly<Record<GatherReason, string>> = {
+  tokenLost: 'the token was lost',
+  join: 'join',
+  foreignRing: 'merge',
+  foreignMessage: 'foreign message',
+  failedToReceive: 'failed to receive',
+  interfaceChanged: 'interface change',
+  // As in corosync, a ring that the daemon asks for counts as an interface change.
+  forced: 'interface change',
+  engineRestarted: 'interface change',
+  resynchronise: 'interface change',
+  consensusTimeout: 'consensus timeout',
+  tokenLostInGather: 'the consensus timeout expired',
+  tokenLostInCommit: 'the token was lost in the commit state',
+  tokenLostInRecovery: 'the token was lost in the recovery state',
+  foreignMessageInGather: 'foreign message in the gather state',
+  foreignRingInGather: 'merge in the gather state',
+  joinWithNews: 'merge during join',
+  joinInCommit: 'join in the commit state',
+  joinInRecovery: 'join in the recovery state',
+  tooManyToRecover: 'too many messages to recover',
+  withdrawal: 'this node holds the ring up',
+  cutOff: 'this node does not reach enough nodes for quorum',
+  apart: 'two nodes do not reach each other',
+};
+
 /** The usual reasons to leave a ring. They begin at 0, because Prometheus does not see a series grow that begins at 1. */
-const REASONS = [
-  'the token was lost',
+const USUAL: readonly GatherReason[] = [
+  'tokenLost',
   'join',
-  'merge',
-  'foreign message',
-  'failed to receive',
-  'interface change',
+  'foreignRing',
+  'foreignMessage',
+  'failedToReceive',
+  'interfaceChanged',
 ];
 
 /** What the counters of the daemon do not tell: how long the token takes, and why and how long the ring was interrupted. */
@@ -19,7 +46,7 @@ export class RingRecord implements RingWatcher {
   ]);
   readonly interruptions = new Durations([0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50]);
   /** The number of new rings, by the reason for which the node left the one before. */
-  readonly changes = new Map<string, number>(REASONS.map((reason) => [reason, 0]));
+  readonly changes = new Map<string, number>(USUAL.map((code) => [LABELS[code], 0]));
   /** When the token came last. -1: not yet on this ring. */
   private tokenAt = -1;
   /** Why there is a new ring. Undefined: the ring works. */
@@ -41,14 +68,14 @@ export class RingRecord implements RingWatcher {
     this.tokenAt = now;
   }
 
-  stateChanged(state: string, reason: string): void {
+  stateChanged(state: string, _: string, code?: GatherReason): void {
     this.tokenAt = -1;
     if (state === 'operational') {
       if (this.reason !== undefined) this.changes.set(this.reason, (this.changes.get(this.reason) ?? 0) + 1);
       this.reason = undefined;
       return;
     }
-    this.reason ??= reason.replace(/ in the operational state$/, '');
+    if (code !== undefined) this.reason ??= LABELS[code];
     this.interruptedAt ??= this.clock.now();
   }
 

@@ -151,6 +151,7 @@ export { CoterieError } from './coterie-error.js';
 export { CsError, csErrorName } from './cs-error.js';
 export { declareErrors, describeError, type ErrorText } from './declared-errors.js';
 export { type DeclaredErrors, type ErrorCode, errors } from './errors.js';
+export type { GatherReason, GatherRequest, LinkDownReason, ShutdownReason } from './reasons.js';
 export {
   formatRing,
   MAX_NODES,

@@ -1,5 +1,5 @@
 import { SlabPool } from '@coterie/sdk';
-import type { NodeId, PacketBatch, RingId } from '@coterie/sdk';
+import type { GatherRequest, NodeId, PacketBatch, RingId } from '@coterie/sdk';
 import type { Deliver, TotemUpcalls } from './evs.js';
 import { ProcessGroups } from './groups/process-groups.js';
 import { Ring } from './ring/ring.js';
@@ -73,8 +73,8 @@ class ComposedTotem implements Totem {
     this.protocol.messageQueued();
   }
 
-  linkChanged(_up: boolean): void {
-    this.protocol.linkChanged();
+  gather(reason: GatherRequest): void {
+    this.protocol.gather(reason);
   }
 
   reconfigure(settings: TotemSettings): void {

@@ -1,4 +1,4 @@
-import type { NodeId, QuorumForecast, RingId } from '@coterie/sdk';
+import type { GatherReason, NodeId, QuorumForecast, RingId } from '@coterie/sdk';
 
 /** A configuration of the ring, as the layer above gets it. Node ids are in ascending order (unsigned). */
 export interface Configuration {
@@ -25,8 +25,8 @@ export interface TotemUpcalls {
    * {@link Totem.synchronised}.
    */
   missed(): void;
-  /** The ring has entered a state, for this reason. For logs and the flight recorder. */
-  stateChanged(state: RingState, reason: string): void;
+  /** The ring has entered a state, for this reason. `gather` comes with a code. */
+  stateChanged(state: RingState, reason: string, code?: GatherReason): void;
   /** A join has come from another node; `goodbye`: it is a LEAVE. For the history. */
   joinHeard?(from: NodeId, goodbye: boolean): void;
   /** What the quorum provider expects of the next ring; undefined if there is no provider. */

@@ -1,5 +1,6 @@
 import type {
   Clock,
+  GatherRequest,
   Logger,
   PacketBatch,
   Random,
@@ -130,8 +131,8 @@ export interface Totem {
   synchronised(again?: boolean): void;
   /** Says goodbye with one LEAVE. The ring sends and delivers nothing afterwards. */
   leave(): void;
-  /** This node's interface is gone or back, so a membership round begins. */
-  linkChanged(up: boolean): void;
+  /** Begins a membership round. */
+  gather(reason: GatherRequest): void;
   /** Takes new settings from a reload. Each has its effect when it is used next. */
   reconfigure(settings: TotemSettings): void;
   readonly state: RingState;

@@ -73,7 +73,7 @@ describe('the ring with its process groups', () => {
     world.schedule.now += 50;
     assert.equal(since(), 0, 'there was none yet');
     assert.ok(world.schedule.runUntil(() => world.stable(), 20_000));
-    totem.linkChanged(true);
+    totem.gather('interfaceChanged');
     const before = since()!;
     world.schedule.now += 70;
     assert.equal(since(), before + 70);

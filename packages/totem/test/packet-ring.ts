@@ -74,7 +74,7 @@ export class PacketRing implements Protocol, GroupLayer {
   }
 
   linkChanged(): void {
-    this.ring.linkChanged();
+    this.ring.gather('interfaceChanged');
   }
 
   get state(): RingState {

@@ -1,4 +1,4 @@
-import type { LinkStatus, PeerStatus } from '@coterie/sdk';
+import type { LinkDownReason, LinkStatus, PeerStatus } from '@coterie/sdk';
 import type { Link } from './link.js';
 import { endOn } from './member-end.js';
 import type { Path } from './path.js';
@@ -21,20 +21,33 @@ function peerStatus(link: Link, { nodeId, member, paths }: Peer, now: number): P
   const address = link.addressOf(nodeId) ?? end?.address ?? '';
   const path = paths.get(link.number);
   if (end === undefined || path === undefined) {
-    return { nodeId, address, up: false, reason: `has no address for link ${link.number}` };
+    return {
+      nodeId,
+      address,
+      up: false,
+      reason: `has no address for link ${link.number}`,
+      code: 'noAddress',
+    };
   }
   const { up, shownMtu, pings } = path;
-  const status = { nodeId, address, up, reason: up ? undefined : whyDown(path, now), mtu: shownMtu };
+  const why = up ? { reason: undefined } : whyDown(path, now);
+  const status = { nodeId, address, up, ...why, mtu: shownMtu };
   return pings.latency.samples === 0 ? status : { ...status, latency: pings.latency.mean };
 }
 
-function whyDown({ target, pings, lastUnopened, link }: Path, now: number): string {
-  if (!link.isOpen) return 'the link is not open here';
-  if (target < 0) return 'its name does not resolve to an address';
+interface Down {
+  readonly code: LinkDownReason;
+  readonly reason: string;
+}
+
+function whyDown({ target, pings, lastUnopened, link }: Path, now: number): Down {
+  if (!link.isOpen) return { code: 'closed', reason: 'the link is not open here' };
+  if (target < 0) return { code: 'unresolved', reason: 'its name does not resolve to an address' };
   const { lastPong } = pings;
   if (lastUnopened > (lastPong ?? -Infinity)) {
-    return 'packets from it do not open: its key, cipher or hash differs';
+    return { code: 'keyMismatch', reason: 'packets from it do not open: its key, cipher or hash differs' };
   }
-  if (lastPong === undefined) return 'it has not answered yet';
-  return `no answer since ${Math.max(1, Math.round((now - lastPong) / 1000))} s`;
+  if (lastPong === undefined) return { code: 'noResponse', reason: 'it has not answered yet' };
+  const seconds = Math.max(1, Math.round((now - lastPong) / 1000));
+  return { code: 'noResponse', reason: `no answer since ${seconds} s` };
 }

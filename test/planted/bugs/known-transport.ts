@@ -18,6 +18,6 @@ export const knownTransportBugs: readonly PlantedBug[] = [
     row: 'D3',
     file: 'core/dist/executive.js',
     find: 'setMembers(members(configuration, this.node.state.view.members))',
-    replace: 'setMembers(members(configuration)), this.node.totem.linkChanged(true)',
+    replace: 'setMembers(members(configuration)), this.node.totem.gather("interfaceChanged")',
   },
 ];

@@ -1,5 +1,5 @@
 import type { HistoryRecord, NodeHistory } from '@coterie/core';
-import type { NodeId } from '@coterie/sdk';
+import type { GatherReason, NodeId } from '@coterie/sdk';
 import { NONE, alignClocks, changesOf, incidentOf, isGrowth } from './changes.js';
 import { hearings, type Hearing } from './hearing.js';
 import { causes, type Cause, type Evidence, type Finding, type Verdict } from './verdict.js';
@@ -8,10 +8,6 @@ import { Witness } from './witness.js';
 /** Looks for one cause. */
 type Look = (witness: Witness) => Finding | undefined;
 
-/** The reasons of a ring that fell apart because of the token. */
-const TOKEN_LOST = /\btoken was lost\b/;
-/** The reason of a node that has withdrawn, with the cause of the stall and its description. */
-const WITHDRAWAL = /^this node holds the ring up \(([\w-]+)\): (.*)/;
 /** A member sends a token again so often before it gives it up. More often, and tokens get lost before. */
 const LAST_ATTEMPTS = 4;
 /** Fewer joins than these do not tell by themselves whether packets get lost. */
@@ -71,9 +67,7 @@ function first(all: readonly Look[], witness: Witness): Finding | undefined {
 }
 
 const otherKey: Look = (witness) => {
-  const found = witness
-    .all('link')
-    .filter(({ record }) => record.down && /\bkey\b.*\bdiffers\b/.test(record.why));
+  const found = witness.all('link').filter(({ record }) => record.down && record.code === 'keyMismatch');
   if (found.length === 0) return undefined;
   // The node with the wrong key cannot read any of the others.
   const pairs = found.map(({ by, record }) => [by, record.peer] as const);
@@ -95,9 +89,7 @@ const otherKey: Look = (witness) => {
 
 /** The daemon has ended, and has said why. */
 const ended: Look = (witness) => {
-  const found = witness
-    .all('end')
-    .map(({ by, record }) => ({ by, record, cause: causeOfEnd(record.how, record.why) }));
+  const found = witness.all('end').map(({ by, record }) => ({ by, record, cause: causeOfEnd(record) }));
   const [main] = found.sort((a, b) => rank.indexOf(a.cause) - rank.indexOf(b.cause));
   if (main === undefined) return undefined;
   const { by, record, cause } = main;
@@ -111,22 +103,21 @@ const ended: Look = (witness) => {
 
 const rank = ['configuration', 'failure', 'operator', 'goodbye'] as const;
 
-function causeOfEnd(how: string, why: string): (typeof rank)[number] {
-  if (why.startsWith('config_version')) return 'configuration';
-  if (/^(told|asked) to by\b/.test(why)) return 'operator';
+function causeOfEnd({ how, code }: HistoryRecord<'end'>): (typeof rank)[number] {
+  if (code === 'configVersion') return 'configuration';
+  if (code === 'asked' || code === 'killed') return 'operator';
   return how === 'asked' ? 'goodbye' : 'failure';
 }
 
 /** A node that withdraws says goodbye, too, although nobody has stopped its daemon. */
 const withdrew: Look = (witness) => {
   for (const { by, record } of witness.all('asked')) {
-    const [, stall, reason] = WITHDRAWAL.exec(record.why) ?? [];
-    if (reason === undefined) continue;
+    if (record.code !== 'withdrawal') continue;
     return {
-      cause: stall === 'synchronisation' ? 'failure' : 'mtu',
+      cause: record.stall === 'synchronisation' ? 'failure' : 'mtu',
       nodes: [by],
       summary: `${witness.name(by)} withdrew, because it stalled the ring.`,
-      evidence: [{ at: record.at, text: `the ring made no progress: ${reason}` }],
+      evidence: [{ at: record.at, text: record.why }],
     };
   }
   return undefined;
@@ -296,7 +287,7 @@ const lossy: Look = (witness) => {
       return its.length > 0 && its.every(({ heard, sent }) => heard < sent);
     }),
   );
-  const tokenLost = witness.all('left').some(({ record }) => TOKEN_LOST.test(record.why));
+  const tokenLost = witness.all('left').some(({ record }) => record.code === 'tokenLost');
   if (thin.length === 0 || (thin.length > 2 && !ofNode && !tokenLost)) return undefined;
   return {
     cause: 'loss',
@@ -331,7 +322,7 @@ function restless(witness: Witness): Evidence[] {
 
 /** Joins and tokens are short and arrive, messages do not. */
 const longPackets: Look = (witness) => {
-  const [found] = witness.all('left').filter(({ record }) => record.why === 'failed to receive');
+  const [found] = witness.all('left').filter(({ record }) => record.code === 'failedToReceive');
   if (found === undefined) return undefined;
   const name = witness.name(found.by);
   return {
@@ -345,29 +336,29 @@ const longPackets: Look = (witness) => {
 };
 
 const asked: Look = (witness) => {
-  const [found] = witness.all('asked').filter(({ record }) => causeOfRequest(record.why) !== undefined);
+  const [found] = witness.all('asked').filter(({ record }) => requests.has(record.code));
   if (found === undefined) return undefined;
   const { by, record } = found;
   return {
-    cause: causeOfRequest(record.why)!,
+    cause: requests.get(record.code)!,
     nodes: [by],
     summary: `${witness.name(by)} asked for a new ring: ${record.why}.`,
     evidence: [{ at: record.at, text: record.why }],
   };
 };
 
-function causeOfRequest(why: string): Cause | undefined {
-  if (why.startsWith('a program')) return 'operator';
-  if (why.includes('interface')) return 'cut';
-  return why.startsWith('an engine') ? 'failure' : undefined;
-}
+const requests = new Map<GatherReason | undefined, Cause>([
+  ['forced', 'operator'],
+  ['interfaceChanged', 'cut'],
+  ['engineRestarted', 'failure'],
+]);
 
 const late: Look = (witness) => {
   // A node without a history may have held the token up, and a network that loses packets has lost it.
   if (witness.nodes.some((node) => !witness.knows(node))) return undefined;
   const heard = hearings(witness).filter(({ sent }) => sent >= ENOUGH);
   if (heard.length < witness.nodes.length * (witness.nodes.length - 1)) return undefined;
-  const lost = witness.all('left').filter(({ record }) => TOKEN_LOST.test(record.why));
+  const lost = witness.all('left').filter(({ record }) => record.code === 'tokenLost');
   const [found] = lost.sort((a, b) => a.record.at - b.record.at);
   // Rings that the token goes round too slowly hardly form, so their members come and go.
   const again = found === undefined ? sentAgain(witness) : [waitedFor(witness, found)];

@@ -1,6 +1,7 @@
 import type { HistoryRecord, NodeHistory, RecordKind } from '@coterie/core';
 import type { NodeId } from '@coterie/sdk';
 import type { Incident } from './changes.js';
+import { withCode } from './legacy.js';
 
 /** What the nodes have noted about an incident. */
 export class Witness {
@@ -16,7 +17,7 @@ export class Witness {
     this.during = new Map(
       histories.map(({ node, records }) => [
         node,
-        records.filter((record) => record.at >= from && beginOf(record) <= to),
+        records.filter((record) => record.at >= from && beginOf(record) <= to).map(withCode),
       ]),
     );
     const seen = new Set([...change.members, ...change.left]);

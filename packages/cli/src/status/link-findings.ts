@@ -29,8 +29,8 @@ export function linkFindings(now: Snapshot): Finding[] {
 
 /** Finds the nodes whose packets this node cannot decrypt. */
 export function nodesWithOtherKey({ links }: Snapshot): number[] {
-  const nodes = links.flatMap(({ peer, up, reason }) =>
-    peer !== undefined && !up && /\bkey\b.*\bdiffers\b/.test(reason ?? '') ? [peer] : [],
+  const nodes = links.flatMap(({ peer, up, code }) =>
+    peer !== undefined && !up && code === 'keyMismatch' ? [peer] : [],
   );
   return [...new Set(nodes)].sort((a, b) => a - b);
 }
@@ -134,8 +134,8 @@ function isMember({ nodes }: Snapshot, node: number): boolean {
   return nodes.some(({ nodeId, member }) => nodeId === node && member);
 }
 
-function hasNoAddress({ reason = '' }: Path): boolean {
-  return /^has no address\b/.test(reason);
+function hasNoAddress({ code }: Path): boolean {
+  return code === 'noAddress';
 }
 
 function peers(paths: readonly Path[]): number[] {

@@ -1,3 +1,4 @@
+import type { GatherReason } from '@coterie/sdk';
 import { stamp } from '../event-lines.js';
 import { duration } from '../live/duration.js';
 import { paint, printable } from '../paint.js';
@@ -6,14 +7,15 @@ import { nodeTable } from './node-table.js';
 import { problems, quorum, title } from './screen.js';
 import type { RingChange, Snapshot } from './snapshot.js';
 
-/** Why a node has left its ring, by what the log says. */
-const reasons: readonly [start: string, meaning: string][] = [
-  ['the token was lost', 'the token was lost'],
+/** Why a node has left its ring, where the log says it in the terms of the protocol. */
+const meanings = new Map<GatherReason | undefined, string>([
+  ['tokenLost', 'the token was lost'],
   ['join', 'a node asked for a new ring'],
-  ['merge', 'another ring was there'],
-  ['foreign message', 'another ring was there'],
-  ['interface change', 'this node looked for others'],
-];
+  ['foreignRing', 'another ring was there'],
+  ['joinWithNews', 'another ring was there'],
+  ['foreignMessage', 'another ring was there'],
+  ['interfaceChanged', 'this node looked for others'],
+]);
 
 /** The output of `coterie status --watch`. It also says how old everything is, and what has changed last. */
 export function liveScreen(now: Snapshot, at: number, width = Infinity): string[] {
@@ -30,8 +32,8 @@ export function liveScreen(now: Snapshot, at: number, width = Infinity): string[
   return lines;
 }
 
-function describe({ at, ring, members, joined, left, reason }: RingChange): string {
-  const meaning = reasons.find(([start]) => reason.startsWith(start))?.[1] ?? reason;
+function describe({ at, ring, members, joined, left, reason, code }: RingChange): string {
+  const meaning = meanings.get(code) ?? reason;
   const nodes = members.length === 1 ? '1 node' : `${members.length} nodes`;
   const news = [
     ...(joined.length > 0 ? [`joined: ${joined.join(' ')}`] : []),

@@ -1,4 +1,5 @@
-import type { DatabaseValue } from '@coterie/sdk';
+import type { DatabaseValue, GatherReason, LinkDownReason } from '@coterie/sdk';
+import { legacyGatherCode, legacyLinkCode } from '../history/legacy.js';
 
 export interface NodeStatus {
   readonly nodeId: number;
@@ -24,6 +25,7 @@ export interface RingChange {
   readonly left: readonly number[];
   /** What ended the ring before, in the words of the log. */
   readonly reason: string;
+  readonly code: GatherReason | undefined;
 }
 
 export interface VoteStatus {
@@ -60,6 +62,7 @@ export interface LinkStatus {
   readonly address: string;
   readonly up: boolean;
   readonly reason: string | undefined;
+  readonly code: LinkDownReason | undefined;
   /** The member at the other end of the path; undefined for this node's end. */
   readonly peer: number | undefined;
   /** Mean round trip in milliseconds; undefined if unknown. */
@@ -220,13 +223,15 @@ function changes(keys: Keys): RingChange[] {
     .map((position) => {
       const prefix = `runtime.ring.changes.${position}`;
       const list = (name: string) => words(text(keys, `${prefix}.${name}`)).map(Number);
+      const reason = text(keys, `${prefix}.reason`) ?? '';
       return {
         at: time(keys, `${prefix}.at`) ?? '',
         ring: text(keys, `${prefix}.ring`) ?? '',
         members: list('members'),
         joined: list('joined'),
         left: list('left'),
-        reason: text(keys, `${prefix}.reason`) ?? '',
+        reason,
+        code: (text(keys, `${prefix}.code`) as GatherReason | undefined) || legacyGatherCode(reason),
       };
     });
 }
@@ -281,11 +286,13 @@ function links(keys: Keys): LinkStatus[] {
 
 function linkAt(keys: Keys, prefix: string, link: number, peer: number | undefined): LinkStatus {
   const latency = number(keys.get(`${prefix}.latency_us`));
+  const reason = text(keys, `${prefix}.reason`);
   return {
     link,
     address: text(keys, `${prefix}.address`) ?? '',
     up: number(keys.get(`${prefix}.up`)) === 1,
-    reason: text(keys, `${prefix}.reason`),
+    reason,
+    code: (text(keys, `${prefix}.code`) as LinkDownReason | undefined) ?? legacyLinkCode(reason),
     peer,
     latency: latency === undefined ? undefined : latency / 1000,
     mtu: number(keys.get(`${prefix}.mtu`)),

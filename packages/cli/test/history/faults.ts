@@ -150,7 +150,9 @@ export async function verdictOn(name: FaultName, seed: number, alone = false): P
   );
   await world.run(90 * TOKEN);
   const asked = random.pick(world.ids.filter((id) => id !== node));
-  const histories = world.ids.map((id) => readHistory(world.disk(id).history.join('\n'))!);
+  // A verdict must not depend on the wording of a reason.
+  const reworded = (line: string) => JSON.stringify({ ...(JSON.parse(line) as object), why: 'some reason' });
+  const histories = world.ids.map((id) => readHistory(world.disk(id).history.map(reworded).join('\n'))!);
   const own = histories.find((history: NodeHistory) => history.node === asked)!;
   const others = alone ? [] : histories.filter((history) => history !== own);
   const verdict = explain(own, others);

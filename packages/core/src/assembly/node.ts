@@ -1,6 +1,11 @@
 import type { Configuration } from '@coterie/config';
-import type { Cluster, FrontEnd, Logger, NodeId, RingId, Transport } from '@coterie/sdk';
-import { createTotem, type Configuration as RingConfiguration, type Totem } from '@coterie/totem';
+import type { Cluster, FrontEnd, GatherRequest, Logger, NodeId, RingId, Transport } from '@coterie/sdk';
+import {
+  createTotem,
+  describeReason,
+  type Configuration as RingConfiguration,
+  type Totem,
+} from '@coterie/totem';
 import { gatherOnDemand } from './force-gather.js';
 import { followTiming } from './live-timing.js';
 import { MemoryDatabase } from '../database/database.js';
@@ -74,6 +79,8 @@ export interface NodeParts {
   readonly stalls: StallDetector;
   readonly progress: ProgressWatch;
   readonly statistics: Statistics;
+  /** Asks for a new ring, and says why. */
+  gather(code: GatherRequest, why?: string): void;
 }
 
 /**
@@ -142,10 +149,11 @@ export function buildNode(
   const synchronisation = new Synchronisation(totem, state.nodeId, engines, logs('sync'), events, stable);
 
   followTiming(database, events.configuration, log, events.retuned);
-  gatherOnDemand(database, log, () => {
-    history.asked('a program has set runtime.force_gather');
-    totem.linkChanged(true);
-  });
+  const gather = (code: GatherRequest, why = describeReason(code)): void => {
+    history.asked(code, why);
+    totem.gather(code);
+  };
+  gatherOnDemand(database, log, () => gather('forced'));
   state.onSet(() => history.quorum(state.verdict, state.reason));
   const stalls = new StallDetector(
     clock,
@@ -205,6 +213,7 @@ export function buildNode(
     stalls,
     progress,
     statistics,
+    gather,
   };
 }
 
@@ -247,9 +256,9 @@ function createRing(
       },
       missed,
       joinHeard: (from, goodbye) => history.joinHeard(from, goodbye),
-      stateChanged: (state, reason) => {
-        for (const follower of followers) follower.state?.(state, reason);
-        observations.stateChanged(state, reason);
+      stateChanged: (state, reason, code) => {
+        for (const follower of followers) follower.state?.(state, reason, code);
+        observations.stateChanged(state, reason, code);
       },
       quorum: () => cluster.outlook,
       fatal: fail,

@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { GatherReason, LinkDownReason, NodeId, RingStall, ShutdownReason } from '@coterie/sdk';
 
 /** The format of the lines. A reader passes over the records that it does not know. */
 export const FORMAT = 1;
@@ -61,13 +61,25 @@ interface Types {
   readonly texts: Readonly<Record<string, string>>;
 }
 
+/** The codes beside the text in `why`. They are not checked, because a later version may have more. */
+interface Codes {
+  readonly left: { readonly code?: GatherReason | undefined };
+  /** `stall`: what the ring waited for when this node withdrew. */
+  readonly asked: {
+    readonly code?: GatherReason | undefined;
+    readonly stall?: RingStall['cause'] | undefined;
+  };
+  readonly link: { readonly code?: LinkDownReason | undefined };
+  readonly end: { readonly code?: ShutdownReason | undefined };
+}
+
 export type RecordKind = keyof typeof kinds;
 
 type Fields<K extends RecordKind> = {
   readonly [F in keyof (typeof kinds)[K]]: (typeof kinds)[K][F] extends keyof Types
     ? Types[(typeof kinds)[K][F]]
     : never;
-};
+} & (K extends keyof Codes ? Codes[K] : unknown);
 
 /** Something that a node has noted in its history. */
 export type Noted<K extends RecordKind = RecordKind> = { [E in K]: { readonly kind: E } & Fields<E> }[K];

@@ -1,5 +1,14 @@
 import type { Configuration } from '@coterie/config';
-import { formatRing, type Clock, type LinkStatus, type NodeId } from '@coterie/sdk';
+import {
+  formatRing,
+  type Clock,
+  type GatherReason,
+  type LinkStatus,
+  type NodeId,
+  type PeerStatus,
+  type RingStall,
+  type ShutdownReason,
+} from '@coterie/sdk';
 import type { Configuration as RingConfiguration, RingIdStore, RingState, Totem } from '@coterie/totem';
 import type { MembershipFollower } from '../executive-ports.js';
 import { Allowance } from './allowance.js';
@@ -85,7 +94,7 @@ export class HistoryRecorder implements MembershipFollower {
     this.store?.begin(recordLine({ ...this.times(), ...node }));
   }
 
-  state(state: RingState, why: string): void {
+  state(state: RingState, why: string, code?: GatherReason): void {
     const before = this.present;
     this.present = state;
     if (state !== 'gather') return;
@@ -99,7 +108,7 @@ export class HistoryRecorder implements MembershipFollower {
     const { ring, members } = this;
     this.note({
       kind: 'left',
-      ...{ ring, members, why, sentTo },
+      ...{ ring, members, why, code, sentTo },
       age: Math.round(age),
       resent: resent - this.resent,
     });
@@ -184,8 +193,8 @@ export class HistoryRecorder implements MembershipFollower {
       this.tellQuorum();
     }
     for (const own of links) {
-      this.linkSeen(own.link, 0, own.up, own.reason);
-      for (const { nodeId, up, reason } of own.peers ?? []) this.linkSeen(own.link, nodeId, up, reason);
+      this.linkSeen(own.link, 0, own);
+      for (const peer of own.peers ?? []) this.linkSeen(own.link, peer.nodeId, peer);
     }
   }
 
@@ -193,12 +202,12 @@ export class HistoryRecorder implements MembershipFollower {
     this.note({ kind: 'stall', time: Math.round(time) });
   }
 
-  asked(why: string): void {
-    this.note({ kind: 'asked', why });
+  asked(code: GatherReason, why: string, stall?: RingStall['cause']): void {
+    this.note({ kind: 'asked', why, code, stall });
   }
 
-  ended(how: string, why: string): void {
-    this.note({ kind: 'end', how, why });
+  ended(how: string, why: string, code?: ShutdownReason): void {
+    this.note({ kind: 'end', how, why, code });
     this.running = false;
   }
 
@@ -218,7 +227,7 @@ export class HistoryRecorder implements MembershipFollower {
     };
   }
 
-  private linkSeen(link: number, peer: NodeId, up: boolean, reason = ''): void {
+  private linkSeen(link: number, peer: NodeId, { up, reason = '', code }: LinkStatus | PeerStatus): void {
     const key = `${link}/${peer}`;
     // The reason may count seconds.
     const seen = up ? 'up' : reason.replace(/\d+/g, '');
@@ -229,7 +238,7 @@ export class HistoryRecorder implements MembershipFollower {
     if (isNews && !this.allows('link')) return;
     this.links.set(key, seen);
     if (!isNews) return;
-    this.note({ kind: 'link', link, peer, down: !up, why: up ? '' : reason });
+    this.note({ kind: 'link', link, peer, down: !up, why: up ? '' : reason, code });
   }
 
   private note(noted: Noted): void {

@@ -1,4 +1,4 @@
-import { formatRing, type Clock, type NodeId } from '@coterie/sdk';
+import { formatRing, type Clock, type GatherReason, type NodeId } from '@coterie/sdk';
 import type { Configuration, RingState } from '@coterie/totem';
 import type { MembershipFollower } from '../executive-ports.js';
 
@@ -10,6 +10,7 @@ export interface Transition {
   readonly at: number;
   readonly what: RingState | 'transitional configuration' | 'regular configuration' | 'synchronised';
   readonly cause?: string;
+  readonly code?: GatherReason;
   readonly ring?: string;
   readonly members?: readonly NodeId[];
 }
@@ -21,8 +22,8 @@ export class FlightRecorder implements MembershipFollower {
 
   constructor(private readonly clock: Clock) {}
 
-  state(what: RingState, cause: string): void {
-    this.record({ at: this.clock.wall(), what, cause });
+  state(what: RingState, cause: string, code?: GatherReason): void {
+    this.record({ at: this.clock.wall(), what, cause, ...(code && { code }) });
   }
 
   configuration({ kind, ring, members }: Configuration): void {

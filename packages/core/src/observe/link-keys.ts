@@ -2,7 +2,7 @@ import { value, type DatabaseValue, type LinkStatus, type PeerStatus } from '@co
 
 /**
  * The database keys with the state of the links: `runtime.links.0.address`, `.up` and, while the link is down,
- * `.reason`. If the transport connects to each member by itself, there are also `runtime.links.0.peers.<nodeid>.up`
+ * `.reason` and perhaps `.code`. If the transport connects to each member by itself, there are also `runtime.links.0.peers.<nodeid>.up`
  * and `.reason`, and `.latency_us` and `.mtu` if they are known.
  */
 export function linkKeys(links: readonly LinkStatus[]): ReadonlyMap<string, DatabaseValue> {
@@ -19,6 +19,7 @@ function describe(prefix: string, status: LinkStatus | PeerStatus, into: Map<str
   into.set(`${prefix}.address`, value.string(status.address));
   into.set(`${prefix}.up`, value.u8(status.up ? 1 : 0));
   if (status.reason !== undefined) into.set(`${prefix}.reason`, value.string(status.reason));
+  if (status.code !== undefined) into.set(`${prefix}.code`, value.string(status.code));
 }
 
 function describePeer(prefix: string, peer: PeerStatus, into: Map<string, DatabaseValue>): void {

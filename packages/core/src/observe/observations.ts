@@ -1,4 +1,4 @@
-import type { ObservedEngine, Observations, RingStall, RingWatcher, View } from '@coterie/sdk';
+import type { GatherReason, ObservedEngine, Observations, RingStall, RingWatcher, View } from '@coterie/sdk';
 import type { Totem } from '@coterie/totem';
 import type { ClusterState } from '../engines/cluster-state.js';
 import type { LocalClientRouter } from '../routing/client-router.js';
@@ -67,8 +67,8 @@ export class NodeObservations implements Observations, RingWatcher {
     for (const watcher of this.watchers) watcher.tokenForwarded();
   }
 
-  stateChanged(state: string, reason: string): void {
-    for (const watcher of this.watchers) watcher.stateChanged(state, reason);
+  stateChanged(state: string, reason: string, code?: GatherReason): void {
+    for (const watcher of this.watchers) watcher.stateChanged(state, reason, code);
   }
 
   synchronisationEnded(): void {

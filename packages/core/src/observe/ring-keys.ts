@@ -3,7 +3,7 @@ import type { Transition } from './flight-recorder.js';
 
 /** How many changes the database has. */
 const KEPT = 10;
-const FIELDS = ['at', 'ring', 'members', 'joined', 'left', 'reason'] as const;
+const FIELDS = ['at', 'ring', 'members', 'joined', 'left', 'reason', 'code'] as const;
 
 /**
  * Shows in the database since when this daemon runs and each member is in the ring, and the last changes of the members
@@ -14,7 +14,7 @@ export class RingKeys {
   /** The members that come to the next ring together with this node. Others may have left and come back. */
   private stayed: readonly NodeId[] = [];
   /** Why this node has left the last ring. Later steps only say how the next one came about. */
-  private reason: string | undefined;
+  private reason: Pick<Transition, 'cause' | 'code'> | undefined;
   private changes = 0;
 
   constructor(
@@ -24,8 +24,9 @@ export class RingKeys {
     database.set('runtime.ring.started', time(clock.wall()));
   }
 
-  follow({ at, what, cause, ring = '', members = [] }: Transition): void {
-    if (what === 'gather') this.reason ??= cause;
+  follow(transition: Transition): void {
+    const { at, what, ring = '', members = [] } = transition;
+    if (what === 'gather') this.reason ??= transition;
     if (what === 'transitional configuration')
       this.stayed = members.filter((node) => this.members.includes(node));
     if (what !== 'regular configuration') return;
@@ -36,14 +37,14 @@ export class RingKeys {
     for (const node of joined) this.database.set(`runtime.ring.members.${node}`, time(at));
     const prefix = `runtime.ring.changes.${++this.changes}`;
     const [all, came, went] = [members, joined, left].map((nodes) => value.string(nodes.join(' ')));
-    const reason = value.string(this.reason ?? '');
     const change = {
       at: time(at),
       ring: value.string(ring),
       members: all!,
       joined: came!,
       left: went!,
-      reason,
+      reason: value.string(this.reason?.cause ?? ''),
+      code: value.string(this.reason?.code ?? ''),
     };
     for (const field of FIELDS) this.database.set(`${prefix}.${field}`, change[field]);
     for (const field of FIELDS) this.database.delete(`runtime.ring.changes.${this.changes - KEPT}.${field}`);

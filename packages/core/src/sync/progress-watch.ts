@@ -126,7 +126,7 @@ export class ProgressWatch {
     this.atFault = 0;
     const absence = totem.withdraw();
     if (absence === 0) return;
-    history.asked(`this node holds the ring up (${wait.cause}): ${reason}`);
+    history.asked('withdrawal', `this node holds the ring up (${wait.cause}): ${reason}`, wait.cause);
     const seconds = Math.round(absence / 1000);
     log.error(`this node leaves the ring for ${seconds} s, so that the others can go on: ${reason}`);
     this.absence.show(new Map([['runtime.ring.withdrawn', value.string(reason)]]));

@@ -25,7 +25,8 @@ class Node {
   /** @param stayed those that come from the same ring as this node */
   ringWith(members: number[], stayed: number[], ...causes: string[]): void {
     this.now += 1000;
-    for (const cause of causes) this.recorder.state('gather', cause);
+    for (const cause of causes)
+      this.recorder.state('gather', cause, cause === 'token lost' ? 'tokenLost' : 'join');
     const ring = { representative: members[0]!, sequence: 4 * ++this.sequence };
     const change = { ring, joined: [], left: [] };
     this.recorder.configuration({ ...change, kind: 'transitional', members: stayed });
@@ -68,6 +69,7 @@ describe('The keys of the ring', () => {
     assert.deepEqual(node.shown('runtime.ring.changes.2.'), {
       ...{ at: 7000n, ring: '1.8', members: '1 2', joined: '', left: '3' },
       reason: 'token lost',
+      code: 'tokenLost',
     });
     for (let i = 0; i < 20; i++) node.ring([1, 2]);
     const numbers = Object.keys(node.shown('runtime.ring.changes.')).map((key) => parseInt(key));

@@ -1,4 +1,5 @@
 import type { Codec } from '../codec/codec.js';
+import type { ShutdownReason } from '../reasons.js';
 import type { NodeId, View } from '../ring.js';
 import { token } from './token.js';
 
@@ -40,11 +41,10 @@ export interface Cluster {
   /** Does the send queue have room for a message of so many bytes? */
   room(bytes: number): boolean;
   /**
-   * Leaves the ring and stops this node's daemon. The log has the `reason`. `asked`: a user with the right to do so
-   * has asked for it, and the daemon exits as after SIGTERM. Otherwise its exit status says that an engine could not
-   * go on.
+   * Leaves the ring and stops this node's daemon. The log has the `reason`, and `coterie why` branches on the `code`. With
+   * `asked`, the daemon exits as after SIGTERM. Otherwise its exit status says that an engine could not go on.
    */
-  shutdown(reason: string, asked?: 'asked'): void;
+  shutdown(reason: string, code?: ShutdownReason): void;
   /**
    * Calls `listener` whenever the provider's verdict has changed, and when an engine has asked for {@link quorate} before
    * there was one about the present ring. Returns the function that removes the listener.

@@ -1,3 +1,4 @@
+import type { GatherReason } from '../reasons.js';
 import type { NodeId, View } from '../ring.js';
 import { token } from './token.js';
 
@@ -19,8 +20,8 @@ export interface ObservedEngine {
 export interface RingWatcher {
   /** The token has come and was passed on. */
   tokenForwarded(): void;
-  /** The ring has entered a state, for this reason: see {@link Observations.state}. */
-  stateChanged(state: string, reason: string): void;
+  /** The ring has entered a state, for this reason: see {@link Observations.state}. `gather` comes with a code. */
+  stateChanged(state: string, reason: string, code?: GatherReason): void;
   /** The engines of all members agree again. */
   synchronisationEnded(): void;
 }

@@ -1,4 +1,5 @@
 import type { DatabaseValue } from './database.js';
+import type { LinkDownReason } from '../reasons.js';
 import type { NodeId } from '../ring.js';
 import type { Slab } from './slab.js';
 import { token } from './token.js';
@@ -58,6 +59,8 @@ export interface LinkStatus {
   readonly up: boolean;
   /** Why the link is down. Undefined: it is up. */
   readonly reason: string | undefined;
+  /** The same for programs, if one of the codes fits. */
+  readonly code?: LinkDownReason | undefined;
   /** The connections to the other members, if the transport sets them up one by one. */
   readonly peers?: readonly PeerStatus[];
 }
@@ -68,6 +71,8 @@ export interface PeerStatus {
   readonly up: boolean;
   /** Why the connection is down. Undefined: it is up. */
   readonly reason: string | undefined;
+  /** The same for programs, if one of the codes fits. `coterie status` and `coterie why` branch on it. */
+  readonly code?: LinkDownReason | undefined;
   /** Mean round trip in milliseconds. Absent: the transport does not measure it, or does not know it yet. */
   readonly latency?: number;
   /** Bytes of messages that fit into a packet on this connection. Absent: unknown. */

@@ -1,5 +1,5 @@
 import type { RingState, RingTimer } from '@coterie/totem';
-import { gatherReasons } from '@coterie/totem/internal';
+import { gatherReasons, stateReasons } from '@coterie/totem/internal';
 
 /** The states of a ring. */
 export const ringStates = ['operational', 'gather', 'commit', 'recovery'] as const satisfies RingState[];
@@ -9,10 +9,7 @@ const packets = ['token', 'message', 'merge detect', 'join', 'commit token', 'ho
 const timers = [
   ...(['tokenLoss', 'tokenRetransmit', 'hold', 'merge', 'join', 'joinDelay', 'consensus'] as const),
 ] satisfies RingTimer[];
-const changes = [
-  ...Object.values(gatherReasons),
-  ...['consensus reached', 'the commit token has come round', 'recovery is complete'],
-];
+const changes = [...Object.values(gatherReasons), ...Object.values(stateReasons)];
 
 /** What can happen to a ring: a packet comes, a timer runs out, the state changes for a reason. */
 export const ringEvents: readonly string[] = [
@@ -102,9 +99,9 @@ const confined: readonly Confined[] = [
     states: ['gather', 'recovery'],
     why: 'a join heard in recovery, which may have led back to gather already',
   },
-  { event: 'change: consensus reached', states: onlyGather, why: 'the way into commit' },
-  { event: 'change: the commit token has come round', states: ['commit'], why: 'the way into recovery' },
-  { event: 'change: recovery is complete', states: ['recovery'], why: 'the way into operational' },
+  { event: `change: ${stateReasons.commit}`, states: onlyGather, why: 'the way into commit' },
+  { event: `change: ${stateReasons.recovery}`, states: ['commit'], why: 'the way into recovery' },
+  { event: `change: ${stateReasons.operational}`, states: ['recovery'], why: 'the way into operational' },
 ];
 
 /** Why no ring meets the event in the state, whatever happens; undefined if one may. */

@@ -4,6 +4,7 @@ import { commitTokenSize, encodeCommitToken } from '../wire/commit-token.js';
 import { seqLt } from '../wire/sequence.js';
 import { FlowState } from './context.js';
 import type { RingContext } from './context.js';
+import { stateReasons } from './gather-reasons.js';
 import { nodeSet, sameSet, without } from './node-set.js';
 import { Preference } from './preference.js';
 import { goWithout } from './sides.js';
@@ -65,7 +66,7 @@ export function enterCommit(r: RingContext, token: CommitToken): void {
   r.sequences.highest = r.ring.sequence;
   r.flow = new FlowState();
   r.counters.commit_entered++;
-  r.enter('commit', 'consensus reached');
+  r.enter('commit', stateReasons.commit);
   timers.tokenLoss.start(r.settings.token);
   const { ring } = r;
   r.ports.ringIds.reserve(ring.sequence, (error) => r.transitions.resume(() => passOn(r, ring, error)));

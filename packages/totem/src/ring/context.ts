@@ -1,4 +1,4 @@
-import type { NodeId, RingId, Slab, SlabPool, Timer } from '@coterie/sdk';
+import type { GatherReason, NodeId, RingId, Slab, SlabPool, Timer } from '@coterie/sdk';
 import type { RingState, TotemUpcalls } from '../evs.js';
 import type { GroupLayer } from '../packets/group-layer.js';
 import { PacketArena } from '../packets/packet-arena.js';
@@ -14,7 +14,6 @@ import { OrfToken } from '../wire/orf-token.js';
 import { seqAdd } from '../wire/sequence.js';
 import { RingCounters } from './counters.js';
 import { Disturbances } from './disturbances.js';
-import type { GatherReason } from './gather-reasons.js';
 import { Hearing } from './hearing.js';
 import { LateToken } from './late-token.js';
 import { Lease } from './lease.js';
@@ -304,10 +303,10 @@ export class RingContext {
     if (!this.withdrawal.active) this.ports.transport.broadcast(slab, offset, length);
   }
 
-  enter(state: RingState, reason: string): void {
+  enter(state: RingState, reason: string, code?: GatherReason): void {
     if (state === 'gather' && this.state !== 'gather') this.progress.ringEnded();
     if (state === 'recovery') this.progress.beginRing();
     this.state = state;
-    this.upcalls.stateChanged(state, reason);
+    this.upcalls.stateChanged(state, reason, code);
   }
 }

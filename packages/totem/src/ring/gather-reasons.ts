@@ -1,3 +1,5 @@
+import type { GatherReason } from '@coterie/sdk';
+
 /** Why a node begins to look for a new ring, in the words of the log (totemsrp: the codes of gather_from). */
 export const gatherReasons = {
   consensusTimeout: 'consensus timeout',
@@ -23,11 +25,19 @@ const ownReasons = {
   withdrawal: 'this node holds the ring up',
   cutOff: 'this node does not reach enough nodes for quorum',
   apart: 'two nodes do not reach each other',
+  forced: 'a program has set runtime.force_gather',
+  engineRestarted: 'an engine has failed and restarted',
+  resynchronise: 'this node joined in the middle of a message, so the members synchronise again',
 } as const;
 
-const reasons = { ...gatherReasons, ...ownReasons } as const;
+const reasons: Readonly<Record<GatherReason, string>> = { ...gatherReasons, ...ownReasons };
 
-export type GatherReason = keyof typeof reasons;
+/** The other states have one way in. */
+export const stateReasons = {
+  commit: 'consensus reached',
+  recovery: 'the commit token has come round',
+  operational: 'recovery is complete',
+} as const;
 
 export function describeReason(reason: GatherReason): string {
   return reasons[reason];

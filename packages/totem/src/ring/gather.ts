@@ -1,10 +1,10 @@
-import type { NodeId } from '@coterie/sdk';
+import type { GatherReason, NodeId } from '@coterie/sdk';
 import { MAX_NODES } from '../wire/header.js';
 import type { Join } from '../wire/join.js';
 import { encodeJoin, joinSize } from '../wire/join.js';
 import { createCommitToken, proposeRing } from './commit.js';
 import type { MembershipState, RingContext } from './context.js';
-import { describeReason, type GatherReason } from './gather-reasons.js';
+import { describeReason } from './gather-reasons.js';
 import type { NodeSet } from './node-set.js';
 import { isSubset, nodeSet, sameSet, union, without } from './node-set.js';
 import { isUnlisted } from './nodelists.js';
@@ -36,7 +36,7 @@ export function enterGather(r: RingContext, reason: GatherReason): void {
   membership.consensus.set(r.me, r.ring.sequence);
   r.counters.gather_entered++;
   r.counters.continuous_gather++;
-  r.enter('gather', describeReason(reason));
+  r.enter('gather', describeReason(reason), reason);
   scheduleJoin(r);
   timers.consensus.start(r.settings.consensus);
 }

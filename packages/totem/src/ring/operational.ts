@@ -2,6 +2,7 @@ import { headerNodeId } from '../wire/header.js';
 import { MCAST_SIZE, wantsSafe } from '../wire/mcast.js';
 import { seqLt } from '../wire/sequence.js';
 import type { MessageOrder, Recovery, RingContext } from './context.js';
+import { stateReasons } from './gather-reasons.js';
 import type { NodeSet } from './node-set.js';
 import { without } from './node-set.js';
 import { settleRefusals } from './nodelists.js';
@@ -31,7 +32,7 @@ export function enterOperational(r: RingContext, recovery: Recovery): void {
   startRing(r, recovery);
   r.counters.operational_entered++;
   r.counters.continuous_gather = 0;
-  r.enter('operational', 'recovery is complete');
+  r.enter('operational', stateReasons.operational);
   r.upcalls.configuration({ kind: 'regular', ring: r.ring, members, left: [], joined });
 }
 

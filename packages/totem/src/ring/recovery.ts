@@ -8,6 +8,7 @@ import { seqAdd, seqLt, seqLte } from '../wire/sequence.js';
 import { keepCommitToken } from './commit.js';
 import { MessageOrder, Recovery } from './context.js';
 import type { RingContext } from './context.js';
+import { stateReasons } from './gather-reasons.js';
 import { nodeSet, union, without } from './node-set.js';
 
 /**
@@ -31,7 +32,7 @@ export function enterRecovery(r: RingContext, token: CommitToken): void {
   r.order = new MessageOrder(r.startSeq);
   r.token.beginRing(r.startSeq);
   r.counters.recovery_entered++;
-  r.enter('recovery', 'the commit token has come round');
+  r.enter('recovery', stateReasons.recovery);
   r.transmitToken();
   r.timers.tokenLoss.start(r.tokenLossTimeout);
   r.timers.tokenRetransmit.start(r.settings.tokenRetransmit);

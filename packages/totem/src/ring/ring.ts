@@ -1,5 +1,5 @@
 import { CoterieError } from '@coterie/sdk';
-import type { NodeId, PacketBatch, SlabPool } from '@coterie/sdk';
+import type { GatherRequest, NodeId, PacketBatch, SlabPool } from '@coterie/sdk';
 import '../errors.js';
 import type { TotemUpcalls } from '../evs.js';
 import type { GroupLayer } from '../packets/group-layer.js';
@@ -177,8 +177,8 @@ export class Ring {
     return absence;
   }
 
-  linkChanged(): void {
-    this.run((r) => r.transitions.gather('interfaceChanged'));
+  gather(reason: GatherRequest): void {
+    this.run((r) => r.transitions.gather(reason));
   }
 
   private stop(): void {
