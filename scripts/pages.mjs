@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { catalogue } from '@coterie/metrics';
 import { errors } from '@coterie/sdk';
 import { knownBugsPage } from '../test/dist-test/known-bugs/page.js';
-import { apiReports } from './api-report.mjs';
+import { apiReports } from '../docs/tools/api-report.mjs';
 import { fillIn } from './fill-in.mjs';
 import { sections } from './settings.mjs';
 import { simulationParts } from './simulation-parts.mjs';

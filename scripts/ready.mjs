@@ -6,8 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { prune } from './prune.mjs';
 
 export const root = fileURLToPath(new URL('..', import.meta.url));
-/** The compiler. Lint and the pages need an older one, whose parts can be called: the package `typescript`. */
-const tsc = join(root, 'node_modules', 'typescript7', 'bin', 'tsc');
+const tsc = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
 
 /**
  * Prepares for a cluster on this machine, and for nothing else, because somebody is waiting to see it. Returns whether it

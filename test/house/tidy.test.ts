@@ -80,7 +80,7 @@ describe('The repository', function () {
   });
 
   it('has a reference of the SDK and the clients without warnings', () => {
-    const typedoc = join(root, 'node_modules/.bin/typedoc');
+    const typedoc = join(root, 'docs/tools/node_modules/.bin/typedoc');
     execFileSync(typedoc, ['--emit', 'none', '--disableSources', '--treatWarningsAsErrors'], {
       cwd: root,
       stdio: 'pipe',
@@ -99,7 +99,9 @@ describe('The repository', function () {
     for (const lock of files(/(^|\/)package-lock\.json$/)) {
       const fetched = text(lock)
         .split('\n')
-        .filter((line) => /"resolved": "(?!packages\/|examples\/|test\/support"|scripts")/.test(line));
+        .filter((line) =>
+          /"resolved": "(?!packages\/|examples\/|test\/support"|scripts"|docs\/tools")/.test(line),
+        );
       assert.deepEqual(fetched, [], lock);
     }
   });

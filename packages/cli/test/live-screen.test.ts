@@ -5,7 +5,8 @@ import { stripVTControlCharacters } from 'node:util';
 import { duration } from '../dist/live/duration.js';
 import { LiveScreen, type Input, type Output } from '../dist/live/screen.js';
 import { columns } from '../dist/paint.js';
-import { cut, pad, wrap } from '../dist/width.js';
+import { truncate } from '../dist/live/truncate.js';
+import { pad, wrap } from '../dist/width.js';
 
 /** A terminal that keeps what is written to it. */
 class Terminal extends EventEmitter {
@@ -101,12 +102,12 @@ describe('The width of a text', () => {
       ),
       ['a   1', 'b  20'],
     );
-    assert.equal(cut('节点节点', 8), '节点节点');
-    assert.equal(cut('节点节点', 7), '节点节…');
-    assert.equal(cut('节点节点', 6), '节点…');
-    assert.equal(cut('\u001b[31mred and\u001b[39m plain', 6), '\u001b[31mred a…\u001b[39m');
-    assert.equal(cut('👩‍👩‍👧 family', 4), '👩‍👩‍👧 …');
-    assert.equal(cut('abc', 0), '');
+    assert.equal(truncate('节点节点', 8), '节点节点');
+    assert.equal(truncate('节点节点', 7), '节点节…');
+    assert.equal(truncate('节点节点', 6), '节点…');
+    assert.equal(truncate('\u001b[31mred and\u001b[39m plain', 6), '\u001b[31mred a…\u001b[39m');
+    assert.equal(truncate('👩‍👩‍👧 family', 4), '👩‍👩‍👧 …');
+    assert.equal(truncate('abc', 0), '');
   });
 
   it('divides a text between its words, also one with long words', () => {

@@ -1,6 +1,6 @@
 import { emitKeypressEvents } from 'node:readline';
 import type { ReadStream, WriteStream } from 'node:tty';
-import { cut } from '../width.js';
+import { truncate } from './truncate.js';
 
 const ESC = '\u001b[';
 /** The terminal has a second screen. The lines of the first one come back at the end. */
@@ -49,7 +49,7 @@ export class LiveScreen implements Disposable {
     const fitting =
       lines.length <= rows ? lines : [...lines.slice(0, rows - 1), `… ${lines.length - rows + 1} more lines`];
     // Each row is cleared just before it is written, so that the view does not flicker.
-    const all = Array.from({ length: rows }, (_, row) => CLEAR_LINE + cut(fitting[row] ?? '', columns));
+    const all = Array.from({ length: rows }, (_, row) => CLEAR_LINE + truncate(fitting[row] ?? '', columns));
     this.output.write(HOME + all.join('\r\n'));
   }
 
