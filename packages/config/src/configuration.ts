@@ -114,6 +114,17 @@ export interface SourceFile {
   readonly readableByOthers?: boolean;
 }
 
+/** The settings of a section, by their names in corosync.conf. A list holds subsections. */
+export interface Settings {
+  readonly [key: string]: string | number | boolean | readonly Settings[];
+}
+
+/** A configuration: the text of a file, or the sections that a program gives instead. */
+export interface Source extends Omit<SourceFile, 'text'> {
+  readonly text?: string;
+  readonly sections?: Readonly<Record<string, Settings>>;
+}
+
 /** The file with the key that the nodes share, as it was read. */
 export interface KeyFile {
   readonly file: string;
@@ -127,7 +138,7 @@ export interface KeyFile {
 /** A plugin's JSON Schema (draft 2020-12) for its section; schema.ts says what it may contain beyond the standard. */
 export type SectionSchema = Readonly<Record<string, unknown>>;
 
-export interface LoadInput extends SourceFile {
+export interface LoadInput extends Source {
   /** The files of `uidgid.d` beside the configuration. */
   readonly uidgidFiles?: readonly SourceFile[];
   /** Which node of the nodelist this daemon is, by id or name, where the host does not tell (`--node`). */

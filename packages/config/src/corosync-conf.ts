@@ -1,4 +1,4 @@
-import type { SourceFile } from './configuration.js';
+import type { Settings, Source } from './configuration.js';
 import { Problems } from './problems.js';
 import { shown } from './text.js';
 
@@ -29,9 +29,10 @@ const PATH_LIMIT = 255;
  * all of them, and never throws. Some errors corosync only finds when it stores a key: empty names, and characters
  * that no database key has. This reports them at once.
  */
-export function parseCorosyncConf(source: SourceFile): { root: Section; problems: Problems } {
+export function parseCorosyncConf(source: Source): { root: Section; problems: Problems } {
+  const { text = '', sections = {} } = source;
   const parser = new Parser(new Problems(source.file), source.isLegacy ?? false);
-  if (isWide(source.text)) {
+  if (isWide(text)) {
     parser.problems.error(
       'COTERIE_E_CONFIG_ENCODING',
       1,
@@ -40,9 +41,10 @@ export function parseCorosyncConf(source: SourceFile): { root: Section; problems
     return { root: parser.end(1), problems: parser.problems };
   }
   // Windows begins UTF-8 with a byte order mark. A file without any line feed has the line ends of old Macs.
-  const lines = source.text.replace(/^\ufeff/, '').split(source.text.includes('\n') ? '\n' : '\r');
+  const lines = text.replace(/^\ufeff/, '').split(text.includes('\n') ? '\n' : '\r');
   if (lines.at(-1) === '') lines.pop();
   lines.forEach((line, index) => parser.line(line, index + 1));
+  for (const [name, settings] of Object.entries(sections)) parser.given(name, settings);
   return { root: parser.end(lines.length), problems: parser.problems };
 }
 
@@ -74,8 +76,10 @@ class Parser {
   private readonly open: Open[] = [{ section: this.root, path: 0 }];
   /** True: the line has the shared key, which no message may show. */
   private secret = false;
+  /** Given sections have no lines, so their items are numbered instead. */
+  private givenItems = 0;
 
-  /** @param isLegacy as in {@link SourceFile} */
+  /** @param isLegacy as in {@link Source} */
   constructor(
     readonly problems: Problems,
     private readonly isLegacy: boolean,
@@ -107,9 +111,26 @@ class Parser {
     const colon = text.indexOf(':');
     if (hasBraceInValue(text)) this.braceInValue(text.slice(0, colon), line);
     else if (brace >= 0) this.sectionStart(text, brace, line);
-    else if (colon >= 0) this.entry(text, colon, line);
+    else if (colon >= 0)
+      this.entry(trimBlanks(text.slice(0, colon)), trimBlanks(text.slice(colon + 1)), line);
     else if (text.includes('}')) this.sectionEnd(text, line);
     else this.syntax(line, `${this.shown(text)} is neither "section {" nor "key: value" nor "}"`);
+  }
+
+  /** Takes a section that a program has given. */
+  given(name: string, settings: Settings): void {
+    this.begin(name, ++this.givenItems);
+    for (const [key, value] of Object.entries(settings)) {
+      if (typeof value === 'object') {
+        for (const inner of value) this.given(key, inner);
+        continue;
+      }
+      const text = typeof value === 'boolean' ? (value ? 'yes' : 'no') : trimBlanks(`${value}`);
+      if (/[\0\n\r]/.test(text))
+        this.syntax(this.givenItems + 1, `${name}.${key} has a character that settings cannot have`);
+      this.entry(key, text, ++this.givenItems);
+    }
+    this.open.pop();
   }
 
   /** @param last the number of the last line */
@@ -130,6 +151,10 @@ class Parser {
         line,
         `the text ${this.shown(behind)} follows the opening brace; it needs a line of its own`,
       );
+    this.begin(name, line);
+  }
+
+  private begin(name: string, line: number): void {
     if (name === '') this.syntax(line, 'there is no section name before the opening brace');
     const path = this.check(name, line);
     const section: Section = { kind: 'section', name, line, items: [] };
@@ -145,9 +170,7 @@ class Parser {
     );
   }
 
-  private entry(text: string, colon: number, line: number): void {
-    const key = trimBlanks(text.slice(0, colon));
-    const value = trimBlanks(text.slice(colon + 1));
+  private entry(key: string, value: string, line: number): void {
     if (key === '') {
       this.syntax(line, 'there is no key before the colon');
       return;

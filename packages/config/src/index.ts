@@ -1,8 +1,9 @@
 export { readHost, type HostOptions } from './adapters/host.js';
-export { readConfiguration, textOf, type Installed, type Place } from './adapters/read.js';
+export { readConfiguration, textOf, type Place } from './adapters/read.js';
 export { isHostName } from './address.js';
 export type * from './configuration.js';
 export { parseCorosyncConf, type Section } from './corosync-conf.js';
+export { declarationsOf, type Installed } from './installed.js';
 export { keyFileOf } from './key.js';
 export { loadConfiguration } from './load.js';
 export { loopbackNames } from './loopback-names.js';

@@ -1,4 +1,4 @@
-import type { KeyFile, SourceFile } from './configuration.js';
+import type { KeyFile, Source } from './configuration.js';
 import { parseCorosyncConf, sectionsOf, valueOf } from './corosync-conf.js';
 import { cryptoOf, needsKey, type CryptoEntries } from './crypto.js';
 import type { Interpreted } from './interpret.js';
@@ -15,7 +15,7 @@ const SHORTEST = 128;
 const LONGEST = 4096;
 
 /** The file with the shared key, for {@link LoadInput.key}. Undefined: the configuration needs no key. */
-export function keyFileOf(source: SourceFile): string | undefined {
+export function keyFileOf(source: Source): string | undefined {
   const { root, problems } = parseCorosyncConf(source);
   if (problems.failed) return undefined;
   const totem = sectionsOf(root, 'totem');
@@ -36,7 +36,7 @@ export function keyFileOf(source: SourceFile): string | undefined {
  */
 export function sharedKey(
   totem: Interpreted,
-  { key: file, readableByOthers }: SourceFile & { readonly key?: KeyFile },
+  { key: file, readableByOthers }: Source & { readonly key?: KeyFile },
   problems: Problems,
 ): SharedKey | undefined {
   const { keyfile, key } = totem.value as TotemSection;

@@ -9,7 +9,7 @@ import { Problems } from './problems.js';
 
 const ADDRESSES = Array.from({ length: 8 }, (_, link) => `ring${link}_addr`);
 
-type Sources = Pick<LoadInput, 'file' | 'text' | 'uidgidFiles' | 'node' | 'running'> &
+type Sources = Pick<LoadInput, 'file' | 'text' | 'sections' | 'uidgidFiles' | 'node' | 'running'> &
   Partial<Pick<LoadInput, 'pluginSchemas'>>;
 
 /** The names in a configuration and its `uidgid.d`, for {@link LoadInput.host}. A file with errors has none. */

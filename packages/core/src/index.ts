@@ -25,6 +25,7 @@ export { RecentLines } from './observe/recent-lines.js';
 export type { HostSdk } from './plugins/compatibility.js';
 export { PluginContainers, PluginContainer, type Ports } from './plugins/container.js';
 export { findPackage, findProject } from './plugins/installed.js';
+export type { ListedPackage } from './plugins/installed.js';
 export { LISTED_PROJECT, listedProject } from './plugins/listed-project.js';
 export { loadPlugins, START_TIMEOUT, within, type LoadPorts, type LoadResult } from './plugins/load.js';
 export { planPlugins, type PluginPlan } from './plugins/plan.js';

@@ -17,10 +17,10 @@ export interface MemberConfiguration {
   readonly cluster: string;
   readonly port: number;
   readonly nodes: readonly ListedNode[];
-  /** Undefined: the nodes are listed. Otherwise `text` lacks the nodelist. */
+  /** Undefined: the nodes are listed. Otherwise `sections` lacks the nodelist. */
   readonly discover: Discover | undefined;
   /** As in corosync.conf. */
-  readonly text: string;
+  readonly sections: Readonly<Record<string, Settings>>;
   readonly key: Uint8Array | undefined;
   /** The node ids that this program may have. Empty: the executive finds it by the host. */
   readonly candidates: readonly string[];
@@ -65,21 +65,15 @@ export function configurationOf(
     metrics: {},
   };
   for (const [name, more] of Object.entries(settings)) sections[name] = { ...sections[name], ...more };
-  const text = Object.entries(sections).map(([name, section]) => sectionText(name, section));
   return {
     ...{ cluster, port, nodes, discover, key, engines, from, history, runDir },
     folder: listed?.folder,
-    text: text.join(''),
+    sections,
     candidates: listed === undefined ? [] : ownNodes(listed, nodes, host),
     stallTimeout: stallTimeoutOf(options),
     handover: Number(settings['quorum']?.['handover_timeout']) || undefined,
     listens: 'metrics' in settings,
   };
-}
-
-/** The text of a configuration that discovers its nodes. */
-export function textWith({ text }: MemberConfiguration, nodes: readonly ListedNode[]): string {
-  return text + sectionText('nodelist', { node: nodes });
 }
 
 function discoverOf(options: Partial<JoinOptions & DiscoverOptions>): Discover | undefined {
@@ -116,16 +110,4 @@ function keyOf({ key, cluster }: JoinOptions | DiscoverOptions): Uint8Array | un
   if (key.length < SHORTEST_SECRET)
     throw refused(`the key has ${key.length} characters: it needs ${SHORTEST_SECRET} or more`);
   return new Uint8Array(hkdfSync('sha512', key, cluster, 'coterie member', KEY_SIZE));
-}
-
-function sectionText(name: string, settings: Settings): string {
-  const lines = Object.entries(settings).map(([key, value]) => {
-    if (typeof value === 'object') return value.map((inner) => sectionText(key, inner)).join('');
-    const text = typeof value === 'boolean' ? (value ? 'yes' : 'no') : `${value}`;
-    // The format of corosync.conf has no way to write these.
-    if (/[\n\r{}]/.test(key + text))
-      throw refused(`${name}.${key} has a character that settings cannot have`);
-    return `${key}: ${text}\n`;
-  });
-  return `${name} {\n${lines.join('')}}\n`;
 }

@@ -1,13 +1,14 @@
 import { hostname } from 'node:os';
 import {
+  declarationsOf,
   loadConfiguration,
   namesToResolve,
   readHost,
   type Configuration,
-  type PluginPlan,
+  type Installed,
   type Problem,
-} from '@coterie/core';
-import { textWith, type MemberConfiguration } from './configuration.js';
+} from '@coterie/config';
+import type { MemberConfiguration } from './configuration.js';
 import type { Log } from './log.js';
 import type { ListedNode } from './nodelist.js';
 import { refused } from './refused.js';
@@ -18,27 +19,28 @@ export interface Configured {
   readonly read: (nodes: readonly ListedNode[]) => Configuration;
 }
 
-/** Has the executive's loader check and complete the options. @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
+/** Has the daemon's loader check and complete the options. @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
 export async function configure(
   options: MemberConfiguration,
   node: string | undefined,
-  { found }: PluginPlan,
+  installed: Installed,
   log: Log,
 ): Promise<Configured> {
   const { key, discover } = options;
-  const pluginSchemas = new Map(
-    found.flatMap(({ manifest, schema }) => (schema === undefined ? [] : [[manifest.name, schema]])),
-  );
-  const source = { file: 'join', pluginSchemas, ...(node === undefined ? {} : { node }) };
-  const first = discover === undefined ? options.text : textWith(options, options.nodes);
-  const host = await readHost(namesToResolve({ ...source, text: first }), {
+  const source = (nodes: readonly ListedNode[]) => ({
+    file: 'join',
+    sections: { ...options.sections, ...(discover && { nodelist: { node: nodes } }) },
+    ...declarationsOf(installed),
+    ...(node === undefined ? {} : { node }),
+  });
+  const host = await readHost(namesToResolve(source(options.nodes)), {
     purpose: 'start',
     slow: (names) => log('warn', `COTERIE_W_MEMBER_WAITING: waits for the name server: ${names.join(', ')}`),
   });
-  const load = (text: string, warn: (problem: Problem) => void): Configuration => {
+  const load = (nodes: readonly ListedNode[], warn: (problem: Problem) => void): Configuration => {
     const { configuration, problems } = loadConfiguration({
-      ...{ ...source, text, host },
-      transports: found.flatMap(({ manifest }) => manifest.transports),
+      ...source(nodes),
+      host,
       // Whoever loads a configuration wipes the key.
       ...(key && { key: { file: 'the key', bytes: new Uint8Array(key), readableByOthers: false } }),
     });
@@ -54,11 +56,11 @@ export async function configure(
     return { ...configuration, totem, transportSettings: { ...settings, ...knet } };
   };
   return {
-    configuration: load(first, ({ code, message }) => {
+    configuration: load(options.nodes, ({ code, message }) => {
       // Replicas that have not started yet have no address. The member says so if it has to wait for them.
       log(code === 'COTERIE_W_CONFIG_UNRESOLVED' ? 'info' : 'warn', `${code}: ${message}`);
     }),
-    read: (nodes) => load(textWith(options, nodes), () => undefined),
+    read: (nodes) => load(nodes, () => undefined),
   };
 }
 

@@ -1,28 +1,20 @@
 import { pathToFileURL } from 'node:url';
+import { planReload, type Configuration } from '@coterie/config';
 import {
   Executive,
   FileStorage,
   HistoryFiles,
-  LISTED_PROJECT,
   RecentLines,
   ReservedRingIds,
   StoredRingId,
   SystemHttpListener,
   SystemTimers,
-  findPackage,
-  hostSdk,
-  listedProject,
   loadPlugins,
-  packageFiles,
-  planPlugins,
-  planReload,
   systemClock,
   systemProcesses,
   systemRandom,
-  type Configuration,
   type Ending,
   type ExecutivePorts,
-  type PluginPlan,
   type StreamListener,
 } from '@coterie/core';
 import type { Logger, NodeId, Storage } from '@coterie/sdk';
@@ -33,23 +25,10 @@ import { logsTo, type Log } from './log.js';
 import { MemoryHistory } from './memory-history.js';
 import { Monitoring } from './monitoring.js';
 import type { ListedNode } from './nodelist.js';
-import { OWN, filesWithOwnPlugin } from './own-plugin.js';
+import { planOf } from './plan.js';
 import { refused } from './refused.js';
 import { ringIdsFromClock } from './ring-ids.js';
 import { watchSharedNames } from './shared-names.js';
-
-/** The engines of every member, besides those that the program names. */
-const ENGINES = [
-  '@coterie/engine-checkpoints',
-  '@coterie/engine-confdb',
-  '@coterie/engine-cpg',
-  '@coterie/engine-history',
-  '@coterie/engine-locks',
-  '@coterie/engine-quorum',
-  '@coterie/metrics',
-  '@coterie/store-leveldb',
-  '@coterie/transport-knet',
-];
 
 const timers = new SystemTimers(systemClock);
 
@@ -150,20 +129,6 @@ export class MemberNode {
   leave(reason: string): void {
     void this.executive.leave(reason);
   }
-}
-
-function planOf({ engines, from }: MemberConfiguration): PluginPlan {
-  const folders = new Map([[OWN.name, OWN.folder]]);
-  for (const name of [...ENGINES, ...engines]) {
-    const folder =
-      findPackage(name, import.meta.dirname, packageFiles) ?? findPackage(name, from, packageFiles);
-    if (folder === undefined) throw refused(`the engine ${name} is not installed`);
-    folders.set(name, folder);
-  }
-  const plan = planPlugins(LISTED_PROJECT, hostSdk(), listedProject(folders, filesWithOwnPlugin));
-  const errors = plan.problems.filter(({ severity }) => severity === 'error');
-  if (errors.length > 0) throw refused(errors.map(({ message }) => message).join('\n'));
-  return plan;
 }
 
 function ringIds(

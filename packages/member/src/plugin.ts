@@ -1,5 +1,5 @@
 import { definePlugin } from '@coterie/sdk';
 import { MemberEngine } from './engine.js';
 
-/** The export that the manifest in own-plugin.ts refers to. */
+/** The export that the manifest in plan.ts refers to. */
 export const plugin = definePlugin({ engines: [MemberEngine] });

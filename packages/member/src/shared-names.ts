@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { readHost } from '@coterie/core';
+import { readHost } from '@coterie/config';
 import type { Logger } from '@coterie/sdk';
 import type { ListedNode } from './nodelist.js';
 

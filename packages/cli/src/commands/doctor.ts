@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import type { Examined } from '@coterie/cli-kit';
-import type { Configuration, PluginPlan } from '@coterie/core';
+import type { Configuration } from '@coterie/config';
+import type { PluginPlan } from '@coterie/core';
 import { CoterieError, describeError } from '@coterie/sdk';
 import { Flags } from '@oclif/core';
 import { DaemonCommand } from '../command.js';
@@ -129,7 +130,7 @@ async function readFile(
   node: string | undefined,
 ): Promise<{ configuration: Configuration | undefined; found: Finding[] }> {
   // "--help" imports every command, and would be slow with the executive.
-  const { formatProblem, readConfiguration } = await import('@coterie/core');
+  const { formatProblem, readConfiguration } = await import('@coterie/config');
   try {
     const { configuration, problems } = await readConfiguration({ config: file, project, node }, plan);
     const found = problems.map((problem): Finding => ({

@@ -80,7 +80,7 @@ export default class Report extends DaemonCommand {
 
   private async configuration(file: string) {
     // "--help" imports every command, and would be slow with the executive.
-    const { parseCorosyncConf } = await import('@coterie/core');
+    const { parseCorosyncConf } = await import('@coterie/config');
     let text: string;
     try {
       // As if it were not UTF-16 if it is.

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Configuration } from '@coterie/core';
+import type { Configuration } from '@coterie/config';
 import type { PluginStatus } from '../status/snapshot.js';
 import type { Finding } from '../status/findings.js';
 import type { Machine } from './machine.js';

@@ -1,4 +1,4 @@
-import type { Section } from '@coterie/core';
+import type { Section } from '@coterie/config';
 
 /**
  * The settings that a report shows, by section. All others are left out, whatever their names: a key may stand under a

@@ -2,8 +2,8 @@ import { isUtf8 } from 'node:buffer';
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
-import type { Manifest } from '@coterie/sdk/manifest';
-import type { Loaded, SectionSchema, SourceFile } from '../configuration.js';
+import type { Loaded, SourceFile } from '../configuration.js';
+import { declarationsOf, type Installed } from '../installed.js';
 import { keyFileOf } from '../key.js';
 import { loadConfiguration } from '../load.js';
 import { namesToResolve } from '../names-to-resolve.js';
@@ -20,11 +20,6 @@ export interface Place {
   readonly node: string | undefined;
 }
 
-/** What the configuration needs to know of the installed plugins. */
-export interface Installed {
-  readonly found: readonly { readonly manifest: Manifest; readonly schema: SectionSchema | undefined }[];
-}
-
 /**
  * Reads the configuration file and makes all checks.
  * @param strict no daemon starts with it now: problems with which one would start are errors too
@@ -39,23 +34,18 @@ export async function readConfiguration(
 ): Promise<Loaded> {
   const sources = {
     ...readSource(place.config),
+    ...declarationsOf(plan),
     running,
     uidgidFiles: readFolder(join(dirname(place.config), 'uidgid.d')),
     ...(place.node === undefined ? {} : { node: place.node }),
   };
   const keyFile = keyFileOf(sources);
-  const manifests = plan.found.map(({ manifest, schema }) => ({ name: manifest.name, schema, manifest }));
-  const pluginSchemas = new Map(
-    manifests.flatMap(({ name, schema }) => (schema === undefined ? [] : [[name, schema]])),
-  );
   return loadConfiguration({
     ...sources,
-    pluginSchemas,
     strict,
-    host: await readHost(namesToResolve({ ...sources, pluginSchemas }), options),
+    host: await readHost(namesToResolve(sources), options),
     // Read it last, so that the key is not in memory while names are resolved.
     ...(keyFile === undefined ? {} : { key: readKeyFile(keyFile) }),
-    transports: manifests.flatMap(({ manifest }) => manifest.transports),
   });
 }
 

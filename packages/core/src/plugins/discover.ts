@@ -1,7 +1,7 @@
 import { isAbsolute, join, relative, resolve } from 'node:path';
 import { compileSchema, type SectionSchema } from '@coterie/config';
 import type { Manifest } from '@coterie/sdk/manifest';
-import { installedPackages, type PackageJson } from './installed.js';
+import { installedPackages, type ListedPackage, type PackageJson } from './installed.js';
 import { parseJson } from './json.js';
 import { readManifest } from './manifest.js';
 import type { PackageFiles, PluginPackage, PluginProblem } from './plugin-package.js';
@@ -13,7 +13,7 @@ export interface Discovered {
 }
 
 /** Finds the plugins of the daemon's project. Packages without a `coterie` key are no plugins. */
-export function discover(project: string, files: PackageFiles): Discovered {
+export function discover(project: string | readonly ListedPackage[], files: PackageFiles): Discovered {
   const plugins: PluginPackage[] = [];
   const problems: PluginProblem[] = [];
   for (const found of installedPackages(project, files)) {

@@ -10,6 +10,14 @@ export interface InstalledPackage {
   readonly json: PackageJson | undefined;
 }
 
+/** A package that a program names itself, instead of a project's package.json. */
+export interface ListedPackage {
+  readonly packageName: string;
+  readonly directory: string;
+  /** Counts instead of the key `coterie` of its package.json, which it then need not have. */
+  readonly manifest?: unknown;
+}
+
 export interface PackageJson {
   readonly name?: unknown;
   readonly version?: unknown;
@@ -46,19 +54,18 @@ export function addedProject(project: string, files: PackageFiles): string | und
 
 /** The dependencies of the daemon's project and of the one that is added to it; for each that is missing, a problem. */
 export function* installedPackages(
-  project: string,
+  project: string | readonly ListedPackage[],
   files: PackageFiles,
 ): Generator<InstalledPackage | PluginProblem> {
+  if (typeof project !== 'string') {
+    const sorted = project.toSorted((a, b) => (a.packageName < b.packageName ? -1 : 1));
+    return yield* located(new Map(sorted.map((listed) => [listed.packageName, listed])), files);
+  }
   yield* installedIn(project, files);
   const added = addedProject(project, files);
   if (added !== undefined) yield* installedIn(added, files);
 }
 
-/**
- * Finds a project's dependencies by path, as Node finds packages: a package that hides its package.json behind
- * `exports`, or is linked, is found too. Those with `"coterie": { "plugins": "dependencies" }` stand for their own
- * dependencies, which `from` may place in one of their folders.
- */
 function* installedIn(project: string, files: PackageFiles): Generator<InstalledPackage | PluginProblem> {
   const text = files.readFile(join(project, 'package.json'));
   const own = text === undefined ? undefined : parse(text);
@@ -68,16 +75,31 @@ function* installedIn(project: string, files: PackageFiles): Generator<Installed
     yield { code: 'COTERIE_E_PROJECT', severity: 'error', packageName: undefined, message };
     return;
   }
-  /** Where each dependency is looked for, by its name. */
-  const wanted = new Map(dependencies(own).map((packageName) => [packageName, project]));
+  yield* located(new Map(dependencies(own).map((packageName) => [packageName, project])), files);
+}
+
+/**
+ * Finds packages by path, as Node does: a package that hides its package.json behind `exports`, or is linked, is found
+ * too. Those with `"coterie": { "plugins": "dependencies" }` stand for their own dependencies, which `from` may place in
+ * one of their folders.
+ * @param wanted by name: the folder from which to look for the package, or the package itself
+ */
+function* located(
+  wanted: Map<string, string | ListedPackage>,
+  files: PackageFiles,
+): Generator<InstalledPackage | PluginProblem> {
   for (const [packageName, from] of wanted) {
-    const directory = PACKAGE_NAME.test(packageName) ? findPackage(packageName, from, files) : undefined;
+    const isListed = typeof from !== 'string';
+    const directory = isListed ? files.realpath(from.directory) : findPackage(packageName, from, files);
     if (directory === undefined) {
-      const message = `${packageName}: ${join(from, 'package.json')} depends on it, but it is not installed.`;
+      const message = isListed
+        ? `${packageName}: ${from.directory} does not exist.`
+        : `${packageName}: ${join(from, 'package.json')} depends on it, but it is not installed.`;
       yield { code: 'COTERIE_E_PLUGIN_NOT_INSTALLED', severity: 'error', packageName, message };
       continue;
     }
-    const json = readPackageJson(directory, files);
+    const own = readPackageJson(directory, files);
+    const json = isListed && from.manifest !== undefined ? { ...own, coterie: from.manifest } : own;
     if (standsForDependencies(json)) {
       // The project's own choice of a package comes first.
       const { from: inner } = json.coterie as { from?: unknown };
@@ -102,6 +124,7 @@ function standsForDependencies(json: PackageJson | undefined): json is PackageJs
 
 /** The folder of an installed package, symlinks resolved, as seen from a folder. */
 export function findPackage(packageName: string, from: string, files: PackageFiles): string | undefined {
+  if (!PACKAGE_NAME.test(packageName)) return undefined;
   for (const directory of upwards(from)) {
     const candidate = join(directory, 'node_modules', packageName);
     if (files.readFile(join(candidate, 'package.json')) !== undefined) return files.realpath(candidate);

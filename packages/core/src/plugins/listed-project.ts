@@ -4,7 +4,7 @@ import type { PackageFiles } from './plugin-package.js';
 /** The folder of a project that exists only as a list of its dependencies. */
 export const LISTED_PROJECT = '/project';
 
-/** The files of a project that has these packages as its dependencies. @param folders by package name */
+/** @deprecated Give the packages to `planPlugins`. */
 export function listedProject(folders: ReadonlyMap<string, string>, disk: PackageFiles): PackageFiles {
   const dependencies = Object.fromEntries([...folders.keys()].map((name) => [name, '*']));
   const real = (path: string): string => {

@@ -1,5 +1,6 @@
 import { checkCompatibility, type HostSdk } from './compatibility.js';
 import { discover } from './discover.js';
+import type { ListedPackage } from './installed.js';
 import { orderPlugins } from './order.js';
 import type { PackageFiles, PluginPackage, PluginProblem } from './plugin-package.js';
 
@@ -12,8 +13,15 @@ export interface PluginPlan {
   readonly problems: readonly PluginProblem[];
 }
 
-/** Makes all checks of the project's plugins that need none of their code. */
-export function planPlugins(project: string, sdk: HostSdk, files: PackageFiles): PluginPlan {
+/**
+ * Makes all checks of plugins that need none of their code.
+ * @param project the folder of a project, or the packages themselves
+ */
+export function planPlugins(
+  project: string | readonly ListedPackage[],
+  sdk: HostSdk,
+  files: PackageFiles,
+): PluginPlan {
   const { plugins, problems: unreadable } = discover(project, files);
   const ordered = orderPlugins(plugins);
   const problems = [...unreadable, ...checkCompatibility(plugins, sdk, files), ...ordered.problems];

@@ -38,6 +38,20 @@ describe('findProject', () => {
 });
 
 describe('planPlugins', () => {
+  it('takes a list of packages, and a manifest that is in no package.json', () => {
+    const files = fakeFiles(project({ counter: engine('counter') }, { '/src/dist/plugin.js': '' }));
+    const counter = { packageName: 'counter', directory: '/app/node_modules/counter' };
+    const planned = (given: Json, directory = '/src') =>
+      planPlugins([{ packageName: 'local', directory, manifest: given }, counter], sdk, files);
+    assert.deepEqual(
+      planned(engine('local')).order.map(({ entry }) => entry),
+      ['/app/node_modules/counter/dist/plugin.js', '/src/dist/plugin.js'],
+    );
+    assert.equal(planned(engine('counter')).problems[0]?.code, 'COTERIE_E_PLUGIN_DUPLICATE');
+    assert.equal(planned(engine('X')).problems[0]?.code, 'COTERIE_E_MANIFEST');
+    assert.equal(planned(engine('local'), '/gone').problems[0]?.message, 'local: /gone does not exist.');
+  });
+
   it('finds plugins by path, hidden, linked, hoisted or nested, and nothing else', () => {
     const { order, problems } = plan(
       { counter: manifest(), linked: undefined, left: undefined },

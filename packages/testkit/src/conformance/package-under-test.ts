@@ -4,13 +4,12 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import {
-  LISTED_PROJECT,
   findPackage,
-  listedProject,
   loadPlugins,
+  packageFiles,
   planPlugins,
+  type ListedPackage,
   type LoadedPlugin,
-  type PackageFiles,
   type PluginPackage,
 } from '@coterie/core';
 import { parseJson } from '@coterie/core/internal';
@@ -32,7 +31,7 @@ export interface PackageUnderTest {
 export async function packageUnderTest(folder: string | URL): Promise<PackageUnderTest> {
   const directory = realpathSync(typeof folder === 'string' ? folder : fileURLToPath(folder));
   const { name } = parseJson(readFileSync(join(directory, 'package.json'), 'utf8')) as { name: string };
-  const plan = planPlugins(LISTED_PROJECT, sdkOf(directory), installedWith(name, directory));
+  const plan = planPlugins(installedWith(name, directory), sdkOf(directory), packageFiles);
   const errors = plan.problems.filter(({ severity }) => severity === 'error');
   assert.deepEqual(
     errors.map(({ code, message }) => `${message} [${code}]`),
@@ -72,28 +71,18 @@ export async function pluginIn(folder: string | URL): Promise<SimulatedPlugin> {
 
 /** The copy of the SDK that the plugin itself uses: a daemon would share it. */
 function sdkOf(directory: string): { version: string; directory: string } {
-  const sdk = findPackage('@coterie/sdk', directory, disk);
+  const sdk = findPackage('@coterie/sdk', directory, packageFiles);
   assert.ok(sdk, `@coterie/sdk is not installed for ${directory}`);
   const { version } = JSON.parse(readFileSync(join(sdk, 'package.json'), 'utf8')) as { version: string };
   return { version, directory: sdk };
 }
 
-const disk: PackageFiles = {
-  readFile: (path) => attempt(() => readFileSync(path, 'utf8')),
-  realpath: (path) => attempt(() => realpathSync(path)),
-};
-
-/** A project that has the plugin and the classic engines as its dependencies. */
-function installedWith(name: string, directory: string): PackageFiles {
+/** The plugin and the classic engines. */
+function installedWith(packageName: string, directory: string): ListedPackage[] {
   const { resolve } = createRequire(import.meta.url);
-  const folders = new Map(CLASSIC.map((each) => [each, dirname(resolve(`${each}/package.json`))]));
-  return listedProject(folders.set(name, directory), disk);
-}
-
-function attempt<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
+  const classic = CLASSIC.map((each) => ({
+    packageName: each,
+    directory: dirname(resolve(`${each}/package.json`)),
+  }));
+  return [...classic.filter((each) => each.packageName !== packageName), { packageName, directory }];
 }

@@ -1,4 +1,4 @@
-import type { Configuration } from '@coterie/core';
+import type { Configuration } from '@coterie/config';
 import type { NodeId, Plugin } from '@coterie/sdk';
 import { Coverage } from '../trace/coverage.js';
 import { Trace } from '../trace/trace.js';

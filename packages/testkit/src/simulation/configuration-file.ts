@@ -1,4 +1,5 @@
-import { formatProblem, planReload, type Configuration, type Executive, type Reload } from '@coterie/core';
+import { formatProblem, planReload, type Configuration, type Reload } from '@coterie/config';
+import type { Executive } from '@coterie/core';
 import type { ConfigurationFile, ReloadReport } from '@coterie/sdk';
 
 /** The corosync.conf of a simulated node, for engines that have it read again. */

@@ -1,4 +1,4 @@
-import { formatProblem, loadConfiguration, type Configuration } from '@coterie/core';
+import { formatProblem, loadConfiguration, type Configuration } from '@coterie/config';
 import type { NodeId } from '@coterie/sdk';
 import { addressOf } from './address.js';
 import type { SimulatedPlugin } from './plugins.js';
@@ -47,11 +47,11 @@ export function configure(
 ): Configuration {
   const names = new Set([...Object.keys(defaults), ...Object.keys(settings)]);
   const all: SectionSettings = { ...defaults, totem: { ...defaults.totem, transport, ...totem } };
-  const sections = [...names].map((name) => section(name, { ...all[name], ...settings[name] }));
-  const list = nodes.map((id) => section('node', { ...addresses(id, links), nodeid: id, ...nodelist?.[id] }));
+  const sections = [...names].map((name) => [name, { ...all[name], ...settings[name] }] as const);
+  const list = nodes.map((id) => ({ ...addresses(id, links), nodeid: id, ...nodelist?.[id] }));
   const { configuration, problems } = loadConfiguration({
     file: 'corosync.conf',
-    text: [...sections, `nodelist {\n${list.join('')}}\n`].join(''),
+    sections: { ...Object.fromEntries(sections), nodelist: { node: list } },
     node: `${node}`,
     host: { hostname: 'simulated', addresses: [] },
     pluginSchemas: new Map(plugins.flatMap(({ name, schema }) => (schema ? [[name, schema]] : []))),
@@ -59,13 +59,6 @@ export function configure(
   });
   if (configuration === undefined) throw new TypeError(problems.map(formatProblem).join('\n'));
   return configuration;
-}
-
-function section(name: string, settings: Settings): string {
-  const lines = Object.entries(settings).map(([key, value]) =>
-    typeof value === 'object' ? value.map((inner) => section(key, inner)).join('') : `  ${key}: ${value}\n`,
-  );
-  return `${name} {\n${lines.join('')}}\n`;
 }
 
 function addresses(id: NodeId, links: number): Settings {

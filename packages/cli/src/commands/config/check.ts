@@ -1,4 +1,5 @@
-import type { PluginProblem, Problem } from '@coterie/core';
+import type { Problem } from '@coterie/config';
+import type { PluginProblem } from '@coterie/core';
 import { Args, Command, Flags } from '@oclif/core';
 import { errorJson } from '../../command.js';
 import { paint } from '../../paint.js';
@@ -32,7 +33,8 @@ export default class ConfigCheck extends Command {
   async run(): Promise<CheckResult> {
     const { args, flags } = await this.parse(ConfigCheck);
     // "--help" imports every command, and would be slow with the executive.
-    const { formatProblem, readConfiguration, readPlugins } = await import('@coterie/core');
+    const { formatProblem, readConfiguration } = await import('@coterie/config');
+    const { readPlugins } = await import('@coterie/core');
     const project = await pluginProject(flags.project);
     const place = { config: args.file, project, node: flags.node };
     const plan = readPlugins(place);

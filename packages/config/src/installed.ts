@@ -1,0 +1,17 @@
+import type { Manifest } from '@coterie/sdk/manifest';
+import type { LoadInput, SectionSchema } from './configuration.js';
+
+/** The installed plugins. None of their code has run. */
+export interface Installed {
+  readonly found: readonly { readonly manifest: Manifest; readonly schema: SectionSchema | undefined }[];
+}
+
+/** What the plugins declare about the configuration. */
+export function declarationsOf({ found }: Installed): Pick<LoadInput, 'pluginSchemas' | 'transports'> {
+  return {
+    pluginSchemas: new Map(
+      found.flatMap(({ manifest, schema }) => (schema ? [[manifest.name, schema]] : [])),
+    ),
+    transports: found.flatMap(({ manifest }) => manifest.transports),
+  };
+}
