@@ -1,66 +1,57 @@
 /**
  * Writes the validators of this project's schemas as code, so that a daemon need not load ajv. Run it after the packages
- * have been built. A schema without such code, such as one of a user's plugin, is compiled when it is needed.
+ * have been built. Each package that validates gets its own `dist/validators.cjs`. The schemas of plugins' settings go to
+ * the package that reads the configuration, because a configuration is checked without running a plugin's code.
  */
 import { readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { root } from './ready.mjs';
 
-const packages = join(root, 'packages');
-const output = join(packages, 'sdk', 'dist', 'compiled-schemas.cjs');
-
-const sources = readdirSync(packages).flatMap((name) =>
-  ['dist/.tsbuildinfo', 'config.schema.json', 'package.json'].map((file) => join(packages, name, file)),
+const packages = readdirSync(join(root, 'packages')).map((name) => join(root, 'packages', name));
+const sources = packages.flatMap((folder) =>
+  ['dist/.tsbuildinfo', 'config.schema.json', 'package.json'].map((file) => join(folder, file)),
 );
 const changed = [import.meta.filename, join(root, 'node_modules/.package-lock.json'), ...sources].map(timeOf);
-if (timeOf(output) < Math.max(...changed)) {
-  // The SDK prefers this file to ajv, and so would not compile again.
-  rmSync(output, { force: true });
-  const code = await compile();
-  const unfinished = `${output}.${process.pid}`;
-  writeFileSync(unfinished, code);
-  renameSync(unfinished, output);
+/** It is written last. */
+const ofSdk = join(root, 'packages/sdk/dist/validators.cjs');
+
+if (timeOf(ofSdk) < Math.max(...changed)) {
+  rmSync(ofSdk, { force: true });
+  for (const folder of packages) rmSync(join(folder, 'dist/validators.cjs'), { force: true });
+  await useSchemas();
+  const { [ofSdk]: last, ...others } = await compile();
+  for (const [file, code] of [...Object.entries(others), [ofSdk, last]]) {
+    writeFileSync(`${file}.${process.pid}`, code);
+    renameSync(`${file}.${process.pid}`, file);
+  }
 }
 
 function timeOf(file) {
   return statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 }
 
-/** Lets the packages compile their schemas, and keeps the code that ajv makes. */
-async function compile() {
-  const require = createRequire(join(packages, 'sdk', 'package.json'));
-  const ajv = require('ajv/dist/2020.js');
-  const { default: standaloneCode } = require('ajv/dist/standalone');
-  const { schemaKey } = await import('@coterie/sdk/internal');
-  const functions = new Map();
-
-  ajv.Ajv2020 = class extends ajv.Ajv2020 {
-    constructor(options = {}) {
-      super({ ...options, code: { source: true, formats: ajv._`formats` } });
-      this.given = options;
-    }
-
-    compile(schema, isMeta) {
-      const validate = super.compile(schema, isMeta);
-      if (!isMeta) functions.set(schemaKey(schema, this.given), standaloneCode(this, validate));
-      return validate;
-    }
-  };
-
+/** Makes the packages ask for the validators of manifests, settings and messages. */
+async function useSchemas() {
+  const { compileSchema, coreSchemas } = await import('@coterie/config');
   const { readPlugins } = await import('@coterie/core');
-  const { compileSchema, coreSchemas } = await import('@coterie/core/internal');
   for (const schema of coreSchemas.values()) compileSchema(schema);
-  // This compiles the schemas of manifests and sections. Those of messages are compiled when a plugin is loaded.
-  // The daemon tells why a plugin does not load.
-  for (const { entry } of readPlugins({ project: root }).found)
-    await import(pathToFileURL(entry).href).catch(() => undefined);
+  for (const { manifest, entry } of readPlugins({ project: root }).found)
+    if (manifest.kind === 'engine') await import(pathToFileURL(entry).href);
+}
 
-  return [...functions]
-    .map(
-      ([key, code]) =>
-        `exports[${JSON.stringify(key)}] = (formats) => {\nconst module = {};\n${code}\nreturn module.exports;\n};\n`,
-    )
-    .join('');
+/** The code of each file. */
+async function compile() {
+  const { _ } = await import('ajv/dist/2020.js');
+  const { default: standaloneCode } = await import('ajv/dist/standalone/index.js');
+  const { createAjv, notPrecompiled } = await import('@coterie/sdk/internal');
+  const files = {};
+  for (const [key, { file, schema, options }] of notPrecompiled) {
+    const ajv = createAjv({ ...options, validateSchema: false, code: { source: true, formats: _`formats` } });
+    const code = standaloneCode(ajv, ajv.compile(schema));
+    files[fileURLToPath(file)] ??= '';
+    files[fileURLToPath(file)] +=
+      `exports[${JSON.stringify(key)}] = (formats) => {\nconst module = {};\n${code}\nreturn module.exports;\n};\n`;
+  }
+  return files;
 }

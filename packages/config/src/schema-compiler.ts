@@ -1,5 +1,5 @@
-import { validatorOf } from '@coterie/sdk/internal';
-import type { Ajv2020, ErrorObject } from 'ajv/dist/2020.js';
+import { createAjv, precompiled } from '@coterie/sdk/internal';
+import type { Ajv2020, ErrorObject, Options } from 'ajv/dist/2020.js';
 import { isEndpoint, isHost } from './address.js';
 import type { SectionSchema } from './configuration.js';
 import { icmapTypes } from './schema.js';
@@ -54,24 +54,26 @@ const formats: ReadonlyMap<string, string> = new Map([
 /** Marks objects that {@link closed} has closed. */
 const CLOSED_HERE = 'x-closed-here';
 
-const options = { allErrors: true, strict: true, useDefaults: true, verbose: true, logger: false } as const;
-const checks = { host: isHost, endpoint: isEndpoint };
+const options: Options = {
+  allErrors: true,
+  strict: true,
+  useDefaults: true,
+  verbose: true,
+  logger: false,
+  formats: { host: isHost, endpoint: isEndpoint },
+  keywords: [
+    { keyword: 'x-icmap', metaSchema: { enum: icmapTypes } },
+    { keyword: ['x-unit', 'x-unused', 'x-otherwise', 'x-account'], schemaType: 'string' },
+    { keyword: ['x-caseless', CLOSED_HERE], schemaType: 'boolean' },
+  ],
+};
+const validators = new URL('validators.cjs', import.meta.url);
 
 /** One for all schemas: each compiles the schema of schemas anew, which takes long. */
 let ajv: Ajv2020 | undefined;
 
-function createAjv(Ajv: typeof Ajv2020): Ajv2020 {
-  const created = new Ajv(options);
-  created.addKeyword({ keyword: 'x-icmap', metaSchema: { enum: icmapTypes } });
-  for (const keyword of ['x-unit', 'x-unused', 'x-otherwise', 'x-account'])
-    created.addKeyword({ keyword, schemaType: 'string' });
-  for (const keyword of ['x-caseless', CLOSED_HERE]) created.addKeyword({ keyword, schemaType: 'boolean' });
-  for (const [name, check] of Object.entries(checks)) created.addFormat(name, check);
-  return created;
-}
-
 function compile(schema: SectionSchema): Validate {
-  const check = validatorOf(schema, options, (Ajv) => (ajv ??= createAjv(Ajv)), checks);
+  const check = precompiled(validators, schema, options) ?? (ajv ??= createAjv(options)).compile(schema);
   return (value) => {
     if (check(value)) return [];
     return faults(check.errors ?? []);

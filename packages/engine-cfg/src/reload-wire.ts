@@ -8,6 +8,7 @@ export const ReloadResponse = { reload: 0 } as const;
 /** The messages between members. */
 export const ReloadMessage = { present: 0, check: 1, verdict: 2 } as const;
 
+const validators = new URL('validators.cjs', import.meta.url);
 const lines = { type: 'array', items: { type: 'string' } };
 const report = {
   type: 'object',
@@ -27,7 +28,7 @@ export const Present = struct({ ring: struct({ representative: u32, sequence: sa
 /** Makes each member read its file. `round` is the sender's number of this reload. */
 export const Check = struct({ round: u32 });
 /** Reports what a member's file would change to the node that has asked. */
-export const Verdict = struct({ asker: u32, round: u32, report: json<ReloadReport>(verdict) });
+export const Verdict = struct({ asker: u32, round: u32, report: json<ReloadReport>(verdict, validators) });
 
 /** The changes that a reload has made on a node, or would have made. */
 export interface NodeReport extends Omit<ReloadReport, 'protection'> {
@@ -46,9 +47,12 @@ const nodeReport = {
   required: ['node', ...report.required],
 };
 export const ReloadAnswer = struct({
-  result: json<ReloadResult>({
-    type: 'object',
-    properties: { applied: { type: 'boolean' }, nodes: { type: 'array', items: nodeReport } },
-    required: ['applied', 'nodes'],
-  }),
+  result: json<ReloadResult>(
+    {
+      type: 'object',
+      properties: { applied: { type: 'boolean' }, nodes: { type: 'array', items: nodeReport } },
+      required: ['applied', 'nodes'],
+    },
+    validators,
+  ),
 });

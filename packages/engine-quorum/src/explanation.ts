@@ -17,20 +17,24 @@ export interface Explanation {
   readonly changes: readonly QuorumChange[];
 }
 
+const validators = new URL('validators.cjs', import.meta.url);
 const nodes = { type: 'array', items: { type: 'integer' } };
-export const ExplanationText = json<Explanation>({
-  type: 'object',
-  properties: {
-    quorate: { type: 'boolean' },
-    reason: { type: 'string' },
-    changes: {
-      type: 'array',
-      items: {
-        type: 'object',
-        properties: { what: { type: 'string' }, nodes, votes: { type: 'integer' } },
-        required: ['what', 'nodes'],
+export const ExplanationText = json<Explanation>(
+  {
+    type: 'object',
+    properties: {
+      quorate: { type: 'boolean' },
+      reason: { type: 'string' },
+      changes: {
+        type: 'array',
+        items: {
+          type: 'object',
+          properties: { what: { type: 'string' }, nodes, votes: { type: 'integer' } },
+          required: ['what', 'nodes'],
+        },
       },
     },
+    required: ['quorate', 'reason', 'changes'],
   },
-  required: ['quorate', 'reason', 'changes'],
-});
+  validators,
+);

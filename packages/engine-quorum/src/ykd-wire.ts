@@ -8,6 +8,7 @@ export const YkdMessage = { state: 0, attempt: 1 } as const;
 /** The most sessions that can be ambiguous at the same time. */
 export const MAX_AMBIGUOUS = 64;
 
+const validators = new URL('validators.cjs', import.meta.url);
 const number = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
 const session = {
   type: 'object',
@@ -16,15 +17,18 @@ const session = {
 };
 
 /** The state of a node, in messages and on disk. */
-export const StateText = json<YkdState>({
-  type: 'object',
-  properties: {
-    id: number,
-    lastPrimary: session,
-    ambiguous: { type: 'array', items: session, maxItems: MAX_AMBIGUOUS },
+export const StateText = json<YkdState>(
+  {
+    type: 'object',
+    properties: {
+      id: number,
+      lastPrimary: session,
+      ambiguous: { type: 'array', items: session, maxItems: MAX_AMBIGUOUS },
+    },
+    required: ['id', 'lastPrimary', 'ambiguous'],
   },
-  required: ['id', 'lastPrimary', 'ambiguous'],
-});
+  validators,
+);
 
 const Ring = struct({ representative: u32, sequence: safeU64 });
 export const StateOf = struct({ ring: Ring, state: StateText });

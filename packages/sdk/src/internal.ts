@@ -1,6 +1,6 @@
 /** For the other packages of this project, and for its build. These exports are not public. */
 export { makeFolder, makeFolderSync } from './make-folder.js';
-export { schemaKey, validatorOf } from './schema-validators.js';
+export { createAjv, notPrecompiled, precompiled } from './schema-validators.js';
 export type { Durability, DurableAgreement, Keeper } from './ports/durability.js';
 export type { CustodialAgreement, Custodian, Custody, CustodyVerdict } from './ports/custody.js';
 export { checkValue, integerRange, sameValue, stepped } from './database-values.js';

@@ -1,15 +1,16 @@
 import type { Ajv2020, ErrorObject } from 'ajv/dist/2020.js';
 import { type Field, Fault, bytesOf, field } from './codec/field.js';
-import { validatorOf } from './schema-validators.js';
+import { createAjv, precompiled } from './schema-validators.js';
 
 /**
  * JSON text (UTF-8), for values of tables and for engines whose clients are not written in C. It takes all remaining bytes.
  *
  * @param schema a JSON Schema (draft 2020-12) that values must fit. It is compiled once, here. Default: any JSON value.
+ * @param validators a file in which a build may have precompiled the schema, which saves loading ajv
  * @throws Error for an invalid schema. Encoding throws a TypeError for a value that JSON cannot express.
  */
-export function json<T = unknown>(schema?: object): Field<T> {
-  const violation = schema === undefined ? undefined : compile(schema);
+export function json<T = unknown>(schema?: object, validators?: URL): Field<T> {
+  const violation = schema === undefined ? undefined : compile(schema, validators);
   return field<T>({
     align: 1,
     least: 0,
@@ -45,13 +46,14 @@ export function json<T = unknown>(schema?: object): Field<T> {
 let schemas: Ajv2020 | undefined;
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
-function compile(schema: object): (value: unknown) => Fault | undefined {
+function compile(schema: object, validators?: URL): (value: unknown) => Fault | undefined {
   const options = { validateSchema: false };
-  const validate = validatorOf(schema, options, (Ajv) => {
-    schemas ??= new Ajv();
+  let validate = validators && precompiled(validators, schema, options);
+  if (validate === undefined) {
+    schemas ??= createAjv();
     void schemas.validateSchema(schema, true);
-    return new Ajv(options);
-  });
+    validate = createAjv(options).compile(schema);
+  }
   return (value) => (validate(value) ? undefined : new Fault(textOf(validate.errors ?? [])));
 }
 

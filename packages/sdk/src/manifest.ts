@@ -1,5 +1,5 @@
 import type { ErrorObject, ValidateFunction } from 'ajv/dist/2020.js';
-import { validatorOf } from './schema-validators.js';
+import { createAjv, precompiled } from './schema-validators.js';
 
 /** A service engine of a plugin, and the versions of its messages that it understands. */
 export interface ManifestService {
@@ -178,13 +178,16 @@ const options = {
   // The schema is part of this file: checking it takes longer than compiling it.
   validateSchema: false,
 };
+const validators = new URL('validators.cjs', import.meta.url);
 let fits: ValidateFunction<Written> | undefined;
 
 /** Checks the `coterie` key of a package.json. Each problem is a sentence that names the key at fault. */
 export function validateManifest(
   json: unknown,
 ): { readonly manifest: Manifest } | { readonly problems: readonly string[] } {
-  fits ??= validatorOf<Written>(manifestSchema, options);
+  fits ??=
+    precompiled<Written>(validators, manifestSchema, options) ??
+    createAjv(options).compile<Written>(manifestSchema);
   if (!fits(json)) return { problems: describe(fits.errors ?? []) };
   const written = json as Written & Pick<Manifest, 'manifest' | 'kind' | 'name' | 'entry' | 'sdk'>;
   const services = [...(written.services ?? []), ...(written.service ? [written.service] : [])].map(

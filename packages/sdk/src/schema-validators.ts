@@ -1,40 +1,36 @@
+/**
+ * Loading ajv would take a large part of a daemon's start-up time. So `scripts/schemas.mjs` compiles the schemas of this
+ * project at build time, into a file of the package that uses them. Any other schema is compiled when it is needed.
+ */
 import { createRequire } from 'node:module';
+import { fileURLToPath } from 'node:url';
 import type { Ajv2020, Options, ValidateFunction } from 'ajv/dist/2020.js';
 
-export type Formats = Readonly<Record<string, (text: string) => boolean>>;
+/** The exports of such a file, by the key of schema and options. */
+type Validators = Readonly<Record<string, (formats: Options['formats']) => ValidateFunction>>;
 
-/** A function that gives the validator, by {@link schemaKey}. */
-type Compiled = Readonly<Record<string, (formats: Formats) => ValidateFunction>>;
+const require = createRequire(import.meta.url);
 
-let compiled: Compiled | undefined;
+/** What {@link precompiled} has not found, by key. The build compiles these. */
+export const notPrecompiled = new Map<string, { file: URL; schema: object; options: Options }>();
 
-/**
- * The function by which ajv validates. For the schemas of this project, `scripts/schemas.mjs` has written it at the build, because
- * ajv would take a large part of the time of a daemon's start. It is loaded for the first other schema.
- * @param create makes ajv, with these options and formats
- * @throws Error if it is no schema
- */
-export function validatorOf<T>(
-  schema: object,
-  options: Options,
-  create: (Ajv: typeof Ajv2020) => Ajv2020 = (Ajv) => new Ajv(options),
-  formats: Formats = {},
-): ValidateFunction<T> {
-  const require = createRequire(import.meta.url);
-  compiled ??= readCompiled(require);
-  const ready = compiled[schemaKey(schema, options)];
-  if (ready !== undefined) return ready(formats) as ValidateFunction<T>;
+/** The validator that the build has written to `file` for this schema and these options, if any. */
+export function precompiled<T>(file: URL, schema: object, options: Options): ValidateFunction<T> | undefined {
+  const key = JSON.stringify([options, schema]);
+  const create = read(file)[key];
+  if (create === undefined) notPrecompiled.set(key, { file, schema, options });
+  return create?.(options.formats) as ValidateFunction<T> | undefined;
+}
+
+/** Loads ajv on first use. */
+export function createAjv(options?: Options): Ajv2020 {
   const ajv = require('ajv/dist/2020.js') as typeof import('ajv/dist/2020.js');
-  return create(ajv.Ajv2020).compile<T>(schema);
+  return new ajv.Ajv2020(options);
 }
 
-export function schemaKey(schema: object, options: Options): string {
-  return JSON.stringify([options, schema]);
-}
-
-function readCompiled(require: NodeJS.Require): Compiled {
+function read(file: URL): Validators {
   try {
-    return require('./compiled-schemas.cjs') as Compiled;
+    return require(fileURLToPath(file)) as Validators;
   } catch {
     // `tsc` alone does not write the file.
     return {};
