@@ -1,6 +1,7 @@
 /** Parts of the pages of this project, which are in Markdown, for the manual. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import MarkdownIt from 'markdown-it';
 import { entry, literal, paragraph } from './roff.mjs';
 
 const root = join(import.meta.dirname, '..', '..');
@@ -8,82 +9,81 @@ const root = join(import.meta.dirname, '..', '..');
 /**
  * The text below a heading of a page, up to the next heading.
  *
- * @param count of its paragraphs, tables and pieces of code, if not all are for the manual
+ * @param count of its paragraphs, lists, tables and pieces of code, if not all are for the manual
  * @throws Error if the page has no such heading
  */
 export function below(page, heading, count = Infinity) {
-  const [, found] = sections(page).find(([title]) => title === heading) ?? [];
-  if (found === undefined) throw new Error(`${page} has no heading "${heading}"`);
-  return toRoff(blocks(found).slice(0, count));
+  const all = blocks(page);
+  const isHeading = ([{ type }]) => type === 'heading_open';
+  const at = all.findIndex((block) => isHeading(block) && block[1].content === heading);
+  if (at < 0) throw new Error(`${page} has no heading "${heading}"`);
+  const next = all.findIndex((block, index) => index > at && isHeading(block));
+  return all
+    .slice(at + 1, next < 0 ? undefined : next)
+    .slice(0, count)
+    .map(toRoff)
+    .join('');
 }
 
 /** The entries of the table whose first column has this head. @throws Error if the page has no such table */
 export function table(page, head) {
-  const found = sections(page)
-    .flatMap(([, text]) => blocks(text))
-    .find((block) => isTable(block) && cells(block.split('\n')[0])[0] === head);
+  const found = blocks(page).find((block) => block[0].type === 'table_open' && texts(block)[0] === head);
   if (found === undefined) throw new Error(`${page} has no table "${head}"`);
-  return tableToRoff(found);
+  return toRoff(found);
 }
 
-/** Divides a page at its headings. Lines in code that begin with # are no headings. */
-function sections(page) {
-  const found = [];
-  let inCode = false;
-  for (const line of readFileSync(join(root, page), 'utf8').split('\n')) {
-    if (line.startsWith('```')) inCode = !inCode;
-    const title = inCode ? undefined : /^#+ (.*)$/.exec(line)?.[1];
-    if (title !== undefined) found.push([title, '']);
-    else if (found.length > 0) found.at(-1)[1] += `${line}\n`;
+/** The tokens of each top-level block of a page, without HTML. */
+function blocks(page) {
+  const tokens = new MarkdownIt({ html: true }).parse(readFileSync(join(root, page), 'utf8'), {});
+  return split(tokens, ({ level, nesting }) => level === 0 && nesting >= 0).filter(
+    ([{ type }]) => type !== 'html_block',
+  );
+}
+
+/** Divides tokens into runs, each from a token that `begins` one. */
+function split(tokens, begins) {
+  const runs = [];
+  for (const token of tokens) {
+    if (begins(token)) runs.push([]);
+    runs.at(-1)?.push(token);
   }
-  return found;
+  return runs;
 }
 
-function toRoff(found) {
-  return found
-    .map((block) => {
-      if (block.startsWith('```')) return literal(block.replace(/^```.*\n|\n```$/g, ''));
-      return isTable(block) ? tableToRoff(block) : paragraph(plain(block));
-    })
+function toRoff(block) {
+  const [{ type, content }] = block;
+  if (type === 'fence') return literal(content.trimEnd());
+  if (type === 'table_open') return tableToRoff(block);
+  const bullet = type.endsWith('list_open') ? '- ' : '';
+  return texts(block)
+    .filter((text) => text !== '')
+    .map((text) => paragraph(bullet + text))
     .join('');
-}
-
-/** Paragraphs, tables and pieces of code. */
-function blocks(text) {
-  return (text.match(/^```[^]*?^```$|^(?!```)(?:.+\n?)+/gm) ?? []).map((block) => block.trim());
-}
-
-function isTable(block) {
-  return block.startsWith('|');
 }
 
 /** The first column is the term. The text of further columns comes after their heads. */
 function tableToRoff(block) {
-  const [head, , ...rows] = block.split('\n').map(cells);
+  const [head, ...rows] = split(block, ({ type }) => type === 'tr_open').map(texts);
   return rows
     .map(([term, ...rest]) =>
       entry(
-        plain(term).replaceAll('`', ''),
-        rest
-          .map((cell, index) => (index === 0 ? '' : `${head[index + 1]}: `) + sentence(plain(cell)))
-          .join(' '),
+        term.replaceAll('`', ''),
+        rest.map((cell, index) => (index === 0 ? '' : `${head[index + 1]}: `) + sentence(cell)).join(' '),
       ),
     )
     .join('');
-}
-
-function cells(row) {
-  return row
-    .replace(/^\| *| *\|$/g, '')
-    .split(/ *(?<!\\)\| */)
-    .map((cell) => cell.replaceAll('\\|', '|'));
 }
 
 function sentence(text) {
   return /[.?!]$/.test(text) ? text : `${text}.`;
 }
 
-/** Without links and emphasis. */
-function plain(markdown) {
-  return markdown.replace(/\[([^\]]*)\]\([^)]*\)/g, '$1').replace(/\*\*([^*]+)\*\*/g, '$1');
+/** The text of each paragraph or cell, without links, pictures and emphasis. Code stays in backticks. */
+function texts(tokens) {
+  const plain = ({ type, content }) => {
+    if (type === 'code_inline') return `\`${content}\``;
+    if (type === 'softbreak') return ' ';
+    return type === 'text' || type === 'html_inline' ? content : '';
+  };
+  return tokens.filter(({ type }) => type === 'inline').map(({ children }) => children.map(plain).join(''));
 }

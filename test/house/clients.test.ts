@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
 import { describeWith, file, program } from '@coterie/test-support';
-import { text } from './sources.js';
+import { root, text } from './sources.js';
 
 const INCLUDE = 'packages/c-client/include';
+const CONFDB = 'packages/engine-confdb/c/include';
 /** The libraries of this project: the program that calls every function, the header, and what the names begin with. */
 const own: readonly [suite: string, header: string, prefix: string][] = [
-  ['confdb.c', 'packages/engine-confdb/c/include/corosync/confdb.h', 'confdb_'],
+  ['confdb.c', `${CONFDB}/corosync/confdb.h`, 'confdb_'],
   ['coterie-suite.c', `${INCLUDE}/coterie.h`, 'coterie_'],
   ['lck-suite.c', `${INCLUDE}/openais/saLck.h`, 'saLck'],
   ['ckpt-suite.c', `${INCLUDE}/openais/saCkpt.h`, 'saCkpt'],
@@ -31,30 +34,34 @@ function declared(header: string, prefix: string): string[] {
   return [...new Set(names)];
 }
 
-function uncalled(suite: string, functions: readonly string[]): string[] {
-  const source = text(`test/clients/${suite}`);
-  return functions.filter((name) => !new RegExp(`\\b${name}\\s*\\(`).test(source));
+/** The symbols that a program leaves to the linker. A name in a comment, or in code that is left out, is not among them. */
+function linked(suite: string): string[] {
+  const folder = mkdtempSync(join(tmpdir(), 'coterie-symbols-'));
+  try {
+    const object = join(folder, 'suite.o');
+    execFileSync('gcc', ['-c', `-I${INCLUDE}`, `-I${CONFDB}`, '-o', object, `test/clients/${suite}`], {
+      cwd: root,
+    });
+    const symbols = execFileSync('nm', ['--undefined-only', '--portability', object], { encoding: 'utf8' });
+    return symbols.split('\n').map((line) => line.split(' ')[0]!);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
 }
 
-describe('The programs of test/clients', () => {
-  for (const [suite, header, prefix] of own) {
-    it(`call every function of ${header}`, () => {
-      const functions = declared(text(header), prefix);
-      assert.ok(functions.length > 10, functions.join());
-      assert.deepEqual(uncalled(suite, functions), []);
-    });
-  }
-});
-
 describeWith(
-  suites.map(([, header]) => file(header)),
-  "The programs of test/clients for corosync's libraries",
+  [program('gcc'), program('nm'), ...suites.map(([, header]) => file(header))],
+  'The programs of test/clients',
   () => {
-    for (const [suite, header, prefix] of suites) {
-      it(`call every function of ${header}`, () => {
-        const functions = declared(readFileSync(header, 'utf8'), prefix);
+    for (const [suite, header, prefix] of [...own, ...suites]) {
+      it(`link every function of ${header}`, () => {
+        const functions = declared(readFileSync(resolve(root, header), 'utf8'), prefix);
         assert.ok(functions.length >= 10, functions.join());
-        assert.deepEqual(uncalled(suite, functions), []);
+        const symbols = linked(suite);
+        assert.deepEqual(
+          functions.filter((name) => !symbols.includes(name)),
+          [],
+        );
       });
     }
   },

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
+import MarkdownIt from 'markdown-it';
 import { files, root, text } from './sources.js';
 
 /** Pages whose links are to work here; those of templates are for the projects that they become. */
 const pages = files(/\.md$/).filter((path) => !path.startsWith('templates/'));
+
+const markdown = new MarkdownIt();
 
 describe('The pages', () => {
   it('have links that lead somewhere, to the heading that they name', () => {
@@ -31,12 +34,13 @@ describe('The pages', () => {
   });
 });
 
-/** Without those in code, and to other sites. */
+/** The targets of links and pictures, without those on other sites. */
 function linksOf(page: string): string[] {
-  const links = prose(page).matchAll(/\]\(([^)\s]+)\)|^\[[^\]]+\]: (\S+)/gm);
-  return Array.from(links, ([, inline, reference]) => (inline ?? reference)!).filter(
-    (link) => !/^https?:/.test(link),
-  );
+  return tokensOf(page)
+    .flatMap(({ children }) => children ?? [])
+    .flatMap((token) => token.attrGet('href') ?? token.attrGet('src') ?? [])
+    .map(decodeURI)
+    .filter((link) => !/^https?:/.test(link));
 }
 
 function leads(page: string, link: string): boolean {
@@ -48,14 +52,16 @@ function leads(page: string, link: string): boolean {
 
 /** As GitHub makes anchors of them. */
 function headings(page: string): string[] {
-  return Array.from(prose(page).matchAll(/^#+ (.*)$/gm), ([, title]) =>
-    title!
-      .toLowerCase()
-      .replace(/[^\p{L}\p{N}_\- ]/gu, '')
-      .replaceAll(' ', '-'),
-  );
+  return tokensOf(page)
+    .filter((_, at, tokens) => tokens[at - 1]?.type === 'heading_open')
+    .map(({ content }) =>
+      content
+        .toLowerCase()
+        .replace(/[^\p{L}\p{N}_\- ]/gu, '')
+        .replaceAll(' ', '-'),
+    );
 }
 
-function prose(page: string): string {
-  return text(page).replace(/^( *)```[^]*?^ *```$/gm, '');
+function tokensOf(page: string): ReturnType<MarkdownIt['parse']> {
+  return markdown.parse(text(page), {});
 }

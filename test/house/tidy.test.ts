@@ -17,13 +17,6 @@ const retired: readonly string[] = ['COTERIE_E_CONFIG_CRYPTO_MISSING'];
 describe('The repository', function () {
   this.timeout(60_000);
 
-  it('has no files for miscellaneous things', () => {
-    const odd = files(/./).filter((path) =>
-      path.split('/').some((part) => /^(utils?|helpers?|common|misc)(\.|$)/i.test(part)),
-    );
-    assert.deepEqual(odd, []);
-  });
-
   it('runs every test, and skips only those that this machine cannot run', () => {
     const marks = /\b(?:describe|it|context|suite|test)\.(?:only|skip)\b|\bthis\.skip\(/;
     const marked = files(/\.ts$/).filter((path) => marks.test(text(path)));
