@@ -79,7 +79,7 @@ describe('The published packages', function () {
         encoding: 'utf8',
       });
       assert.deepEqual(native.sort(), committed.trimEnd().split('\n').sort());
-      for (const file of ['binding.gyp', 'addon.cc', 'source-hash.mjs'])
+      for (const file of ['binding.gyp', 'addon.cc'])
         assert(native.includes(`native/${file}`), `${json.name} lacks native/${file}`);
     }
   });

@@ -38,7 +38,9 @@ describeWith([program('readelf')], 'The prebuilt native part', () => {
       });
 
       it(`of ${name} for ${architecture} was built from the current sources (else: npm run build:native)`, () => {
-        const hash = execFileSync(process.execPath, [join(native, 'source-hash.mjs')], { encoding: 'utf8' });
+        const hash = execFileSync(process.execPath, [join(ROOT, 'scripts/source-hash.mjs'), native], {
+          encoding: 'utf8',
+        });
         assert(readFileSync(file).includes(`${hash.trim()}\0`));
       });
     }

@@ -1,4 +1,5 @@
 {
+  "variables": { "source_hash%": "unknown" },
   "targets": [
     {
       "target_name": "qb",
@@ -17,7 +18,7 @@
         "NAPI_VERSION=9",
         "NAPI_DISABLE_CPP_EXCEPTIONS",
         "NODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS",
-        "SOURCE_HASH=<!(node source-hash.mjs)"
+        "SOURCE_HASH=<(source_hash)"
       ],
       "cflags_cc": ["-std=c++17", "-Wall", "-Wextra", "-fvisibility=hidden"],
       "libraries": ["-ldl"]

@@ -17,8 +17,6 @@ export interface Addon {
   readonly peerOf: (descriptor: number) => readonly [number, number, number] | undefined;
   /** Returns unused memory of the process to the system, if there is much of it. */
   releaseMemory(): void;
-  /** The hash of the sources from which the addon was built (native/source-hash.mjs). */
-  readonly sourceHash: string;
   /** The size of the inbox in bytes. */
   readonly inboxSize: number;
   /** The most connections at a time. Each has a slot, whose number is below this. */

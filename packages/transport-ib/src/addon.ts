@@ -6,8 +6,6 @@ export interface Addon {
   readonly Endpoint: new (options: EndpointOptions) => NativeEndpoint;
   /** The RDMA devices of this machine. Throws an error with code `ELIBRARY` if rdma-core is missing. */
   devices(): readonly Device[];
-  /** The hash of the sources from which the addon was built (native/source-hash.mjs). */
-  readonly sourceHash: string;
   /** The number of counters that the addon knows. */
   readonly counters: number;
 }

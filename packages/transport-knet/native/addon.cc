@@ -98,7 +98,7 @@ class SealerObject : public Napi::ObjectWrap<SealerObject> {
       position += length;
       if (waiting < Cipher::kLanes && i + 1 < count) continue;
       if (!sealer_->Seal(together, waiting)) {
-        Napi::Error::New(env, "OpenSSL could not seal packets").ThrowAsJavaScriptException();
+        Napi::Error::New(env, "OpenSSL could not encrypt packets").ThrowAsJavaScriptException();
         return env.Undefined();
       }
       waiting = 0;

@@ -14,8 +14,6 @@ import {
 /** The exports of native/addon.cc. */
 export interface Addon {
   readonly Socket: new (options: object) => NativeHandle;
-  /** The hash of the sources from which the addon was built (native/source-hash.mjs). */
-  readonly sourceHash: string;
   /** The number of counters that the addon knows. */
   readonly counters: number;
 }

@@ -5,8 +5,6 @@ import type { Heads, PacketList, Sealer } from './sealer.js';
 /** The exports of native/addon.cc. */
 export interface Addon {
   readonly Sealer: new (cipherKeyLength: number, hash: string, key: Uint8Array) => NativeHandle;
-  /** The hash of the sources from which the addon was built (native/source-hash.mjs). */
-  readonly sourceHash: string;
   /** The name of a function that the addon needs and that the OpenSSL of this Node.js does not have. */
   readonly missing?: string;
 }
