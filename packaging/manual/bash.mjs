@@ -66,6 +66,11 @@ ${cases(commands.map(({ name, flags }) => [`'${name}'`, flags.flatMap(({ names }
 ${cases(offers.filter(([, offered]) => offered !== ''))}
     esac
   fi
+  # Plugins that were installed later bring further commands.
+  case $command in
+    ${first.map(([word]) => word).join(' | ')} | ${topics.map(({ name }) => `'${name} '*`).join(' | ')}) ;;
+    *) offer+=" $(command coterie complete -- "\${COMP_WORDS[@]:1:COMP_CWORD-1}" 2>/dev/null)" ;;
+  esac
   case $offer in
     @files)
       compopt -o filenames
@@ -82,7 +87,7 @@ ${cases(offers.filter(([, offered]) => offered !== ''))}
   esac
   while read -r word; do
     [[ -n $word && $word == "$current"* ]] && COMPREPLY+=("$word")
-  done <<<"\${offer// /$'\\n'}"
+  done < <(sort -u <<<"\${offer// /$'\\n'}")
 }
 
 complete -F _coterie coterie

@@ -30,7 +30,19 @@ function __coterie_in
     string match -q -- "$argv *" "$words "
 end
 
-complete -c coterie -f
+# Plugins that were installed later bring further commands.
+function __coterie_plugins
+    set -l words (commandline -opc)
+    set -e words[1]
+    set -l known ${first.map(([word]) => word).join(' ')}
+    if command -q coterie; and not contains -- "$words[1]" $known
+        for word in (command coterie complete -- $words 2>/dev/null)
+            set -q words[1]; or not contains -- $word $known; and echo $word
+        end
+    end
+end
+
+complete -c coterie -f -a '(__coterie_plugins)'
 complete -c coterie -n __coterie_after -s h -l help -d 'Show help'
 complete -c coterie -n __coterie_after -s v -l version -d 'Show the version'
 ${first.map(([word, text]) => next('__coterie_after', word, text)).join('\n')}

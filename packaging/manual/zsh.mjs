@@ -13,6 +13,11 @@ _coterie_nodes() {
   compadd -a nodes
 }
 
+# Plugins that were installed later bring further commands.
+_coterie_plugins() {
+  compadd -- \${(f)"$(command coterie complete -- \${words[2,CURRENT-1]} 2>/dev/null)"}
+}
+
 _coterie() {
   local -a names
   integer length=1
@@ -20,12 +25,16 @@ _coterie() {
   if ((CURRENT == 2)) && [[ $words[2] == -* ]]; then
     _arguments '(- *)'{-h,--help}'[Show help]' '(- *)'{-v,--version}'[Show the version]'
     return
+  elif ((CURRENT > 2)) && [[ $words[2] != (${first.map(([word]) => word).join('|')}) ]]; then
+    _coterie_plugins
+    return
   elif ((CURRENT <= length + 1)); then
     case $CURRENT:$words[2] in
       2:*) names=(${described(first)}) ;;
 ${topics.map((topic) => `      3:${topic.name}) names=(${described(topic.commands)}) ;;`).join('\n')}
     esac
     _describe -t commands command names
+    ((CURRENT == 2)) && _coterie_plugins
     return
   fi
   local command="\${(j: :)words[2,length+1]}"

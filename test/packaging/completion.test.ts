@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describeWith, program, until } from '@coterie/test-support';
@@ -58,9 +58,13 @@ for (const [name, prepare] of Object.entries(shells)) {
         join(folder, 'corosync.conf'),
         'totem {\n  cluster_name: other\n}\nnodelist {\n  node {\n    nodeid: 7\n    name: north\n  }\n}\nsam {\n  process {\n    name: nothing\n  }\n}\n',
       );
+      mkdirSync(join(folder, 'bin'));
+      symlinkSync(join(ROOT, 'packages/cli/bin/coterie.js'), join(folder, 'bin/coterie'));
+      writePlugin(folder);
       const command = prepare(join(folder, 'usr/share'), folder);
       shell = spawn('script', ['--quiet', '--return', '--command', command, '/dev/null'], {
-        env: { ...process.env, TERM: 'dumb' },
+        cwd: folder,
+        env: { ...process.env, TERM: 'dumb', PATH: `${folder}/bin:${process.env['PATH']}` },
       });
       shell.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
       await until(() => output.includes(PROMPT), 'the prompt');
@@ -89,6 +93,10 @@ for (const [name, prepare] of Object.entries(shells)) {
       assert.equal(await completed('rel\t'), 'reload');
     });
 
+    it('completes the commands and options of a plugin that was installed later', async () => {
+      assert.equal(await completed('tal\tad\t--amo\t'), 'tally add --amount');
+    });
+
     it('completes the values of options', async () => {
       assert.equal(await completed('sam run --hea\tpi\t'), 'sam run --health pipe');
     });
@@ -103,4 +111,16 @@ for (const [name, prepare] of Object.entries(shells)) {
       assert.equal(await completed('db get totem.clu\tna\t'), 'db get totem.cluster_name');
     });
   });
+}
+
+/** Makes the folder a plugin with the command `tally add`. */
+function writePlugin(folder: string): void {
+  mkdirSync(join(folder, 'commands/tally'), { recursive: true });
+  const json = { name: 'tally', version: '1.0.0', type: 'module', coterie: { commands: './commands' } };
+  writeFileSync(join(folder, 'package.json'), JSON.stringify(json));
+  writeFileSync(
+    join(folder, 'commands/tally/add.js'),
+    `import { Command, Flags } from '${ROOT}/packages/cli-kit/dist/index.js';
+    export default class extends Command { static flags = { amount: Flags.integer() }; }`,
+  );
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -104,8 +104,9 @@ describe('The command line', function () {
   });
 
   it('imports only the modules that the command needs', async () => {
-    const commands = /(?<=\/dist\/commands\/).*/;
+    const commands = /(?<=\/dist\/(?:cli\/)?commands\/).*/;
     assert.deepEqual(await modules(['status', '--run-dir', folder], commands), ['status.js']);
+    assert.deepEqual(await modules(['lock', '--run-dir', folder], commands), ['lock.js']);
     assert.deepEqual(await modules(['--version'], commands), []);
     assert.ok((await modules(['--help'], commands)).length > 20);
     // Only the executive uses the container and Ajv.
@@ -181,7 +182,7 @@ describe('The usage of each command', () => {
     this.timeout(120_000);
     const config = await Config.load(await discovery([]));
     assert.ok(config.commands.length > 20);
-    for (const command of config.commands) {
+    for (const command of config.commands.filter(({ hidden }) => !hidden)) {
       const help = new CommandHelp(command, config, { maxWidth: 1000, stripAnsi: true }).generate();
       const usage = /USAGE\n([^]*?)(\n\n|$)/.exec(help)?.[1] ?? '';
       assert.match(usage, /^ +\$ coterie /);
@@ -193,12 +194,12 @@ describe('The usage of each command', () => {
 });
 
 describe('The README', () => {
-  it('names every command', () => {
+  it('names every command', async function () {
+    this.timeout(120_000);
     const path = (name: string) => fileURLToPath(new URL(`../${name}`, import.meta.url));
     const readme = readFileSync(path('README.md'), 'utf8');
-    const commands = readdirSync(path('dist/commands'), { recursive: true, encoding: 'utf8' })
-      .filter((name) => name.endsWith('.js'))
-      .map((name) => name.replace(/\.js$/, '').replace('/', ' '));
+    const { commandIDs } = await Config.load(await discovery([]));
+    const commands = commandIDs.map((id) => id.replace(':', ' '));
     assert.ok(commands.length > 20);
     assert.deepEqual(
       commands.filter((command) => !new RegExp(`\\b${command}\\b`).test(readme)),

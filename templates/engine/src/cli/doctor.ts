@@ -1,0 +1,17 @@
+import type { DoctorCheck, Finding } from '@coterie/cli-kit';
+import { LONGEST } from '../messages.js';
+
+/** Bytes of a board above which its snapshot delays a node that joins. */
+const LARGE = 1024 * 1024;
+
+/** `coterie doctor` runs this. It is not part of the daemon, so it may also read files or connect as a client. */
+export const check: DoctorCheck = ({ configuration }) => {
+  if (configuration === undefined) return [];
+  const keep = Number(configuration.section['keep']);
+  const large: Finding = {
+    severity: 'warning',
+    what: `With keep: ${keep}, the snapshot for a node that joins can exceed 1 MiB.`,
+    hint: `Set keep to ${Math.floor(LARGE / LONGEST)} or less in the section __name__ on every node.`,
+  };
+  return [{ area: '__name__', findings: keep * LONGEST > LARGE ? [large] : [] }];
+};
