@@ -1,13 +1,27 @@
 import 'reflect-metadata';
 import { CoterieError, type Injectable, type Token } from '@coterie/sdk';
-import { injectedParameters } from '@coterie/sdk/host';
-import { container as globalContainer, instanceCachingFactory, type DependencyContainer } from 'tsyringe';
+import { injectedParameters, type InjectedParameter } from '@coterie/sdk/host';
+import {
+  container as globalContainer,
+  inject,
+  injectable,
+  instanceCachingFactory,
+  type DependencyContainer,
+} from 'tsyringe';
 import { parameterProblems } from './parameters.js';
 import type { LoadedPlugin } from './plugin-package.js';
 import { describeThrown } from './thrown.js';
 
 /** Values by token: the ports that the executive gives to all plugins, to one, or to an engine. */
 export type Ports = ReadonlyMap<Token<unknown>, unknown>;
+
+/** The construction that is in progress. */
+interface Building {
+  /** Classes under construction, the outermost first. They make a cycle visible. */
+  readonly stack: Injectable<unknown>[];
+  /** The innermost error: tsyringe replaces it by a plain Error at each level. */
+  failure: CoterieError | undefined;
+}
 
 /**
  * The containers of one executive: a root, and below it one for every plugin. tsyringe's global container is not
@@ -16,8 +30,7 @@ export type Ports = ReadonlyMap<Token<unknown>, unknown>;
 export class PluginContainers {
   private readonly root = globalContainer.createChildContainer();
   private readonly opened: PluginContainer[] = [];
-  /** Classes under construction, the outermost first. They make a cycle visible. */
-  private readonly building: Injectable<unknown>[] = [];
+  private readonly building: Building = { stack: [], failure: undefined };
 
   /** @param ports for every plugin */
   constructor(ports: Ports) {
@@ -55,7 +68,7 @@ export class PluginContainer {
     private readonly root: DependencyContainer,
     ports: Ports,
     private readonly siblings: readonly PluginContainer[],
-    private readonly building: Injectable<unknown>[],
+    private readonly building: Building,
   ) {
     this.container = root.createChildContainer();
     registerAll(this.container, ports);
@@ -74,45 +87,47 @@ export class PluginContainer {
    * constructor itself passes unchanged.
    */
   construct<T>(type: Injectable<T>, ports: Ports): T {
-    if (this.building.includes(type)) {
-      const names = [...this.building.slice(this.building.indexOf(type)), type].map(nameOf);
-      throw new CoterieError(
-        'COTERIE_E_INJECT_CYCLE',
-        `${this.who(type)} needs itself: ${names.join(' -> ')}.`,
-      );
-    }
-    this.building.push(type);
+    const { building } = this;
+    const start = building.stack.indexOf(type);
+    building.stack.push(type);
     try {
-      return this.create(type, this.parameters(type, ports));
+      if (start >= 0) {
+        const cycle = building.stack.slice(start).map(nameOf).join(' -> ');
+        throw new CoterieError('COTERIE_E_INJECT_CYCLE', `${this.who(type)} needs itself: ${cycle}.`);
+      }
+      return this.scopeFor(type, ports).resolve(type as new () => T);
+    } catch (error) {
+      building.failure ??= error instanceof CoterieError ? error : this.thrownBy(type, error);
+      throw building.failure;
     } finally {
-      this.building.pop();
+      building.stack.pop();
+      if (building.stack.length === 0) building.failure = undefined;
     }
   }
 
-  private parameters(type: Injectable<unknown>, ports: Ports): unknown[] {
+  /** Checks the parameters of `type`, declares them to tsyringe, and returns a container that can construct it. */
+  private scopeFor(type: Injectable<unknown>, ports: Ports): DependencyContainer {
     const [problem] = parameterProblems(type, this.who(type));
     if (problem !== undefined) throw new CoterieError(problem.code, `${problem.message}.`);
-    return injectedParameters(type).map((parameter, index) => {
-      // A parameter without a token was refused before.
-      if (parameter === undefined) return undefined;
-      const token = parameter.token as Token<unknown>;
-      if (ports.has(token)) return ports.get(token);
+    const scope = this.container.createChildContainer();
+    registerAll(scope, ports);
+    injectedParameters(type).forEach((parameter, index) => {
+      const { token, optional } = parameter as InjectedParameter;
+      inject(token)(type, undefined, index);
       // Do not search recursively: above the root is tsyringe's global container.
-      if (this.container.isRegistered(token)) return this.container.resolve(token);
-      if (this.root.isRegistered(token)) return this.root.resolve(token);
-      if (parameter.optional) return undefined;
-      throw new CoterieError('COTERIE_E_INJECT_TOKEN', this.unknownToken(type, index, token));
+      if ([scope, this.container, this.root].some((each) => each.isRegistered(token))) return;
+      if (!optional) throw new CoterieError('COTERIE_E_INJECT_TOKEN', this.unknownToken(type, index, token));
+      scope.register(token, { useFactory: () => undefined });
     });
+    // Only tokens count. With emitDecoratorMetadata, tsyringe would also construct parameters that have a default.
+    Reflect.defineMetadata('design:paramtypes', [], type);
+    injectable()(type as new () => unknown);
+    return scope;
   }
 
-  private create<T>(type: Injectable<T>, parameters: unknown[]): T {
-    try {
-      return new type(...(parameters as never[]));
-    } catch (error) {
-      if (error instanceof CoterieError) throw error;
-      const message = `${this.who(type)} threw an error in its constructor: ${describeThrown(error)}`;
-      throw new CoterieError('COTERIE_E_INJECT_CONSTRUCTOR', message, { cause: error });
-    }
+  private thrownBy(type: Injectable<unknown>, cause: unknown): CoterieError {
+    const message = `${this.who(type)} threw an error in its constructor: ${describeThrown(cause)}`;
+    return new CoterieError('COTERIE_E_INJECT_CONSTRUCTOR', message, { cause });
   }
 
   private unknownToken(type: Injectable<unknown>, index: number, token: symbol): string {
@@ -132,7 +147,8 @@ export class PluginContainer {
 }
 
 function registerAll(container: DependencyContainer, ports: Ports): void {
-  for (const [token, value] of ports) container.registerInstance(token, value);
+  // registerInstance does not accept undefined.
+  for (const [token, value] of ports) container.register(token, { useFactory: () => value });
 }
 
 function nameOf(type: Injectable<unknown>): string {

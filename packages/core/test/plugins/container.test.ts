@@ -8,6 +8,7 @@ import {
   type PluginDefinition,
   type Token,
 } from '@coterie/sdk';
+import { container as globalContainer } from 'tsyringe';
 import { PluginContainers, type Ports } from '../../dist/plugins/container.js';
 import type { LoadedPlugin } from '../../dist/plugins/plugin-package.js';
 
@@ -145,6 +146,20 @@ describe('PluginContainers', () => {
     const own = new PluginContainers(none).open(loaded('counter', {}), none);
     assert.equal(own.construct(Content, none).other, undefined);
     assert.equal(own.construct(Content, new Map([[Other, 5]])).other, 5);
+  });
+
+  it("takes nothing from tsyringe's global container, nor from the types that TypeScript emits", () => {
+    const Foreign = token<string>('test/Foreign');
+    globalContainer.registerInstance(Foreign, 'of the program around a member');
+    class Modest {
+      constructor(
+        @inject(Foreign, { optional: true }) readonly foreign: string | undefined,
+        readonly limit = 5,
+      ) {}
+    }
+    Reflect.defineMetadata('design:paramtypes', [String, Number], Modest);
+    const made = new PluginContainers(none).open(loaded('a', {}), none).construct(Modest, none);
+    assert.deepEqual({ ...made }, { foreign: undefined, limit: 5 });
   });
 
   it('names the parameter without @inject', () => {
