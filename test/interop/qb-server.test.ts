@@ -73,7 +73,10 @@ describeWith(needs, 'the server of ipc-qb', function () {
   /** Serves programs until the end of the present test. */
   const serve = (door: Door, sockets: boolean, complain: (text: string) => void = () => undefined) => {
     running = new QbServer(loadAddon(), door, { warn: () => undefined } as unknown as Logger, {
-      add: (_, text) => complain(text),
+      warn: (text) => {
+        complain(text);
+        return true;
+      },
     });
     assert.equal(running.serve(NAME, SERVICE, sockets), 0);
   };

@@ -1,4 +1,5 @@
 export { FakeClient, type Frame } from './fake-client.js';
+export { FakeOutbox } from './fake-outbox.js';
 export { freeTcpPort, freeUdpPort, freeUdpPorts } from './free-port.js';
 export { isAlive } from './is-alive.js';
 export * from './needs.js';

@@ -8,6 +8,7 @@ import {
   Links,
   Logger,
   Nodelist,
+  Outbox,
   Request,
   ServiceEngine,
   Timers,
@@ -18,7 +19,6 @@ import {
   type Engine,
   type Infer,
   type NodeId,
-  type Timer,
 } from '@coterie/sdk';
 import * as lib from './client-wire.js';
 import { CfgRequest, CfgResponse, STATUS_VERSION, Shutdown } from './client-wire.js';
@@ -36,14 +36,12 @@ const SHUTDOWN_TIMEOUT = 5000;
 const NET_MTU = 1500;
 /** The size in bytes of struct mcast. */
 const MESSAGE_HEADER = 45;
-/** The time in milliseconds between attempts to tell the others about a shutdown. */
-const RETRY = 20;
 
 /** Tells clients the addresses and states of the nodes, and removes nodes from the ring on request (cfg.c). */
 @ServiceEngine({ name: 'cfg', service: 1 })
 export class CfgEngine implements Engine {
   private readonly poll: ShutdownPoll;
-  private readonly goodbye: Timer;
+  private readonly outbox: Outbox;
   private readonly report: LinkReport;
   /** The change of keys; undefined if the transport has no keys. */
   private readonly keys: KeyRollover | undefined;
@@ -54,23 +52,24 @@ export class CfgEngine implements Engine {
     @inject(Database) private readonly database: Database,
     @inject(Logger) private readonly log: Logger,
     @inject(Timers) timers: Timers,
+    @inject(Outbox) outbox: Outbox,
     @inject(Reload) private readonly clusterReload: ClusterReload,
     @inject(ConfigurationFile, { optional: true }) private readonly file: ConfigurationFile | undefined,
     @inject(Links, { optional: true }) links?: Links,
     @inject(KeyChange, { optional: true }) keyChange?: KeyChange,
   ) {
     const { nodeId } = cluster;
+    this.outbox = outbox.duringSync;
     this.report =
       links !== undefined && nodelist.local.links !== undefined
         ? new SeveralLinks(nodelist, links)
         : new SingleLink(cluster, nodelist, links, () => this.mtu());
     this.keys = keyChange && new KeyRollover(keyChange, this.ring(), timers, log);
-    const patience = () => this.number('cfg.shutdown_timeout') ?? SHUTDOWN_TIMEOUT;
-    this.goodbye = timers.timer(() => this.shutDown());
-    this.poll = new ShutdownPoll(timers, patience, () => this.shutDown());
+    const timeout = () => this.number('cfg.shutdown_timeout') ?? SHUTDOWN_TIMEOUT;
+    this.poll = new ShutdownPoll(timers, timeout, () => this.shutDown());
     // The connection in this message is only for the sender, which knows what client has asked.
     clusterReload.connect(() =>
-      cluster.multicast(Message.reload, lib.Reload, { node: nodeId, connection: 0n }),
+      this.outbox.send(Message.reload, lib.Reload, { node: nodeId, connection: 0n }),
     );
     if (this.keys !== undefined) clusterReload.keys = this.keys;
   }
@@ -196,7 +195,7 @@ export class CfgEngine implements Engine {
   }
 
   private shutDown(): void {
-    if (!this.cluster.multicast(Message.shutdown, empty, undefined)) this.goodbye.start(RETRY);
+    this.outbox.send(Message.shutdown, empty, undefined);
   }
 
   private async readAgain(mine: boolean): Promise<void> {
@@ -210,7 +209,7 @@ export class CfgEngine implements Engine {
       nodeId: cluster.nodeId,
       members: () => cluster.view.members,
       waitingMembers: () => clusterReload.participants,
-      report: (phase) => cluster.multicast(Message.crypto, lib.Crypto, { phase }),
+      report: (phase) => this.outbox.send(Message.crypto, lib.Crypto, { phase }),
       readAgain: () => {
         this.log.info('reloads the configuration, because the other members did so before this node joined');
         void this.readAgain(false);

@@ -13,10 +13,10 @@ import {
 import { findOutliers } from './protection.js';
 import type { NodeReport } from './reload-wire.js';
 
-/** The messages of a reload. Each function returns false if there is no room to send now. */
+/** The messages of a reload. */
 export interface ReloadMessages {
-  check(round: number): boolean;
-  verdict(asker: NodeId, round: number, report: ReloadReport): boolean;
+  check(round: number): void;
+  verdict(asker: NodeId, round: number, report: ReloadReport): void;
 }
 
 /** Gets the result of a reload for the program that has asked. OK means that it has taken effect on this node. */
@@ -40,9 +40,7 @@ export interface KeyWatch {
 }
 
 /** The time in milliseconds in which the nodes have to read their files. */
-const PATIENCE = 10_000;
-/** The time in milliseconds between attempts to send. */
-const RETRY = 20;
+const CHECK_TIMEOUT_MS = 10_000;
 /** The limits of a report to other nodes: the lines of each kind, and the characters of a line. */
 const LINES = 200;
 const LINE = 400;
@@ -56,11 +54,9 @@ export class ClusterReload {
   participants: readonly NodeId[] | undefined;
   keys: KeyWatch | undefined;
   private messages!: ReloadMessages;
-  private announce!: () => boolean;
+  private announce!: () => void;
   private round: Round | undefined;
   private rounds = 0;
-  private readonly unsent: (() => boolean)[] = [];
-  private readonly retry: Timer;
   private readonly timer: Timer;
 
   constructor(
@@ -68,12 +64,11 @@ export class ClusterReload {
     @inject(Timers) timers: Timers,
     @inject(Logger) private readonly log: Logger,
   ) {
-    this.retry = timers.timer(() => this.flush());
     this.timer = timers.timer(() => this.end(CsError.TIMEOUT));
   }
 
   /** @param announce sends corosync's message that makes all nodes apply their files */
-  connect(announce: () => boolean): void {
+  connect(announce: () => void): void {
     this.announce = announce;
   }
 
@@ -95,8 +90,8 @@ export class ClusterReload {
       done,
       applying: false,
     };
-    this.timer.start(PATIENCE);
-    this.send(() => this.messages.check(number));
+    this.timer.start(CHECK_TIMEOUT_MS);
+    this.messages.check(number);
   }
 
   /** Reports to node `asker` what this node's file would change. The challenge is the same for all nodes. */
@@ -104,7 +99,7 @@ export class ClusterReload {
     const report = this.keys?.underway
       ? failed('the last change of keys is still under way: try again in a few seconds')
       : await this.read((file) => file.check(challenge));
-    this.send(() => this.messages.verdict(asker, round, shortened(report)));
+    this.messages.verdict(asker, round, shortened(report));
   }
 
   verdict(from: NodeId, round: number, report: ReloadReport): void {
@@ -121,7 +116,7 @@ export class ClusterReload {
     own.applying = true;
     // All nodes will apply their files, however long that takes. A timeout would say that nothing has changed.
     this.timer.stop();
-    this.send(this.announce);
+    this.announce();
   }
 
   /** Applies this node's file, as all nodes do now. @param mine whether this node has started the reload */
@@ -166,18 +161,6 @@ export class ClusterReload {
     this.round = undefined;
     this.timer.stop();
     round.done(error, round.nodes);
-  }
-
-  private send(message: () => boolean): void {
-    this.unsent.push(message);
-    this.flush();
-  }
-
-  private flush(): void {
-    for (let next = this.unsent[0]; next !== undefined; next = this.unsent[0]) {
-      if (!next()) return this.retry.start(RETRY);
-      this.unsent.shift();
-    }
   }
 }
 

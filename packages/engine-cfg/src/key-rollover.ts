@@ -10,16 +10,14 @@ export interface RolloverRing {
   members(): readonly NodeId[];
   /** The members that wait for each other, which corosync nodes do not; undefined until that is known. */
   waitingMembers(): readonly NodeId[] | undefined;
-  /** Reports a phase to all members, this one included. Returns false if there is no room to send now. */
-  report(phase: number): boolean;
+  /** Reports a phase to all members, this one included. */
+  report(phase: number): void;
   /** Reads this node's file again, because the others did that while this node was away. */
   readAgain(): void;
 }
 
 /** The time in milliseconds for each step. A member whose file has no new key does not report. */
-const PATIENCE = 10_000;
-/** The time in milliseconds between attempts to send. */
-const RETRY = 20;
+const STEP_TIMEOUT_MS = 10_000;
 
 /**
  * Changes the key of this node without losing contact to a member. A reload brings the new key, which at first only opens packets, and
@@ -36,8 +34,7 @@ export class KeyRollover {
   private readonly using = new Set<NodeId>();
   /** Whether this node was told to read its file since the ring was formed. */
   private reloadSeen = false;
-  private readonly patience: Timer;
-  private readonly retry: Timer;
+  private readonly timeout: Timer;
   private readonly step: Timer;
 
   constructor(
@@ -46,8 +43,7 @@ export class KeyRollover {
     timers: Timers,
     private readonly log: Logger,
   ) {
-    this.patience = timers.timer(() => this.stopWaiting());
-    this.retry = timers.timer(() => this.announce());
+    this.timeout = timers.timer(() => this.stopWaiting());
     this.step = timers.timer(() => this.proceed());
   }
 
@@ -90,7 +86,7 @@ export class KeyRollover {
     for (const said of [this.understanding, this.using])
       for (const node of said) if (!members.includes(node)) said.delete(node);
     if (!this.underway) return;
-    this.patience.start(PATIENCE);
+    this.timeout.start(STEP_TIMEOUT_MS);
     this.announce();
   }
 
@@ -125,7 +121,7 @@ export class KeyRollover {
     const said = this.stage === 'understands' ? this.understanding : this.using;
     // If even this node's own report was not delivered, the ring itself is not stable yet.
     if (!said.has(this.ring.nodeId) || this.ring.waitingMembers() === undefined)
-      return this.patience.start(PATIENCE);
+      return this.timeout.start(STEP_TIMEOUT_MS);
     const nodes = this.missing(said).join(', ');
     if (this.stage === 'understands') {
       this.log.warn(
@@ -141,18 +137,17 @@ export class KeyRollover {
 
   private enter(stage: 'understands' | 'uses'): void {
     this.stage = stage;
-    this.patience.start(PATIENCE);
+    this.timeout.start(STEP_TIMEOUT_MS);
     this.announce();
   }
 
   private announce(): void {
-    if (this.stage !== 'none' && !this.ring.report(Phase[this.stage])) this.retry.start(RETRY);
+    if (this.stage !== 'none') this.ring.report(Phase[this.stage]);
   }
 
   private end(): void {
     this.stage = 'none';
-    this.patience.stop();
-    this.retry.stop();
+    this.timeout.stop();
     this.forget();
   }
 

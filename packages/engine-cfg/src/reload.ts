@@ -2,6 +2,7 @@ import {
   Cluster,
   CsError,
   Delivery,
+  Outbox,
   Request,
   ServiceEngine,
   empty,
@@ -35,12 +36,13 @@ export class ReloadEngine implements Engine {
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
     @inject(Reload) private readonly reload: ClusterReload,
+    @inject(Outbox) { duringSync: outbox }: Outbox,
   ) {
     this.sync = this.present = new Presence(cluster, reload);
     reload.connectChecks({
-      check: (round) => cluster.multicast(ReloadMessage.check, Check, { round }),
+      check: (round) => outbox.send(ReloadMessage.check, Check, { round }),
       verdict: (asker, round, report) =>
-        cluster.multicast(ReloadMessage.verdict, Verdict, { asker, round, report }),
+        outbox.send(ReloadMessage.verdict, Verdict, { asker, round, report }),
     });
   }
 

@@ -20,12 +20,12 @@ export class ShutdownPoll {
   private poll: Poll | undefined;
 
   /**
-   * @param patience the time in milliseconds in which programs have to answer
+   * @param timeout the time in milliseconds in which programs have to answer
    * @param agreed called when the daemon can shut down
    */
   constructor(
     timers: Timers,
-    private readonly patience: () => number,
+    private readonly timeout: () => number,
     private readonly agreed: () => void,
   ) {
     this.timer = timers.timer(() => this.decide('late'));
@@ -36,7 +36,7 @@ export class ShutdownPoll {
     if (this.poll !== undefined) return asker.respond(CfgResponse.tryShutdown, CsError.EXIST);
     const waiting = new Set([...this.trackers].filter((client) => client !== asker));
     this.poll = { asker, how, waiting, refused: new Set() };
-    this.timer.start(this.patience());
+    this.timer.start(this.timeout());
     for (const client of waiting) this.ask(client, how);
     this.decide('answered');
   }

@@ -102,10 +102,7 @@ export class CoterieMember extends Member {
         this.ring.settled
           ? ids(this.ring.members.filter((each) => each instanceof CoterieMember))
           : undefined,
-      report: (phase: number) => {
-        this.say(phase);
-        return true;
-      },
+      report: (phase: number) => this.say(phase),
       readAgain: () => void this.reading++,
     };
     const log = { warn: (text: string) => this.warnings.push(text), info: () => undefined };

@@ -14,6 +14,7 @@ import {
   type Timers,
 } from '@coterie/sdk';
 import { deliveryHandlers, requestHandlers } from '@coterie/sdk/host';
+import { FakeOutbox } from '@coterie/test-support';
 import { CfgEngine } from '../dist/cfg.js';
 import { ClusterReload } from '../dist/cluster-reload.js';
 
@@ -47,6 +48,7 @@ export class FakeNode {
   readonly frames: Frame[] = [];
   readonly timers: { expire: () => void; after: number | undefined }[] = [];
   readonly reload: ClusterReload;
+  readonly outbox: FakeOutbox;
   room = true;
   private readonly engine: CfgEngine;
 
@@ -77,12 +79,14 @@ export class FakeNode {
       },
     };
     this.reload = new ClusterReload(file, timers, log);
+    this.outbox = new FakeOutbox(cluster);
     this.engine = new CfgEngine(
       cluster,
       nodelist,
       database,
       log,
       timers,
+      this.outbox,
       this.reload,
       file,
       links,
@@ -109,8 +113,9 @@ export class FakeNode {
     return client;
   }
 
-  /** Runs the timers that are running. */
+  /** Time passes: the token comes by, and the running timers expire. */
   expire(): void {
+    this.outbox.duringSync.flush();
     for (const timer of this.timers) {
       if (timer.after === undefined) continue;
       timer.after = undefined;

@@ -7,7 +7,9 @@ import {
   type ReloadReport,
   type Timers,
 } from '@coterie/sdk';
+import { FakeOutbox } from '@coterie/test-support';
 import { ClusterReload, type Done } from '../dist/cluster-reload.js';
+import { ReloadMessage } from '../dist/reload-wire.js';
 import { ReloadEngine } from '../dist/reload.js';
 
 const fine: ReloadReport = { changed: ['totem.token'], warnings: [], errors: [] };
@@ -27,7 +29,7 @@ function cluster(...reports: readonly ReloadReport[]) {
       return timer;
     },
   };
-  const world = { room: true, heard: true, timers, applied };
+  const world = { heard: true, timers, applied };
   const nodes = reports.map((report, i): ClusterReload => {
     const file: ConfigurationFile = {
       check: () => Promise.resolve(report),
@@ -36,10 +38,8 @@ function cluster(...reports: readonly ReloadReport[]) {
     };
     const reload = new ClusterReload(file, clock, log);
     reload.synchronised(reports.map((_, other) => other + 1));
-    const send = (deliver: (to: ClusterReload, node: number) => void) => {
-      if (world.room) nodes.forEach((to, other) => deliver(to, other + 1));
-      return world.room;
-    };
+    const send = (deliver: (to: ClusterReload, node: number) => void) =>
+      nodes.forEach((to, other) => deliver(to, other + 1));
     reload.connect(() => send((to, node) => void to.apply(node === i + 1)));
     reload.connectChecks({
       check: (round) => send((to) => void (world.heard && to.check(i + 1, round, `${i + 1} ${round}`))),
@@ -123,7 +123,11 @@ describe('a reload of the cluster', () => {
     const reload = { check, connectChecks: nothing } as unknown as ClusterReload;
     const view = { ring: { representative: 1, sequence: 44 }, members: [1, 2] };
     for (const nodeId of [1, 2]) {
-      const engine = new ReloadEngine({ nodeId, view } as unknown as Cluster, reload);
+      const engine = new ReloadEngine(
+        { nodeId, view } as unknown as Cluster,
+        reload,
+        new FakeOutbox({} as Cluster),
+      );
       engine.onCheck({ round: 1 }, 2);
       engine.onCheck({ round: 2 }, 2);
       engine.onCheck({ round: 1 }, 1);
@@ -182,13 +186,17 @@ describe('a reload of the cluster', () => {
     assert.equal((await outcome)[0], CsError.OK);
   });
 
-  it('waits for room in the send queue', async () => {
-    const { nodes, world, timers, applied } = cluster(fine, fine);
-    world.room = false;
-    const outcome = begin(nodes[0]!);
-    world.room = true;
-    for (const timer of timers.slice(0, 1)) if (timer.running) timer.expire();
-    assert.equal((await outcome)[0], CsError.OK);
-    assert.deepEqual(applied.sort(), [1, 2]);
+  it('waits for room in the send queue', () => {
+    let room = false;
+    const sent: number[] = [];
+    const ring = { multicast: (fn: number) => room && sent.push(fn) > 0 } as unknown as Cluster;
+    const outbox = new FakeOutbox(ring);
+    const [reload] = cluster(fine).nodes;
+    new ReloadEngine(ring, reload!, outbox);
+    void begin(reload!);
+    assert.equal(sent.length, 0);
+    room = true;
+    outbox.duringSync.flush();
+    assert.deepEqual(sent, [ReloadMessage.check]);
   });
 });

@@ -4,9 +4,9 @@ import {
   Database,
   Delivery,
   Logger,
+  Outbox,
   Request,
   ServiceEngine,
-  Timers,
   inject,
   type Client,
   type DatabaseChange,
@@ -44,10 +44,10 @@ export class CmapEngine implements Engine {
     @inject(Cluster) cluster: Cluster,
     @inject(Database) database: Database,
     @inject(Logger) logger: Logger,
-    @inject(Timers) timers: Timers,
+    @inject(Outbox) outbox: Outbox,
     @inject(Replicated) replicated: ReplicatedMap,
   ) {
-    this.sync = new ConfigVersion(cluster, database, logger, timers);
+    this.sync = new ConfigVersion(cluster, database, logger, outbox);
     this.maps = [
       new Configuration(database, replicated),
       new Statistics(database),

@@ -1,21 +1,9 @@
-import type {
-  Cluster,
-  Database,
-  Infer,
-  Logger,
-  NodeId,
-  SyncView,
-  Synchroniser,
-  Timer,
-  Timers,
-} from '@coterie/sdk';
+import type { Cluster, Database, Infer, Logger, NodeId, Outbox, SyncView, Synchroniser } from '@coterie/sdk';
 import { ValueType, value } from '@coterie/sdk';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
 import { ANNOUNCE, Announcement, Reason } from './wire.js';
 
 const KEY = 'totem.config_version';
-/** The time in milliseconds until an announcement is tried again for which the send queue had no room. */
-const RETRY = 100;
 
 /**
  * Compares the members' versions of the configuration. A node that joins with an older version than that of another member
@@ -26,19 +14,18 @@ export class ConfigVersion implements Synchroniser {
   /** Whether a member of the previous ring is in this one too. After a start there is none, not even this node. */
   private accompanied = false;
   private compared = false;
-  private readonly retry: Timer;
 
   constructor(
     private readonly cluster: Cluster,
     private readonly database: Database,
     private readonly logger: Logger,
-    timers: Timers,
-  ) {
-    this.retry = timers.timer(() => this.announceChange());
-  }
+    private readonly outbox: Outbox,
+  ) {}
 
   start(): void {
-    this.database.track(KEY, false, () => this.announceChange());
+    this.database.track(KEY, false, () =>
+      this.outbox.duringSync.send(ANNOUNCE, Announcement, this.announcement(Reason.configVersionChanged)),
+    );
   }
 
   init(view: SyncView): void {
@@ -47,7 +34,10 @@ export class ConfigVersion implements Synchroniser {
   }
 
   process(): 'done' | 'again' {
-    return this.announce(Reason.synchronisation) ? 'done' : 'again';
+    const announcement = this.announcement(Reason.synchronisation);
+    return this.outbox.duringSync.flush() && this.cluster.multicast(ANNOUNCE, Announcement, announcement)
+      ? 'done'
+      : 'again';
   }
 
   activate(): void {
@@ -75,15 +65,11 @@ export class ConfigVersion implements Synchroniser {
     return version?.type === ValueType.uint64 ? version.value : 0n;
   }
 
-  private announceChange(): void {
-    if (!this.announce(Reason.configVersionChanged)) this.retry.start(RETRY);
-  }
-
-  private announce(reason: number): boolean {
+  private announcement(reason: number): Infer<typeof Announcement> {
     const version = this.database.get(KEY);
     const item = version
       ? { key: KEY, type: version.type, value: valueToBytes(version) }
       : { key: KEY, type: 0, value: new Uint8Array(0) };
-    return this.cluster.multicast(ANNOUNCE, Announcement, { reason, items: [item] });
+    return { reason, items: [item] };
   }
 }

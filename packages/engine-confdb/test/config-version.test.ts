@@ -95,8 +95,7 @@ describe('config_version', () => {
     assert.equal(node.engine.sync.process(), 'again');
     node.database.set(KEY, value.u64(6n));
     node.full = false;
-    assert.ok(node.due);
-    node.due();
+    node.outbox.duringSync.flush();
     assert.equal(hex(node.sent[0]), hex(bodyOf(versionChanged)));
   });
 });

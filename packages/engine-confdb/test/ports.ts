@@ -10,11 +10,10 @@ import {
   type DatabaseChange,
   type DatabaseValue,
   type Logger,
-  type Timers,
   type View,
 } from '@coterie/sdk';
 import { deliveryHandlers, requestHandlers } from '@coterie/sdk/host';
-import { FakeClient } from '@coterie/test-support';
+import { FakeClient, FakeOutbox } from '@coterie/test-support';
 import { CmapEngine } from '../dist/cmap.js';
 import { ReplicatedMap } from '../dist/replicated-map.js';
 
@@ -102,8 +101,7 @@ export class FakeNode {
   readonly engine: CmapEngine;
   full = false;
   shutdown: string | undefined;
-  /** The callback of the running timer; undefined if none runs. */
-  due: (() => void) | undefined;
+  readonly outbox: FakeOutbox;
 
   constructor(readonly nodeId = 1) {
     const cluster: Cluster = {
@@ -120,9 +118,7 @@ export class FakeNode {
       shutdown: (reason) => void (this.shutdown = reason),
       onQuorum: () => () => undefined,
     };
-    const timers: Timers = {
-      timer: (expire) => ({ start: () => void (this.due = expire), stop: () => undefined, running: false }),
-    };
+    this.outbox = new FakeOutbox(cluster);
     const line = (message: string) => void this.log.push(message);
     const logger: Logger = {
       error: line,
@@ -134,7 +130,7 @@ export class FakeNode {
     };
     const replicated = new ReplicatedMap(this.database);
     replicated.connect(cluster);
-    this.engine = new CmapEngine(cluster, this.database, logger, timers, replicated);
+    this.engine = new CmapEngine(cluster, this.database, logger, this.outbox, replicated);
     this.engine.start();
   }
 

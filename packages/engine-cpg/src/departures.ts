@@ -1,32 +1,17 @@
-import type { Cluster, Timers, Timer } from '@coterie/sdk';
+import type { Outbox } from '@coterie/sdk';
 import { identity } from './local-processes.js';
 import { Membership, Reason, RingMessage } from './ring-messages.js';
 
-/** The time in milliseconds between attempts. */
-const RETRY = 20;
-
-interface Departure {
-  readonly group: string;
-  readonly pid: number;
-  sent: boolean;
-}
-
 /**
  * Announces processes of this node that have ended without leaving. Each one stays in this list until its
- * announcement has come back from the ring. An announcement waits for room in the send queue, and for the end of
- * synchronisation. Messages of that time overtake those queued before it, which may include a join. And if a leave
- * follows the sender's join list, corosync nodes keep the process, because they add the processes of join lists last.
+ * announcement has come back from the ring. An announcement waits for the end of synchronisation, because messages of
+ * that time overtake those queued before it, which may include a join. And if a leave follows the sender's join list,
+ * corosync nodes keep the process, because they add the processes of join lists last.
  */
 export class Departures {
-  private readonly waiting = new Map<string, Departure>();
-  private readonly retry: Timer;
+  private readonly waiting = new Set<string>();
 
-  constructor(
-    private readonly cluster: Cluster,
-    timers: Timers,
-  ) {
-    this.retry = timers.timer(() => this.send());
-  }
+  constructor(private readonly outbox: Outbox) {}
 
   /** Whether the end of this process still has to be announced. */
   has(group: string, pid: number): boolean {
@@ -34,25 +19,11 @@ export class Departures {
   }
 
   add(group: string, pid: number): void {
-    this.waiting.set(identity(group, pid), { group, pid, sent: false });
-    this.send();
+    this.waiting.add(identity(group, pid));
+    this.outbox.send(RingMessage.LEAVE, Membership, { group, pid, reason: Reason.PROCESS_DOWN });
   }
 
   delivered(group: string, pid: number): void {
     this.waiting.delete(identity(group, pid));
-  }
-
-  private send(): void {
-    if (this.cluster.synchronising) return this.retry.start(RETRY);
-    for (const departure of this.waiting.values()) {
-      if (departure.sent) continue;
-      const { group, pid } = departure;
-      departure.sent = this.cluster.multicast(RingMessage.LEAVE, Membership, {
-        group,
-        pid,
-        reason: Reason.PROCESS_DOWN,
-      });
-      if (!departure.sent) return this.retry.start(RETRY);
-    }
   }
 }

@@ -6,10 +6,10 @@ import {
   Counters,
   CsError,
   Delivery,
+  Outbox,
   Request,
   SafeDelivery,
   ServiceEngine,
-  Timers,
   empty,
   inject,
   raw,
@@ -87,13 +87,13 @@ export class CpgEngine implements Engine {
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
     @inject(Clients) clients: Clients,
-    @inject(Timers) timers: Timers,
+    @inject(Outbox) outbox: Outbox,
     @inject(Counters) counters: Counters,
     @inject(ClientFiles, { optional: true }) private readonly files: ClientFiles | undefined,
     @inject(SafeDelivery, { optional: true }) private readonly safe?: SafeDelivery,
     @inject(Config, { optional: true }) private readonly config?: Config<{ safe: 'yes' | 'no' }>,
   ) {
-    this.departures = new Departures(cluster, timers);
+    this.departures = new Departures(outbox);
     this.notices = new Notices(cluster, clients, this.groups, this.local);
     this.sync = new GroupSynchroniser(cluster, this.groups, this.notices);
     this.unknownSender = counters.counter('unknown_sender');

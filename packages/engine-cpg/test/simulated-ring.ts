@@ -7,10 +7,10 @@ import {
   type Codec,
   type NodeId,
   type RingId,
-  type Timer,
   type View,
 } from '@coterie/sdk';
 import { deliveryHandlers, requestHandlers } from '@coterie/sdk/host';
+import { FakeOutbox } from '@coterie/test-support';
 import { ClientRequest, Join, Leave, McastRequest } from '../dist/client-messages.js';
 import { CpgEngine } from '../dist/engine.js';
 import { FakeClient, encode } from './fake-client.js';
@@ -50,7 +50,7 @@ export class SimulatedNode {
   private pending = false;
   private step: 'process' | 'barrier' | 'done' = 'done';
   private readonly barriers = new Set<NodeId>();
-  private readonly timers: (() => void)[] = [];
+  private readonly outbox: FakeOutbox;
 
   constructor(readonly nodeId: NodeId) {
     this.view = { ring: { representative: nodeId, sequence: 0 }, members: [nodeId] };
@@ -69,8 +69,8 @@ export class SimulatedNode {
         return counter;
       },
     };
-    const timers = { timer: (expire: () => void) => this.timer(expire) };
-    this.engine = new CpgEngine(cluster, clients, timers, counters, undefined, this.safe, {
+    this.outbox = new FakeOutbox(cluster);
+    this.engine = new CpgEngine(cluster, clients, this.outbox, counters, undefined, this.safe, {
       section: this.section,
       present: true,
       onReload: () => () => undefined,
@@ -82,7 +82,7 @@ export class SimulatedNode {
   }
 
   get busy(): boolean {
-    return this.synchronising || this.waiting > 0 || this.timers.length > 0;
+    return this.synchronising || this.waiting > 0 || this.outbox.waiting.length > 0;
   }
 
   connect(): FakeClient {
@@ -171,7 +171,7 @@ export class SimulatedNode {
 
   /** The token visits this node, which takes a step of synchronisation or sends one message. */
   token(): Sent | undefined {
-    for (const expire of this.timers.splice(0)) expire();
+    this.outbox.flush();
     if (this.waiting === 0 && this.synchronising) this.synchronise();
     return this.transitional.shift() ?? (this.synchronising ? undefined : this.normal.shift());
   }
@@ -228,21 +228,6 @@ export class SimulatedNode {
     this.sent.push(bytes);
     (this.synchronising ? this.transitional : this.normal).push({ bytes, safe });
     return true;
-  }
-
-  private timer(expire: () => void): Timer {
-    const { timers } = this;
-    return {
-      start: () => {
-        timers.splice(0, timers.length, ...timers.filter((other) => other !== expire), expire);
-      },
-      stop: () => {
-        timers.splice(0, timers.length, ...timers.filter((other) => other !== expire));
-      },
-      get running() {
-        return timers.includes(expire);
-      },
-    };
   }
 
   private method(name: string | symbol): Handler {

@@ -2,14 +2,15 @@ import {
   CsError,
   sameRing,
   type Client,
+  type Cluster,
   type Infer,
   type Logger,
+  type Outbox,
   type Timer,
   type Timers,
 } from '@coterie/sdk';
 import type { Introduction } from './introduction.js';
 import { NodeFlag, NodeState } from './nodes.js';
-import type { Outbox } from './outbox.js';
 import { DEVICE_SYNC_TIMEOUT, DEVICE_TIMEOUT } from './rules.js';
 import { VoteResponse, type DevicePoll } from './votequorum-wire.js';
 import type { Votes } from './votes.js';
@@ -31,6 +32,7 @@ export class QuorumDevice {
   constructor(
     private readonly votes: Votes,
     private readonly outbox: Outbox,
+    private readonly sendNow: Cluster['multicast'],
     private readonly introduction: Introduction,
     private readonly logger: Logger,
     timers: Timers,
@@ -55,7 +57,7 @@ export class QuorumDevice {
     if (this.registered) return name === this.name ? CsError.OK : CsError.EXIST;
     if (this.registering) return CsError.TRY_AGAIN;
     const body = { operation: DeviceOperation.register, name };
-    if (!this.outbox.offer(Fn.deviceRegistration, DeviceRegistration, body)) return CsError.TRY_AGAIN;
+    if (!this.sendNow(Fn.deviceRegistration, DeviceRegistration, body)) return CsError.TRY_AGAIN;
     this.registering = client;
     return undefined;
   }
@@ -108,9 +110,7 @@ export class QuorumDevice {
     const error = this.check(oldName);
     if (error !== CsError.OK) return error;
     if (newName === '') return CsError.INVALID_PARAM;
-    return this.outbox.offer(Fn.deviceRename, DeviceRename, { oldName, newName })
-      ? CsError.OK
-      : CsError.TRY_AGAIN;
+    return this.sendNow(Fn.deviceRename, DeviceRename, { oldName, newName }) ? CsError.OK : CsError.TRY_AGAIN;
   }
 
   poll(poll: Infer<typeof DevicePoll>): CsError {

@@ -1,4 +1,4 @@
-import type { Outbox } from './outbox.js';
+import type { Outbox } from '@coterie/sdk';
 import type { Votes } from './votes.js';
 import { Fn, NodeInfo } from './wire.js';
 

@@ -7,6 +7,7 @@ import {
   Delivery,
   Logger,
   Nodelist,
+  Outbox,
   QuorumControl,
   Request,
   ServiceEngine,
@@ -32,7 +33,6 @@ import { mayBeQuorate } from './forecast.js';
 import { infoOf, noInfo } from './info.js';
 import { Introduction } from './introduction.js';
 import { NodeFlag } from './nodes.js';
-import { Outbox } from './outbox.js';
 import { Primary, type PrimaryComponent } from './primary.js';
 import { publish } from './publish.js';
 import { Track } from './quorum-wire.js';
@@ -58,6 +58,9 @@ export class VotequorumEngine implements Engine {
   private readonly conflicts: readonly ConfigurationFault[];
   private readonly votes: Votes;
   private readonly outbox: Outbox;
+  /** For requests, which fail rather than wait. The message overtakes none of the outbox. */
+  private readonly sendNow: Cluster['multicast'] = (fn, codec, body) =>
+    this.outbox.flush() && this.cluster.multicast(fn, codec, body);
   private readonly introduction: Introduction;
   private readonly device: QuorumDevice;
   private readonly trackers: VoteTrackers;
@@ -80,6 +83,7 @@ export class VotequorumEngine implements Engine {
     @inject(Nodelist) private readonly nodelist: Nodelist,
     @inject(Storage) private readonly storage: Storage,
     @inject(Timers) timers: Timers,
+    @inject(Outbox) outbox: Outbox,
     @inject(Logger) private readonly logger: Logger,
     @inject(QuorumControl) control: QuorumControl,
     @inject(Primary) private readonly primary: PrimaryComponent,
@@ -91,9 +95,9 @@ export class VotequorumEngine implements Engine {
     this.conflicts = conflicts;
     this.savedBarrier = this.active && this.fixed.trackExpectedVotes ? loadBarrier(storage) : 0;
     this.votes = new Votes(cluster.nodeId, this.fixed, rules, this.savedBarrier);
-    this.outbox = new Outbox(cluster, timers);
+    this.outbox = outbox.duringSync;
     this.introduction = new Introduction(this.votes, this.outbox);
-    this.device = new QuorumDevice(this.votes, this.outbox, this.introduction, logger, timers);
+    this.device = new QuorumDevice(this.votes, this.outbox, this.sendNow, this.introduction, logger, timers);
     this.trackers = new VoteTrackers(clients, this.votes, primary, () => this.device.registered);
     this.window = timers.timer(() => this.change(() => this.votes.shrink()));
     if (this.active) {
@@ -212,7 +216,7 @@ export class VotequorumEngine implements Engine {
   setExpected({ votes }: Infer<typeof lib.SetExpected>, client: Client): void {
     if (!this.votes.maySetExpected(votes)) return status(client, CsError.INVALID_PARAM);
     const body = { parameter: Parameter.expectedVotes, nodeId: this.cluster.nodeId, value: votes };
-    const sent = this.outbox.offer(Fn.reconfigure, wire.Reconfigure, body);
+    const sent = this.sendNow(Fn.reconfigure, wire.Reconfigure, body);
     status(client, sent ? CsError.OK : CsError.NO_RESOURCES);
   }
 
@@ -222,7 +226,7 @@ export class VotequorumEngine implements Engine {
     if (!voter) return status(client, CsError.NAME_NOT_FOUND);
     if (!this.votes.maySetVotes(voter, votes)) return status(client, CsError.INVALID_PARAM);
     const body = { parameter: Parameter.nodeVotes, nodeId, value: votes };
-    const sent = this.outbox.offer(Fn.reconfigure, wire.Reconfigure, body);
+    const sent = this.sendNow(Fn.reconfigure, wire.Reconfigure, body);
     status(client, sent ? CsError.OK : CsError.NO_RESOURCES);
   }
 

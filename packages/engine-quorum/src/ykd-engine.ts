@@ -4,10 +4,10 @@ import {
   Delivery,
   Logger,
   Nodelist,
+  Outbox,
   QuorumControl,
   ServiceEngine,
   Storage,
-  Timers,
   inject,
   sameRing,
   type Engine,
@@ -18,7 +18,6 @@ import {
   type Synchroniser,
 } from '@coterie/sdk';
 import type { Explanation } from './explanation.js';
-import { Outbox } from './outbox.js';
 import { Primary, type PrimaryComponent } from './primary.js';
 import { Attempt, MAX_AMBIGUOUS, StateOf, StateText, YkdMessage } from './ykd-wire.js';
 import { mayBePrimary, nextSession, type Session, type YkdState } from './ykd.js';
@@ -54,13 +53,13 @@ export class YkdEngine implements Engine {
     @inject(Cluster) private readonly cluster: Cluster,
     @inject(Nodelist) nodelist: Nodelist,
     @inject(Storage) private readonly storage: Storage,
-    @inject(Timers) timers: Timers,
+    @inject(Outbox) outbox: Outbox,
     @inject(Logger) private readonly log: Logger,
     @inject(QuorumControl) control: QuorumControl,
     @inject(Primary) private readonly primary: PrimaryComponent,
   ) {
     this.active = control.provide('corosync_ykd');
-    this.outbox = new Outbox(cluster, timers);
+    this.outbox = outbox.duringSync;
     const all = nodelist.nodes.map(({ nodeId }) => nodeId);
     const members = all.length > 0 ? all : [cluster.nodeId];
     this.state = { id: 0, lastPrimary: { id: 0, members }, ambiguous: [] };

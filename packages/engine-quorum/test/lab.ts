@@ -13,7 +13,7 @@ import {
   type SyncView,
 } from '@coterie/sdk';
 import { deliveryHandlers, requestHandlers } from '@coterie/sdk/host';
-import { FakeClient } from '@coterie/test-support';
+import { FakeClient, FakeOutbox } from '@coterie/test-support';
 import { PrimaryComponent } from '../dist/primary.js';
 import { QuorumEngine } from '../dist/quorum.js';
 import { VotequorumEngine } from '../dist/votequorum.js';
@@ -91,6 +91,7 @@ export class LabNode {
       this.nodelist,
       this.storage,
       this.timers,
+      new FakeOutbox(this.cluster(5)),
       this.logger,
       control,
       primary,

@@ -2,6 +2,7 @@ import { constants } from 'node:os';
 import {
   ClientRouter,
   Clock,
+  Complaints,
   Database,
   inject,
   Logger,
@@ -10,7 +11,6 @@ import {
   type Timer,
 } from '@coterie/sdk';
 import { type Addon, loadAddon } from './addon.js';
-import { Complaints } from './complaints.js';
 import { QbServer } from './server.js';
 
 /** The names to which corosync's client libraries and libconfdb connect, by service number. */
@@ -56,7 +56,7 @@ export class QbFrontEnd implements FrontEnd {
     this.housekeeping.start(HOUSEKEEPING);
     let server: QbServer;
     try {
-      server = new QbServer(addon, this.router, this.log, new Complaints(this.clock, this.log));
+      server = new QbServer(addon, this.router, this.log, new Complaints(this.log, this.clock));
     } catch (error) {
       this.log.info(
         "COTERIE_W_QB_UNAVAILABLE: programs linked with corosync's libraries cannot connect: install libqb (libqb100)",

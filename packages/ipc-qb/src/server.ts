@@ -1,5 +1,5 @@
 import { constants } from 'node:os';
-import { CsError, type ClientRouter, type Logger } from '@coterie/sdk';
+import { type Complaints, CsError, type ClientRouter, type Logger } from '@coterie/sdk';
 import {
   CAUGHT_UP,
   CLOSED,
@@ -10,7 +10,6 @@ import {
   type Addon,
   type NativeServer,
 } from './addon.js';
-import type { Complaints } from './complaints.js';
 import { QbConnection, type ConnectionHost } from './connection.js';
 import { Outbox } from './outbox.js';
 
@@ -41,7 +40,7 @@ export class QbServer implements ConnectionHost {
     addon: Addon,
     readonly router: ClientRouter,
     private readonly log: Logger,
-    complaints: Pick<Complaints, 'add'>,
+    complaints: Pick<Complaints, 'warn'>,
   ) {
     const inbox = new Uint8Array(addon.inboxSize);
     this.inbox = new DataView(inbox.buffer);
@@ -51,7 +50,7 @@ export class QbServer implements ConnectionHost {
       this.waitingBytes,
       (length) => this.records(length),
       (service, slot, pid, uid, gid) => this.accept(service, new QbConnection(slot, { pid, uid, gid }, this)),
-      (where, text) => complaints.add(where, text),
+      (where, text) => complaints.warn(`libqb: ${text}`, where),
     );
     this.outbox = new Outbox((bytes, length) => this.native.send(bytes, length));
   }

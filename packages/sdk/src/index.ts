@@ -147,6 +147,7 @@ export { replicateEntries, type ReplicatedEntries } from './replication/replicat
 export { type StateCodec } from './replication/state-codec.js';
 
 // Words that all of these use
+export { Complaints } from './complaints.js';
 export { CoterieError } from './coterie-error.js';
 export { CsError, csErrorName } from './cs-error.js';
 export { declareErrors, describeError, type ErrorText } from './declared-errors.js';

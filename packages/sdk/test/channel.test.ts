@@ -127,7 +127,7 @@ describe('retry', () => {
     const answers = [CsError.TRY_AGAIN, CsError.TRY_AGAIN, CsError.TIMEOUT, CsError.TRY_AGAIN];
     const request = (): Promise<never> => Promise.reject(answer(answers.shift()!));
     await assert.rejects(retry(request), { csError: CsError.TIMEOUT, mayHaveTakenEffect: true });
-    await assert.rejects(retry(request, { patience: 0 }), {
+    await assert.rejects(retry(request, { timeout: 0 }), {
       csError: CsError.TRY_AGAIN,
       mayHaveTakenEffect: false,
     });

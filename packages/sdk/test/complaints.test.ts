@@ -23,4 +23,29 @@ describe('complaints', () => {
     assert.equal(complaints.warn('7 lost', 'loss'), true);
     assert.deepEqual(said, ['3 lost', 'no way', '6 lost', '7 lost']);
   });
+
+  it('count what they have suppressed, separately for each topic', () => {
+    const lines: string[] = [];
+    let now = 0;
+    const warn = (text: string, { before = 0 } = {}) => void lines.push(`${text} ${before}`);
+    const complaints = new Complaints({ warn } as unknown as Logger, { now: () => now } as Clock);
+    for (; now < 90_000; now += 1000) {
+      complaints.warn(`full at ${now}`, 'full');
+      if (now === 5000) complaints.warn('refused');
+    }
+    assert.deepEqual(lines, ['full at 0 0', 'refused 0', 'full at 60000 59']);
+  });
+
+  it('log at most 256 topics a minute', () => {
+    let now = 0;
+    const complaints = new Complaints(
+      { warn: () => undefined } as unknown as Logger,
+      { now: () => now } as Clock,
+    );
+    const logged = () =>
+      Array.from({ length: 2000 }, (_, i) => complaints.warn(`${now} ${i}`)).filter(Boolean).length;
+    assert.equal(logged(), 256);
+    now += 60_000;
+    assert.equal(logged(), 256);
+  });
 });

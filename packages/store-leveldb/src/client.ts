@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { CoterieError, CsError, empty, raw } from '@coterie/sdk';
-import { Connections, ServiceError, type Connection, type DaemonOptions } from '@coterie/sdk/client';
+import { CoterieError, empty, raw } from '@coterie/sdk';
+import { Connections, isBusy, type Connection, type DaemonOptions } from '@coterie/sdk/client';
 import { EMPTY_BACKUP, HASH } from './backup-format.js';
 import './errors.js';
 import { SERVICE, StoreRequest } from './wire.js';
@@ -29,8 +29,7 @@ export async function backup(file: string, { signal, ...daemon }: DaemonOptions 
     return size;
   } catch (error) {
     await rm(partial, { force: true }).catch(() => undefined);
-    if (error instanceof ServiceError && error.csError === CsError.TRY_AGAIN)
-      throw failure('this node has no quorum, or not the latest state yet');
+    if (isBusy(error)) throw failure('this node has no quorum, or not the latest state yet');
     if (error instanceof Error && 'syscall' in error) throw failure(error.message);
     throw error;
   } finally {

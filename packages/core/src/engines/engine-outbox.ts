@@ -6,6 +6,7 @@ const MOST_WAITING = 100_000;
 
 /** The SDK's `Outbox` for one instance of an engine. */
 export class EngineOutbox implements Outbox, RingFollower {
+  readonly duringSync: EngineOutbox;
   private waiting: (() => boolean)[] = [];
 
   /** @param filled the outboxes of all engines in which messages wait */
@@ -13,27 +14,40 @@ export class EngineOutbox implements Outbox, RingFollower {
     private readonly cluster: Cluster,
     private readonly participation: Participation,
     private readonly filled: Set<EngineOutbox>,
-  ) {}
+    private readonly waitsForSync = true,
+  ) {
+    this.duringSync = waitsForSync ? new EngineOutbox(cluster, participation, filled, false) : this;
+  }
 
   send<T>(fn: number, codec: Codec<T>, value: T, tail?: Uint8Array): void {
     const attempt = () => this.cluster.multicast(fn, codec, value, tail);
-    if (this.waiting.length === 0 && !this.cluster.synchronising && attempt()) return;
+    if (this.waiting.length === 0 && !this.paused && attempt()) return;
     if (this.waiting.length >= MOST_WAITING) throw new RangeError(`${MOST_WAITING} messages wait already`);
     this.waiting.push(attempt);
     this.filled.add(this);
   }
 
-  /** There may be room now. */
-  flush(): void {
+  flush(): boolean {
     // Members that have agreed without this engine would not understand what belongs to its old state.
-    if (this.participation.suspended !== undefined) return this.end();
-    if (this.cluster.synchronising) return;
-    const left = this.waiting.findIndex((attempt) => !attempt());
-    if (left < 0) this.end();
-    else this.waiting.splice(0, left);
+    if (this.participation.suspended !== undefined) this.clear();
+    else if (!this.paused) {
+      const left = this.waiting.findIndex((attempt) => !attempt());
+      if (left < 0) this.clear();
+      else this.waiting.splice(0, left);
+    }
+    return this.waiting.length === 0;
   }
 
   end(): void {
+    this.clear();
+    this.duringSync.clear();
+  }
+
+  private get paused(): boolean {
+    return this.waitsForSync && this.cluster.synchronising;
+  }
+
+  private clear(): void {
     this.waiting = [];
     this.filled.delete(this);
   }

@@ -1,4 +1,5 @@
 import {
+  Complaints,
   CsError,
   type ClientRouter,
   type Clients,
@@ -20,7 +21,6 @@ import { Reserve } from './backlog.js';
 import { EngineClients, LocalClient } from './clients.js';
 import { whyNotReady } from '../observe/state-keys.js';
 import { method, type Handler, type RunningEngine } from '../engines/running-engine.js';
-import { Refusals } from './refusals.js';
 
 /** Header of a request: i32 id at 0, i32 size at 8. */
 const HEADER = 16;
@@ -91,13 +91,13 @@ export class LocalClientRouter implements ClientRouter {
     closed: 0,
   };
 
-  private readonly refusals: Refusals;
+  private readonly refusals: Complaints;
   /** Runs out when the turn of a client has come that is slow to read. */
   private readonly turn: Timer;
 
   constructor(private readonly ports: ClientPorts) {
     this.turn = ports.timers.timer(() => this.resume());
-    this.refusals = new Refusals(ports.clock, ports.log);
+    this.refusals = new Complaints(ports.log, ports.clock);
   }
 
   get size(): number {
@@ -354,7 +354,7 @@ export class LocalClientRouter implements ClientRouter {
   }
 
   private refuse(uid: number, error: number, reason: string): { error: number; reason: string } {
-    this.refusals.add(uid, reason);
+    this.logRefusal(uid, reason);
     return { error, reason };
   }
 
@@ -385,7 +385,7 @@ export class LocalClientRouter implements ClientRouter {
 
   private forbidden(client: LocalClient, { running }: Service, { name, handler }: Route): 'taken' {
     this.refused.access++;
-    this.refusals.add(client.uid, `it may only read (readers), and sent ${running.identity.name} ${name}`);
+    this.logRefusal(client.uid, `it may only read (readers), and sent ${running.identity.name} ${name}`);
     return this.turnDown(client, CsError.ACCESS, handler.oneWay);
   }
 
@@ -395,5 +395,9 @@ export class LocalClientRouter implements ClientRouter {
       client.respond(0, error);
     }
     return 'taken';
+  }
+
+  private logRefusal(uid: number, reason: string): void {
+    this.refusals.warn(`a program of user ${uid} was refused: ${reason}`, `${uid}`);
   }
 }

@@ -91,8 +91,8 @@ export class CheckpointsClient implements AsyncDisposable {
       }
       return { connection, session, id: opened.table };
     };
-    const patience = this.connections.patient ? { patience: Infinity } : {};
-    const table = await retry(() => this.channel.read(open, signal), { signal, ...patience });
+    const timeout = this.connections.patient ? { timeout: Infinity } : {};
+    const table = await retry(() => this.channel.read(open, signal), { signal, ...timeout });
     const handle = new Handle(this.channel, terms, table, this.handles);
     return new Table(this.connections, handle, new Decoder(name, value, options.onUnreadable));
   }
@@ -124,7 +124,7 @@ export class CheckpointsClient implements AsyncDisposable {
     try {
       for (;;) {
         await channel.connection.closed;
-        await retry(() => channel.connected(), { patience: Infinity });
+        await retry(() => channel.connected(), { timeout: Infinity });
         // If this fails, the next call of the table tries again, and throws the reason.
         for (const handle of handles) handle.read(() => Promise.resolve()).catch(() => undefined);
       }

@@ -58,7 +58,7 @@ export class Watch<T> {
 
   async *changes(connections: Connections): AsyncGenerator<Change<T> | Notice, void> {
     const { signal } = this.options;
-    const waiting = { patience: Infinity, signal };
+    const waiting = { timeout: Infinity, signal };
     const channel = await retry(() => Channel.open(connections, CHECKPOINTS, signal), waiting);
     while (!connections.closed) {
       const subscribe = (): Promise<Subscription> =>

@@ -43,7 +43,7 @@ async function candidate(
 ): Promise<Lock | undefined> {
   const when = (error: unknown): boolean => isBusy(error) || isLost(error);
   try {
-    return await retry(() => acquire(ending), { when, patience: Infinity, signal: ending });
+    return await retry(() => acquire(ending), { when, timeout: Infinity, signal: ending });
   } catch (error) {
     if (ending.aborted) return undefined;
     throw error;

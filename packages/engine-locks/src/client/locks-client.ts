@@ -229,7 +229,7 @@ export class LocksClient implements AsyncDisposable {
     try {
       for (;;) {
         const { leaders, stop } = await retry(() => this.use((link) => link.watch(name, signal), signal), {
-          patience: Infinity,
+          timeout: Infinity,
           signal,
         });
         signal.addEventListener('abort', stop, { once: true });

@@ -53,9 +53,9 @@ export class Channel<S = undefined> {
   ): Promise<Channel<S>> {
     const channel = new Channel(connections, options);
     const { service, requests } = options;
-    const patience = connections.patient ? Infinity : 0;
+    const timeout = connections.patient ? Infinity : 0;
     await retry(() => channel.connect({ service, ...(requests && { requests }) }, signal), {
-      patience,
+      timeout,
       // The process that runs a shared member may die just now. Another one takes over.
       when: (error) => isBusy(error) || isLost(error),
       signal,
@@ -146,7 +146,7 @@ export class Channel<S = undefined> {
     try {
       return await retry(() => this.connect(again), {
         when,
-        patience: Infinity,
+        timeout: Infinity,
         signal: this.connections.signal,
       });
     } catch (error) {

@@ -53,8 +53,8 @@ export async function connect(options: ConnectOptions): Promise<Connection> {
   const named = open
     ? 'this process'
     : (path ?? (runDir === undefined ? undefined : join(runDir, SOCKET_NAME)));
-  const patience = wait ?? JOINING;
-  const deadline = performance.now() + patience;
+  const timeout = wait ?? JOINING;
+  const deadline = performance.now() + timeout;
   for (;;) {
     signal?.throwIfAborted();
     const sockets = named === undefined ? localSockets() : [named];
@@ -70,8 +70,8 @@ export async function connect(options: ConnectOptions): Promise<Connection> {
       const ownIsDue = wait !== undefined && at !== sockets[0] && isForbidden(error);
       if (ownIsDue && performance.now() + PAUSE > deadline) throw error;
       const awaited = ownIsDue ? 'daemon' : whatIsMissing(error, wait !== undefined);
-      if (awaited === undefined || patience <= 0) throw error;
-      if (performance.now() + PAUSE > deadline) throw inVain(error as CoterieError, awaited, at, patience);
+      if (awaited === undefined || timeout <= 0) throw error;
+      if (performance.now() + PAUSE > deadline) throw inVain(error as CoterieError, awaited, at, timeout);
     }
     // An aborted pause throws another error than the signal's reason.
     await setTimeout(PAUSE, undefined, signal && { signal }).catch(() => undefined);
@@ -120,8 +120,8 @@ function whatIsMissing(error: unknown, maybeAbsent: boolean): 'ring' | 'daemon' 
     : undefined;
 }
 
-function inVain(error: CoterieError, awaited: 'ring' | 'daemon', at: string, patience: number): CoterieError {
-  const waited = `waited ${patience / 1000} s in vain`;
+function inVain(error: CoterieError, awaited: 'ring' | 'daemon', at: string, timeout: number): CoterieError {
+  const waited = `waited ${timeout / 1000} s in vain`;
   if (awaited === 'daemon')
     return new CoterieError(error.code, `${waited}: ${error.message}`, { cause: error });
   const what = `${waited} for the daemon at ${at} to join its ring, or for a suspended engine there`;

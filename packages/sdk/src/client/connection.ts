@@ -206,8 +206,8 @@ export class Connection implements AsyncDisposable {
       this.outbox.flush();
       this.finish(new CoterieError('COTERIE_E_CLIENT_CLOSED', `the connection to ${this.path} was closed`));
       this.socket.destroySoon();
-      const patience = setTimeout(() => this.socket.destroy(), CLOSE_MS);
-      this.socket.once('close', () => clearTimeout(patience));
+      const timeout = setTimeout(() => this.socket.destroy(), CLOSE_MS);
+      this.socket.once('close', () => clearTimeout(timeout));
     }
     await this.closed;
   }

@@ -10,7 +10,7 @@ const BACKED_UP = 1024 * 1024;
 /** If it has yet to read more than these, further requests are refused. */
 const FULL = 64 * 1024 * 1024;
 /** After so many milliseconds with unread requests, the daemon is probably holding them back. */
-const PATIENCE = 100;
+const STUCK_TIMEOUT_MS = 100;
 
 /** The frame of request `id`: header, `value`, then `tail`. */
 export function encodeFrame<T>(
@@ -60,7 +60,7 @@ export class Outbox {
   /** True: senders have been waiting for long. */
   stuck = false;
   private drain: PromiseWithResolvers | undefined;
-  private patience: NodeJS.Timeout | undefined;
+  private stuckTimer: NodeJS.Timeout | undefined;
   /** The socket has no drain event for small writes that it takes at once, so each write has its own callback. */
   private readonly written = (error?: Error | null) => {
     if (error || this.socket.writableLength > 0) return;
@@ -126,7 +126,7 @@ export class Outbox {
     if (this.socket.writableLength === 0) return Promise.resolve();
     if (this.drain === undefined) {
       this.drain = withResolvers();
-      this.patience = setTimeout(() => this.setStuck(true), PATIENCE);
+      this.stuckTimer = setTimeout(() => this.setStuck(true), STUCK_TIMEOUT_MS);
     }
     return this.drain.promise;
   }
@@ -144,7 +144,7 @@ export class Outbox {
 
   private settle(): void {
     this.drain = undefined;
-    clearTimeout(this.patience);
+    clearTimeout(this.stuckTimer);
     if (this.stuck) this.setStuck(false);
   }
 

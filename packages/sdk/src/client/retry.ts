@@ -4,14 +4,14 @@ import { CsError } from '../cs-error.js';
 import { isAnswer } from './service-error.js';
 
 /** Milliseconds until the last attempt: a ring that has lost a member needs some seconds. */
-const PATIENCE = 10_000;
+const TIMEOUT_MS = 10_000;
 /** Milliseconds between attempts, with a daemon that answers and with one that does not. */
 const BUSY_PAUSE = 20;
 const ABSENT_PAUSE = 200;
 
 export interface RetryOptions {
   /** Milliseconds after which the last error is thrown. Default 10,000. */
-  readonly patience?: number;
+  readonly timeout?: number;
   /** The errors after which the request is repeated. Default: {@link isBusy}. */
   readonly when?: (error: unknown) => boolean;
   readonly signal?: AbortSignal | undefined;
@@ -20,13 +20,13 @@ export interface RetryOptions {
 /** Repeats a request while it fails for a transient reason. @throws the last error, or the reason of `signal` */
 export async function retry<T>(
   request: () => Promise<T>,
-  { patience = PATIENCE, when = isBusy, signal }: RetryOptions = {},
+  { timeout = TIMEOUT_MS, when = isBusy, signal }: RetryOptions = {},
 ): Promise<T> {
   for (let deadline: number | undefined; ;) {
     try {
       return await request();
     } catch (error) {
-      deadline ??= performance.now() + patience;
+      deadline ??= performance.now() + timeout;
       if (!when(error) || performance.now() >= deadline) throw error;
       const pause = isBusy(error) ? BUSY_PAUSE : ABSENT_PAUSE;
       await setTimeout(pause, undefined, signal && { signal }).catch(() => signal?.throwIfAborted());

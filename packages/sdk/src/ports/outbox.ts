@@ -9,5 +9,12 @@ export interface Outbox {
    * @throws RangeError if 100,000 messages wait
    */
   send<T>(fn: number, codec: Codec<T>, value: T, tail?: Uint8Array): void;
+  /** Sends now what the ring takes. True: no message waits any more, so that a direct `multicast` overtakes none. */
+  flush(): boolean;
+  /**
+   * A second outbox, whose messages wait only for room and not for the end of synchronisation. A synchroniser sends
+   * with it, and is done when {@link flush} returns true.
+   */
+  readonly duringSync: Outbox;
 }
 export const Outbox = token<Outbox>('Outbox');
