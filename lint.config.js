@@ -7,14 +7,17 @@ const arrows = {
   sdk: [],
   totem: ['sdk'],
   config: ['sdk', 'totem'],
-  core: ['sdk', 'totem', 'config'],
+  observe: ['sdk', 'totem', 'config'],
+  core: ['sdk', 'totem', 'config', 'observe'],
   testkit: [
     'sdk',
     'totem',
     'config',
+    'observe',
     'core',
     'engine-confdb',
     'engine-cpg',
+    'engine-history',
     'engine-quorum',
     'udp-sockets',
     'transport-udp',
@@ -26,7 +29,7 @@ const arrows = {
   'transport-*': ['sdk', 'udp-sockets'],
   metrics: ['sdk'],
   'create-coterie': ['sdk'],
-  member: ['sdk', 'config', 'core'],
+  member: ['sdk', 'config', 'core', 'engine-history'],
 };
 
 /** Those of the arrows whose packages are plugins. */
@@ -45,7 +48,8 @@ function onlyOurs(allowed, clients = false) {
     (name) => !allowed.includes(name) && !(clients && name.startsWith('engine-')),
   );
   const names = refused.map((name) => `${name}(?:/|$)`);
-  if (clients) names.push('engine-[a-z]+(?:$|/[^c])');
+  const engines = packages.filter((name) => name.startsWith('engine-') && !allowed.includes(name));
+  if (clients) names.push(`(?:${engines.join('|')})(?:$|/[^c])`);
   const reach =
     allowed.length > 0 ? `only ${allowed.map((name) => `@coterie/${name}`).join(', ')}` : 'nothing of ours';
   return {
@@ -81,7 +85,7 @@ const impureGlobals = [
 ];
 
 /** Where pure code makes a Date of a time that it was given. */
-const dates = 'packages/core/src/trace/ring-line.ts';
+const dates = 'packages/observe/src/trace/ring-line.ts';
 
 const globals = impureGlobals.map((name) => ({
   name,
@@ -192,7 +196,7 @@ export default defineConfig({
       files: ['packages/totem/src/**/*.ts'],
       rules: { ...sansIo, ...imports(outsideOwnPackage, onlyOurs(arrows.totem), noNode) },
     },
-    ...['config', 'core'].map((name) => ({
+    ...['config', 'observe', 'core'].map((name) => ({
       files: [`packages/${name}/src/**/*.ts`],
       excludeFiles: [`packages/${name}/src/adapters/**`],
       rules: { ...sansIo, ...imports(outsideOwnPackage, onlyOurs(arrows[name]), noNodeInput) },

@@ -2,7 +2,6 @@ import type {
   ClientFiles,
   Clock,
   ConfigurationFile,
-  GatherReason,
   HttpListener,
   KeptLines,
   Processes,
@@ -17,20 +16,17 @@ import type {
   RingIdStore,
   RingState,
 } from '@coterie/totem';
-import type { HistoryStore } from './history/recorder.js';
 import type { StreamListener } from './ipc/stream.js';
 import type { Logs } from './observe/logs.js';
+import type { Ports } from './plugins/container.js';
 
-/** Follows the membership of this node. It is called before the engines. */
-export interface MembershipFollower {
-  state?(state: RingState, cause: string, code?: GatherReason): void;
-  configuration?(configuration: RingConfiguration): void;
+/** Observes the ring, for traces and simulations. It is called before the engines. */
+export interface RingObserver extends PacketObserver {
+  state(state: RingState, cause: string): void;
+  configuration(configuration: RingConfiguration): void;
   /** Synchronisation of the last regular configuration has ended. */
-  synchronised?(): void;
+  synchronised(): void;
 }
-
-/** Observes the ring, for simulations and their checkers. */
-export interface RingObserver extends PacketObserver, Required<MembershipFollower> {}
 
 /** Everything outside of the executive that it uses. Several executives can run in one process. */
 export interface ExecutivePorts {
@@ -57,8 +53,8 @@ export interface ExecutivePorts {
   /** The user of the daemon, who may always connect. -1: unknown. */
   readonly uid: number;
   readonly observer?: RingObserver | undefined;
-  /** Undefined: the node keeps no history. */
-  readonly history?: (HistoryStore & KeptLines) | undefined;
+  /** Further ports for all plugins, of which the executive knows nothing. */
+  readonly hostPorts?: Ports | undefined;
   /** Undefined: nobody can ask for the last lines of the log. */
   readonly recentLog?: KeptLines | undefined;
   /** As in {@link TotemPorts}. */

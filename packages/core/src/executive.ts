@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { sameKey, type Configuration, type Problem, type Reload } from '@coterie/config';
+import { describeNode } from '@coterie/observe';
 import {
   CoterieError,
   CsError,
@@ -19,8 +20,8 @@ import { members, sealedContext, transportContext } from './assembly/transport-c
 import type { MemoryDatabase } from './database/database.js';
 import { closeFollowers, loadFollowers, type RunningEngine } from './engines/running-engine.js';
 import type { Ending, ExecutivePorts } from './executive-ports.js';
-import { TokenKeys } from './observe/token-keys.js';
 import type { LoadedPlugin } from './plugins/plugin-package.js';
+import { TokenKeys } from './sync/token-keys.js';
 
 /** Milliseconds that the last messages of the engines may take to go out. */
 const FAREWELL_TIMEOUT = 300;
@@ -109,7 +110,7 @@ export class Executive {
 
   /** Joins the cluster. @throws CoterieError if a part cannot be started: those that were started are stopped again */
   async start(): Promise<void> {
-    const { frontEnds, plugins, statistics, stalls, progress, totem } = this.node;
+    const { frontEnds, plugins, observations, monitor, progress, totem } = this.node;
     const { engines, transport } = plugins;
     try {
       for (const frontEnd of frontEnds) {
@@ -137,9 +138,9 @@ export class Executive {
       throw error;
     }
     if (this.leaving) return;
-    this.node.history.started(this.configuration);
-    statistics.start();
-    stalls.start();
+    observations.emit(describeNode(this.configuration));
+    observations.emit({ kind: 'start' });
+    monitor.start();
     progress.start();
     this.silentMembers.start();
     totem.start();
@@ -197,7 +198,7 @@ export class Executive {
 
   /** The state of the node, for people who look for the cause of a failure. JSON can hold it. */
   dump(): Record<string, unknown> {
-    const { state, totem, plugins, clientRouter, engineRouter, recorder } = this.node;
+    const { state, totem, plugins, clientRouter, engineRouter, monitor } = this.node;
     const { nodeId, view, verdict, synchronising, open } = state;
     return {
       node: nodeId,
@@ -212,7 +213,7 @@ export class Executive {
       refused: clientRouter.refused,
       dropped: engineRouter.dropped,
       engines: this.engines.dump(),
-      transitions: recorder.dump(),
+      transitions: monitor.recorder.dump(),
     };
   }
 
@@ -221,7 +222,7 @@ export class Executive {
     const { state, totem, plugins } = this.node;
     const old = this.configuration;
     this.configuration = configuration;
-    this.node.history.configured(configuration);
+    this.node.observations.emit(describeNode(configuration));
     state.nodes = configuration.nodes.map(({ nodeId }) => nodeId);
     this.silentMembers.start();
     totem.reconfigure(configuration.totem);
@@ -250,8 +251,7 @@ export class Executive {
   }
 
   private ringChanged(change: RingConfiguration): void {
-    const { followers, state, synchronisation } = this.node;
-    for (const follower of followers) follower.configuration?.(change);
+    const { state, synchronisation } = this.node;
     if (change.kind === 'regular') {
       const { ring, joined } = change;
       const news = joined.length > 0 ? `; joined: ${joined.join(' ')}` : '';
@@ -285,8 +285,9 @@ export class Executive {
   }
 
   private synchronised(): void {
-    const { followers, observations, state, clientRouter } = this.node;
-    for (const follower of followers) follower.synchronised?.();
+    const { progress, observations, state, clientRouter } = this.node;
+    observations.emit({ kind: 'synchronised' });
+    progress.synchronised();
     state.synchronised();
     if (!state.open && !this.leaving) {
       state.open = true;
@@ -326,13 +327,12 @@ export class Executive {
     if (this.leaving) return this.ended;
     this.leaving = true;
     this.log.info(`leaving: ${ending.reason}`);
-    this.node.history.ended(ending.kind, ending.reason, ending.code);
+    this.node.observations.emit({ kind: 'end', how: ending.kind, why: ending.reason, code: ending.code });
     const failed = new Promise<void>((resolve) => (this.stopWaiting = resolve));
     const quiet = ending.kind === 'failure' ? undefined : this.engines.quiesce();
     if (quiet !== undefined) await Promise.race([failed, quiet]);
-    const { statistics, stalls, progress, totem } = this.node;
-    statistics.stop();
-    stalls.stop();
+    const { monitor, progress, totem } = this.node;
+    monitor.stop();
     progress.stop();
     this.silentMembers.stop();
     await this.farewell(ending.kind !== 'failure');

@@ -1,7 +1,6 @@
 export { systemClock } from './adapters/clock.js';
-export { defaultStateDir } from './adapters/command-line.js';
+export { defaultStateDir } from '@coterie/sdk/internal';
 export { FileStorage } from './adapters/file-storage.js';
-export { HISTORY_FOLDER, HistoryFiles, historyFiles } from './adapters/history-files.js';
 export { SystemHttpListener } from './adapters/http-listener.js';
 export { hostSdk, projectAround, readPlugins, type Place } from './adapters/installation.js';
 export { Logging } from './adapters/logging.js';
@@ -15,10 +14,6 @@ export { UnixListener, serve } from './adapters/unix-listener.js';
 export { MemoryDatabase } from './database/database.js';
 export { Executive } from './executive.js';
 export type { Ending, ExecutivePorts, RingObserver } from './executive-ports.js';
-export { HistoryPages } from './history/pages.js';
-export { readHistory, type NodeHistory } from './history/read.js';
-export type { HistoryRecord, RecordKind } from './history/record.js';
-export type { HistoryStore } from './history/recorder.js';
 export type { ByteStream, ByteStreamEvents, StreamListener } from './ipc/stream.js';
 export type { Logs } from './observe/logs.js';
 export { RecentLines } from './observe/recent-lines.js';
@@ -31,9 +26,6 @@ export { loadPlugins, START_TIMEOUT, within, type LoadPorts, type LoadResult } f
 export { planPlugins, type PluginPlan } from './plugins/plan.js';
 export * from './plugins/plugin-package.js';
 export * from './plugins/report.js';
-export { hashPacket } from './trace/packet-hash.js';
-export type { Origin, RingEvent, RingHappening } from './trace/ring-event.js';
-export { parseRingLine, ringDetails, traceLine } from './trace/ring-line.js';
 
 /** @deprecated Import these from `@coterie/config`. */
 export {
@@ -63,3 +55,14 @@ export {
   type SubsystemLogging,
   type SystemSettings,
 } from '@coterie/config';
+
+/** @deprecated Import these from `@coterie/observe`. */
+export {
+  hashPacket,
+  parseRingLine,
+  ringDetails,
+  traceLine,
+  type Origin,
+  type RingEvent,
+  type RingHappening,
+} from '@coterie/observe';

@@ -1,7 +1,6 @@
 /** For tests in other packages, and for the build. These exports are not public. */
 export { compileSchema, coreSchemas, textOf } from '@coterie/config';
 export { rehearse } from './adapters/rehearsal.js';
-export { isDatabaseKey } from './database/database.js';
 export { MAX_FRAME } from './ipc/stream-connection.js';
 export { StreamServer, type StreamServerPorts } from './ipc/stream-server.js';
 export { parseJson } from './plugins/json.js';

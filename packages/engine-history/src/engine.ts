@@ -46,7 +46,7 @@ export class HistoryEngine implements Engine {
     @inject(Timers) timers: Timers,
     @inject(Clock) clock: Clock,
     @inject(Logger) log: Logger,
-    @inject(History, { optional: true }) history?: KeptLines,
+    @inject(History) history: KeptLines,
     @inject(RecentLog, { optional: true }) recentLog?: KeptLines,
   ) {
     this.roll = new RollCall(cluster, outbox, timers);

@@ -3,7 +3,6 @@ import { planReload, type Configuration } from '@coterie/config';
 import {
   Executive,
   FileStorage,
-  HistoryFiles,
   RecentLines,
   ReservedRingIds,
   StoredRingId,
@@ -17,12 +16,12 @@ import {
   type ExecutivePorts,
   type StreamListener,
 } from '@coterie/core';
+import { HistoryFiles, HistoryStore, MemoryHistory } from '@coterie/engine-history/internal';
 import type { Logger, NodeId, Storage } from '@coterie/sdk';
 import type { MemberConfiguration } from './configuration.js';
 import { configure } from './configure.js';
 import { MemberEngine } from './engine.js';
 import { logsTo, type Log } from './log.js';
-import { MemoryHistory } from './memory-history.js';
 import { Monitoring } from './monitoring.js';
 import type { ListedNode } from './nodelist.js';
 import { planOf } from './plan.js';
@@ -42,7 +41,7 @@ export class MemberNode {
     private readonly executive: Executive,
     private configuration: Configuration,
     private readonly read: (nodes: readonly ListedNode[]) => Configuration,
-    private readonly cleanUp: () => Promise<void>,
+    private readonly cleanUp: () => void,
   ) {
     this.ready = executive.ready;
     this.ended = executive.ended.finally(cleanUp);
@@ -80,9 +79,9 @@ export class MemberNode {
       log(message.startsWith('ipc: client disconnected: this node was apart') ? 'info' : level, message);
     });
     const storage = options.folder === undefined ? memory() : new FileStorage(options.folder);
-    const files =
+    const history =
       options.history === undefined
-        ? undefined
+        ? new MemoryHistory()
         : new HistoryFiles(options.history, systemClock, logs('main'));
     const executive = new Executive(configuration, plugins, {
       clock: systemClock,
@@ -96,16 +95,13 @@ export class MemberNode {
       ringIds: ringIds(options, configuration.local.nodeId, storage, logs('totem')),
       listener,
       uid: process.getuid?.() ?? -1,
-      history: files ?? new MemoryHistory(),
+      hostPorts: new Map([[HistoryStore, history]]),
       recentLog,
     });
     const wrong = executive.check().filter(({ severity }) => severity === 'error');
     if (wrong.length > 0) throw refused(wrong.map(({ message }) => message).join('\n'));
     const stopWatching = watchSharedNames(options.nodes, logs('main'));
-    return new MemberNode(configuration.local.nodeId, executive, configuration, read, async () => {
-      stopWatching();
-      await files?.close();
-    });
+    return new MemberNode(configuration.local.nodeId, executive, configuration, read, stopWatching);
   }
 
   /** @throws CoterieError if a part cannot be started */
@@ -113,7 +109,7 @@ export class MemberNode {
     try {
       await this.executive.start();
     } catch (error) {
-      await this.cleanUp();
+      this.cleanUp();
       throw error;
     }
   }

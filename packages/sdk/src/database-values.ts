@@ -4,6 +4,12 @@ import { ValueType, type DatabaseValue } from './ports/database.js';
 /** Bytes that a string or binary value may have (ICMAP_MAX_VALUE_LEN). */
 const MAX_LENGTH = 16 * 1024;
 
+const KEY = /^[A-Za-z0-9._\-/:]{3,255}$/;
+
+export function isDatabaseKey(key: string): boolean {
+  return KEY.test(key);
+}
+
 interface IntegerType {
   readonly bits: number;
   readonly signed: boolean;

@@ -3,4 +3,5 @@ export { makeFolder, makeFolderSync } from './make-folder.js';
 export { createAjv, notPrecompiled, precompiled } from './schema-validators.js';
 export type { Durability, DurableAgreement, Keeper } from './ports/durability.js';
 export type { CustodialAgreement, Custodian, Custody, CustodyVerdict } from './ports/custody.js';
-export { checkValue, integerRange, sameValue, stepped } from './database-values.js';
+export { checkValue, integerRange, isDatabaseKey, sameValue, stepped } from './database-values.js';
+export { defaultStateDir } from './state-dir.js';

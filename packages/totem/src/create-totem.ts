@@ -1,10 +1,10 @@
-import { SlabPool } from '@coterie/sdk';
+import { SlabPool, type TokenTrail } from '@coterie/sdk';
 import type { GatherRequest, NodeId, PacketBatch, RingId } from '@coterie/sdk';
 import type { Deliver, TotemUpcalls } from './evs.js';
 import { ProcessGroups } from './groups/process-groups.js';
 import { Ring } from './ring/ring.js';
 import type { TotemSettings } from './settings.js';
-import type { BrokenConnection, Obstacle, TokenTrail, Totem, TotemPorts } from './totem.js';
+import type { BrokenConnection, Obstacle, Totem, TotemPorts } from './totem.js';
 import { MCAST_SIZE } from './wire/mcast.js';
 
 /** Bytes of the blocks of memory that packets are built in, and how many free blocks are kept. */

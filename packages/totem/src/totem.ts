@@ -2,12 +2,13 @@ import type {
   Clock,
   GatherRequest,
   Logger,
+  NodeId,
   PacketBatch,
   Random,
   RingId,
   RingStall,
-  NodeId,
   Timers,
+  TokenTrail,
   Transport,
 } from '@coterie/sdk';
 import type { Deliver, RingState } from './evs.js';
@@ -65,16 +66,6 @@ export interface TotemPorts {
    * on all nodes; 0 unless told.
    */
   readonly startSeq?: number | undefined;
-}
-
-/** Where a node saw the token last. */
-export interface TokenTrail {
-  /** The member that got it from this node; 0 before the first token. */
-  readonly sentTo: NodeId;
-  /** Milliseconds since it came; -1 before the first one. */
-  readonly age: number;
-  /** How often this node has sent a token again, since its start. */
-  readonly resent: number;
 }
 
 /** A connection between two nodes that is broken in this direction. */

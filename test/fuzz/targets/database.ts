@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { MemoryDatabase } from '@coterie/core';
-import { isDatabaseKey } from '@coterie/core/internal';
 import { CoterieError, ValueType, type DatabaseValue } from '@coterie/sdk';
+import { isDatabaseKey } from '@coterie/sdk/internal';
 import { Mutator, texts, type Material } from '../mutate.js';
 import type { Target } from '../target.js';
 

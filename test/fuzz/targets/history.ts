@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { HistoryPages, readHistory } from '@coterie/core';
+import { HistoryPages, readHistory } from '@coterie/engine-history/internal';
 import type { Prng } from '@coterie/testkit';
 import { Mutator, texts, type Material } from '../mutate.js';
 import type { Target } from '../target.js';

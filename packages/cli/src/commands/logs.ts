@@ -1,12 +1,10 @@
 import { setTimeout } from 'node:timers/promises';
 import { HistoryClient } from '@coterie/engine-history/client';
+import { localTime, missingText, nodeNames, type Missing } from '@coterie/engine-history/internal/cli';
 import { CoterieError, type NodeId } from '@coterie/sdk';
 import { Command, Flags } from '@oclif/core';
 import { DaemonCommand, errorJson } from '../command.js';
 import { runDirOf } from '../daemon.js';
-import { nodeNames, type Missing } from '../history/cluster.js';
-import { missingText } from '../history/gather.js';
-import { localTime } from '../history/time.js';
 import { interruption } from '../interruption.js';
 import { ClusterLog } from '../logs/cluster-log.js';
 import { severities, type LogEntry, type Severity } from '../logs/entry.js';

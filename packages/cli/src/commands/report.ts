@@ -12,12 +12,12 @@ import {
 import { release, tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { historyFilesAt, stateDir, stateFolders } from '@coterie/engine-history/internal/cli';
 import { CoterieError } from '@coterie/sdk';
 import { Args, Flags } from '@oclif/core';
 import { makeFolderSync } from '@coterie/sdk/internal';
 import { DaemonCommand } from '../command.js';
 import { configurationOf } from '../doctor/configuration-file.js';
-import { historyFilesAt, stateDir, stateFolders } from '../history/source.js';
 import { printable } from '../paint.js';
 import { pluginProject } from '../plugins/project.js';
 import { cleaned, withoutSecrets } from '../report/configuration.js';

@@ -1,10 +1,16 @@
-import type { NodeHistory } from '@coterie/core';
 import { HistoryClient } from '@coterie/engine-history/client';
+import type { NodeHistory } from '@coterie/engine-history/internal';
+import {
+  NONE,
+  alignClocks,
+  askNodes,
+  beginOfIncident,
+  changesOf,
+  explain,
+  missingText,
+  type Histories,
+} from '@coterie/engine-history/internal/cli';
 import { CoterieError } from '@coterie/sdk';
-import { NONE, alignClocks, beginOfIncident, changesOf } from '../history/changes.js';
-import { askNodes, type Histories } from '../history/cluster.js';
-import { explain } from '../history/explain.js';
-import { missingText } from '../history/gather.js';
 import type { RingChange } from '../status/snapshot.js';
 import type { Change, Changes } from '../../page/update.js';
 import { ifInstalled } from './if-installed.js';

@@ -1,6 +1,6 @@
 import type { HistoryClient, HistoryPage } from '@coterie/engine-history/client';
+import { stateAfter, type Missing } from '@coterie/engine-history/internal/cli';
 import type { NodeId } from '@coterie/sdk';
-import { stateAfter, type Missing } from '../history/cluster.js';
 import { entryOf, type LogEntry } from './entry.js';
 
 /** Milliseconds by which clocks may differ without a correction. */

@@ -1,5 +1,5 @@
+import { legacyGatherCode, legacyLinkCode } from '@coterie/engine-history/internal';
 import type { DatabaseValue, GatherReason, LinkDownReason } from '@coterie/sdk';
-import { legacyGatherCode, legacyLinkCode } from '../history/legacy.js';
 
 export interface NodeStatus {
   readonly nodeId: number;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { HistoryRecord, NodeHistory } from '@coterie/core';
+import type { HistoryRecord, NodeHistory } from '@coterie/engine-history/internal';
 import { explainAll } from '../../dist/dashboard/changes.js';
 
 const SECOND = 1000;

@@ -4,6 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { formatProblem, readConfiguration, type Configuration, type Problem } from '@coterie/config';
 import { CoterieError, type ErrorCode } from '@coterie/sdk';
 import { SOCKET_NAME } from '@coterie/sdk/client';
+import { defaultStateDir } from '@coterie/sdk/internal';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
@@ -11,7 +12,7 @@ import { loadPlugins, type LoadResult } from '../plugins/load.js';
 import type { PluginPlan } from '../plugins/plan.js';
 import { reportKeys, reportPlugins } from '../plugins/report.js';
 import { systemClock } from './clock.js';
-import { USAGE, defaultStateDir, parseCommandLine, type CommandLine } from './command-line.js';
+import { USAGE, parseCommandLine, type CommandLine } from './command-line.js';
 import { SharedFolders } from './client-files.js';
 import { DaemonConfigurationFile } from './configuration-file.js';
 import { letHeapGrow } from './heap.js';
@@ -20,7 +21,6 @@ import { processName } from './host.js';
 import { runDetached, tellParent } from './detach.js';
 import { ExitCode, exitCodeAfter, exitCodeOf } from './exit-codes.js';
 import { FileStorage } from './file-storage.js';
-import { HistoryFiles } from './history-files.js';
 import { readPlugins } from './installation.js';
 import { Logging } from './logging.js';
 import { takePriority } from './priority.js';
@@ -110,7 +110,6 @@ async function load(plan: PluginPlan): Promise<LoadResult> {
 class Daemon {
   private readonly logging: Logging;
   private readonly storage: FileStorage;
-  private readonly history: HistoryFiles;
   private readonly trace: TraceFile | undefined;
   private readonly log;
   private signals = 0;
@@ -124,7 +123,6 @@ class Daemon {
     this.log = this.logging.logs('main');
     const stateDir = line.stateDir ?? configuration.system.stateDir ?? defaultStateDir();
     this.storage = new FileStorage(stateDir);
-    this.history = new HistoryFiles(stateDir, systemClock, this.log);
     if (line.trace !== undefined)
       this.trace = new TraceFile(line.trace, configuration.local.nodeId, systemClock, this.log);
   }
@@ -150,7 +148,6 @@ class Daemon {
       uid: process.getuid?.() ?? -1,
       processName,
       observer: this.trace,
-      history: this.history,
       recentLog: this.logging.recent,
     });
     for (const [key, entry] of reportKeys(reportPlugins(this.plan, [], importTimes)))
@@ -241,7 +238,6 @@ class Daemon {
     const code = exitCodeAfter(ending);
     this.log.info(`ended: ${ending.reason}`, { exit: code });
     await this.trace?.close(`${ending.kind}: ${ending.reason}`);
-    await this.history.close();
     return code;
   }
 }

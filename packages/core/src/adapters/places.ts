@@ -1,8 +1,8 @@
 import { join, resolve } from 'node:path';
 import type { Configuration, Problem } from '@coterie/config';
 import { SOCKET_NAME, defaultRunDir } from '@coterie/sdk/client';
-import { defaultStateDir, type CommandLine } from './command-line.js';
-import { HISTORY_FOLDER } from './history-files.js';
+import { defaultStateDir } from '@coterie/sdk/internal';
+import { type CommandLine } from './command-line.js';
 import { LONGEST_PATH } from './unix-listener.js';
 import { obstacleToFile, obstacleToFolder, type Obstacle } from './writable.js';
 
@@ -38,7 +38,7 @@ function stateProblems({ system, file, lineOf }: Configuration, places: Places |
   if (obstacle !== undefined)
     return problems(where, `cannot use the state folder ${folder}`, obstacle, named !== undefined);
   // The daemon runs without a history.
-  const history = join(folder, HISTORY_FOLDER);
+  const history = join(folder, 'history');
   return problems(where, `cannot keep the history in ${history}`, obstacleToFolder(history), false);
 }
 

@@ -1,10 +1,8 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { TORN, hashPacket, ringDetails, traceLine, type RingHappening } from '@coterie/observe';
 import { CoterieError, type Clock, type Logger, type NodeId, type View } from '@coterie/sdk';
 import type { Configuration as RingConfiguration } from '@coterie/totem';
 import type { RingObserver } from '../executive-ports.js';
-import { hashPacket } from '../trace/packet-hash.js';
-import type { RingHappening } from '../trace/ring-event.js';
-import { TORN, ringDetails, traceLine } from '../trace/ring-line.js';
 import { LineFile, isOfDisk } from './line-file.js';
 
 /** The largest number of characters that are collected before they are written. */

@@ -3,7 +3,7 @@ import { DurableStores, PeerCredentials, Votes, type FrontEnd, type Transport } 
 import { engineIdentity } from '@coterie/sdk/host';
 import type { EngineOutbox } from '../engines/engine-outbox.js';
 import type { RunningEngine } from '../engines/running-engine.js';
-import { StateKeys } from '../observe/state-keys.js';
+import { StateKeys } from '../engines/state-keys.js';
 import { EngineHost } from './engine-host.js';
 import type { Offer } from './offer.js';
 import type { OpenPlugins } from './open-plugins.js';

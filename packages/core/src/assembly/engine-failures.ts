@@ -1,5 +1,5 @@
+import type { CounterRegistry } from '@coterie/observe';
 import { CoterieError, type Clock, type Timers } from '@coterie/sdk';
-import type { CounterRegistry } from '../observe/counters.js';
 import { START_TIMEOUT, within } from '../plugins/load.js';
 import { closeFollowers, loadFollowers, type RunningEngine } from '../engines/running-engine.js';
 import { STOP_TIMEOUT } from './started-parts.js';

@@ -9,6 +9,7 @@ import {
   type Injectable,
 } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
+import { describeParticipation } from '../engines/services.js';
 import type { EngineOffer } from './offer.js';
 import type { PluginContainer } from '../plugins/container.js';
 import { EngineCluster } from '../engines/engine-cluster.js';
@@ -17,7 +18,6 @@ import { Guard } from '../engines/guard.js';
 import { runningEngine, type RunningEngine } from '../engines/running-engine.js';
 import { Participation } from '../engines/participation.js';
 import type { RingFollower } from '../engines/ring-follower.js';
-import { describeParticipation } from '../observe/services.js';
 import type { WireRange } from '../engines/wire-range.js';
 import { ringPorts } from './ring-ports.js';
 

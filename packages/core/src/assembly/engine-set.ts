@@ -1,7 +1,7 @@
 import type { ConfigurationFault, Database, Logger, Timers, ViewChange } from '@coterie/sdk';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
-import { describeParticipation, describeWire } from '../observe/services.js';
+import { describeParticipation, describeWire } from '../engines/services.js';
 import { within } from '../plugins/load.js';
 import type { LocalClientRouter } from '../routing/client-router.js';
 

@@ -1,31 +1,21 @@
 import type { Configuration } from '@coterie/config';
-import type { Cluster, FrontEnd, GatherRequest, Logger, NodeId, RingId, Transport } from '@coterie/sdk';
+import { ConnectionKeys, CounterRegistry, Monitor, NodeObservations, watchDisk } from '@coterie/observe';
+import type { Cluster, FrontEnd, GatherRequest, Logger, NodeEvent, RingId, Transport } from '@coterie/sdk';
 import {
   createTotem,
   describeReason,
   type Configuration as RingConfiguration,
   type Totem,
 } from '@coterie/totem';
+import { describeServices } from '../engines/services.js';
 import { gatherOnDemand } from './force-gather.js';
 import { followTiming } from './live-timing.js';
 import { MemoryDatabase } from '../database/database.js';
 import { ClusterState } from '../engines/cluster-state.js';
 import { HandlerWatch } from '../engines/handler-watch.js';
 import type { RunningEngine } from '../engines/running-engine.js';
-import type { ExecutivePorts, MembershipFollower } from '../executive-ports.js';
-import { HistoryRecorder } from '../history/recorder.js';
+import type { ExecutivePorts, RingObserver } from '../executive-ports.js';
 import { StreamServer } from '../ipc/stream-server.js';
-import { BrokenConnections } from '../observe/broken-connections.js';
-import { ConnectionKeys } from '../observe/connections.js';
-import { CounterRegistry } from '../observe/counters.js';
-import { FlightRecorder } from '../observe/flight-recorder.js';
-import { LoopbackWarning } from '../observe/loopback-warning.js';
-import { MemberKeys } from '../observe/members.js';
-import { NodeObservations } from '../observe/observations.js';
-import { RingKeys } from '../observe/ring-keys.js';
-import { describeServices } from '../observe/services.js';
-import { StallDetector } from '../observe/stall-detector.js';
-import { Statistics } from '../observe/statistics.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import { LocalClientRouter } from '../routing/client-router.js';
 import { EngineRouter } from '../routing/engine-router.js';
@@ -72,13 +62,9 @@ export interface NodeParts {
   readonly plugins: Composition;
   readonly frontEnds: readonly FrontEnd[];
   readonly synchronisation: Synchronisation;
-  readonly recorder: FlightRecorder;
   readonly observations: NodeObservations;
-  readonly history: HistoryRecorder;
-  readonly followers: readonly MembershipFollower[];
-  readonly stalls: StallDetector;
+  readonly monitor: Monitor;
   readonly progress: ProgressWatch;
-  readonly statistics: Statistics;
   /** Asks for a new ring, and says why. */
   gather(code: GatherRequest, why?: string): void;
 }
@@ -104,15 +90,16 @@ export function buildNode(
   const opened = openPlugins(plugins, offer);
   const { transport } = opened;
 
-  const recorder = new FlightRecorder(clock);
   const observations = new NodeObservations(() => ({
-    ...{ totem, transport, router: engineRouter, counters },
-    ...{ state, clientRouter, stalls },
+    totem,
+    transport,
+    router: engineRouter,
+    counters,
+    state,
+    clientRouter,
   }));
-  const history: HistoryRecorder = new HistoryRecorder(clock, ports.history, () => totem);
-  const followers: MembershipFollower[] = [recorder, history];
-  if (ports.observer !== undefined) followers.push(ports.observer);
-  const watchers = { followers, observations, history, state, stable: () => stable };
+  const emit = (event: NodeEvent): void => observations.emit(event);
+  const watchers = { observations, state, stable: () => stable };
   const totem: Totem = createRing(configuration, transport, watchers, ports, events);
   const stable = new StableMessages(totem);
   const watch = new HandlerWatch(clock, () => events.configuration().totem.token * HANDLER_SHARE);
@@ -144,58 +131,34 @@ export function buildNode(
   });
   const { engines } = composition;
   describeServices(database, engines);
-  const ringKeys = new RingKeys(database, clock);
-  recorder.onTransition((transition) => ringKeys.follow(transition));
   const synchronisation = new Synchronisation(totem, state.nodeId, engines, logs('sync'), events, stable);
 
   followTiming(database, events.configuration, log, events.retuned);
   const gather = (code: GatherRequest, why = describeReason(code)): void => {
-    history.asked(code, why);
+    emit({ kind: 'asked', why, code });
     totem.gather(code);
   };
   gatherOnDemand(database, log, () => gather('forced'));
-  state.onSet(() => history.quorum(state.verdict, state.reason));
-  const stalls = new StallDetector(
-    clock,
-    timers,
-    database,
-    log,
-    () => events.configuration().totem.token,
-    (milliseconds) => history.stalled(milliseconds),
-  );
+  state.onSet(() => emit({ kind: 'quorum', quorate: state.verdict, why: state.reason }));
   const settings = () => events.configuration().totem;
   const progress = new ProgressWatch({
     totem,
     synchronisation,
     state,
-    history,
+    emit,
     database,
     timers,
     log,
     settings,
   });
-  followers.push(progress);
-  const brokenConnections = new BrokenConnections(database, totem, state);
-  const nodeOf = (id: NodeId) => events.configuration().nodes.find(({ nodeId }) => nodeId === id);
-  followers.push(
-    new MemberKeys(database, nodeOf, transport),
-    new LoopbackWarning(() => events.configuration().nodes, transport, log),
-    brokenConnections,
-  );
-  const statistics = new Statistics(timers, {
-    database,
-    totem,
-    transport,
+  const monitor = new Monitor(observations, {
+    ...{ clock, timers, log, database, totem, transport, state, counters, connections },
     router: engineRouter,
-    counters,
-    connections,
     clients: () => clientRouter.size,
-    stalls,
-    linksSeen: (links) => {
-      history.linksSeen(links);
-      brokenConnections.look(links);
-    },
+    configuration: events.configuration,
   });
+  const { observer } = ports;
+  if (observer !== undefined) observations.follow((event) => tell(observer, event));
   return {
     database,
     state,
@@ -206,15 +169,17 @@ export function buildNode(
     plugins: composition,
     frontEnds: [...builtInFrontEnds(ports, clientRouter, composition, state), ...composition.frontEnds],
     synchronisation,
-    recorder,
     observations,
-    history,
-    followers,
-    stalls,
+    monitor,
     progress,
-    statistics,
     gather,
   };
+}
+
+function tell(observer: RingObserver, event: NodeEvent): void {
+  if (event.kind === 'state') observer.state(event.state, event.why);
+  else if (event.kind === 'transitional' || event.kind === 'regular') observer.configuration(event);
+  else if (event.kind === 'synchronised') observer.synchronised();
 }
 
 function listenerFailed(log: Logger, what: string): (error: unknown) => void {
@@ -229,24 +194,26 @@ function clusterState({ keys, local, nodes }: Configuration, log: Logger): Clust
   return state;
 }
 
-interface RingWatchers extends Pick<NodeParts, 'followers' | 'observations' | 'history' | 'state'> {
+interface RingWatchers extends Pick<NodeParts, 'observations' | 'state'> {
   stable(): StableMessages;
 }
 
 function createRing(
   { totem }: Configuration,
   transport: Transport,
-  { followers, observations, history, stable, state: cluster }: RingWatchers,
+  { observations, stable, state: cluster }: RingWatchers,
   { clock, timers, random, ringIds, logs, observer, startSeq }: ExecutivePorts,
   { configuration, ringChanged, tokenForwarded, missed, fail }: NodeEvents,
 ): Totem {
-  const watched = history.watchDisk(ringIds, () => configuration().totem.token);
+  const token = () => configuration().totem.token;
+  const watched = watchDisk(ringIds, clock, token, (time) => observations.emit({ kind: 'disk', time }));
   return createTotem(
     totem,
     { transport, ringIds: watched, clock, timers, random, log: logs('totem'), observer, startSeq },
     {
       configuration: (change) => {
         stable().configuration(change);
+        observations.emit(change);
         ringChanged(change);
       },
       stable: (seq) => stable().reached(seq),
@@ -255,11 +222,8 @@ function createRing(
         tokenForwarded();
       },
       missed,
-      joinHeard: (from, goodbye) => history.joinHeard(from, goodbye),
-      stateChanged: (state, reason, code) => {
-        for (const follower of followers) follower.state?.(state, reason, code);
-        observations.stateChanged(state, reason, code);
-      },
+      joinHeard: (from, goodbye) => observations.emit({ kind: 'join', from, goodbye }),
+      stateChanged: (state, why, code) => observations.emit({ kind: 'state', state, why, code }),
       quorum: () => cluster.outlook,
       fatal: fail,
     },

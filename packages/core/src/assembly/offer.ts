@@ -1,13 +1,12 @@
 import type { Configuration } from '@coterie/config';
+import type { CounterRegistry, NodeObservations } from '@coterie/observe';
 import type { Cluster, Database, DurableStores, Nodelist, Votes } from '@coterie/sdk';
 import type { Totem } from '@coterie/totem';
 import type { ClusterState } from '../engines/cluster-state.js';
 import type { EngineOutbox } from '../engines/engine-outbox.js';
 import type { RunningEngine } from '../engines/running-engine.js';
+import type { StateKeys } from '../engines/state-keys.js';
 import type { ExecutivePorts } from '../executive-ports.js';
-import type { CounterRegistry } from '../observe/counters.js';
-import type { NodeObservations } from '../observe/observations.js';
-import type { StateKeys } from '../observe/state-keys.js';
 import type { LocalClientRouter } from '../routing/client-router.js';
 import type { EngineRouter } from '../routing/engine-router.js';
 import type { StableMessages } from '../sync/stable-messages.js';

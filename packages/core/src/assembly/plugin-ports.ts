@@ -6,7 +6,6 @@ import {
   ConfigurationFile,
   Counters,
   Database,
-  History,
   HttpListener,
   KeyChange,
   Links,
@@ -41,8 +40,8 @@ export function daemonPorts(offer: PluginOffer, nodelist: LiveNodelist): Ports {
     ...ifGiven(ClientFiles, offer.clientFiles),
     ...ifGiven(HttpListener, offer.httpListener),
     ...ifGiven(ConfigurationFile, offer.configurationFile),
-    ...ifGiven(History, readerOf(offer.history)),
     ...ifGiven(RecentLog, readerOf(offer.recentLog)),
+    ...(offer.hostPorts ?? []),
   ]);
 }
 

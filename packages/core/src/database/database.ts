@@ -6,15 +6,9 @@ import {
   type DatabaseChange,
   type DatabaseValue,
 } from '@coterie/sdk';
-import { checkValue, sameValue, stepped } from '@coterie/sdk/internal';
+import { checkValue, isDatabaseKey, sameValue, stepped } from '@coterie/sdk/internal';
 import { readOnlyKeys, readOnlyPrefixes } from './read-only.js';
 import { SortedKeys } from './sorted-keys.js';
-
-const KEY = /^[A-Za-z0-9._\-/:]{3,255}$/;
-
-export function isDatabaseKey(key: string): boolean {
-  return KEY.test(key);
-}
 
 /** Gets every changed key. */
 interface Tracker {

@@ -1,11 +1,11 @@
 import type { NodeId, Nodelist, Timer, Timers, Votes } from '@coterie/sdk';
 import type { Custodian, Custody, CustodyVerdict } from '@coterie/sdk/internal';
 import type { ExecutivePorts } from '../executive-ports.js';
-import type { StateKeys } from '../observe/state-keys.js';
 import type { ClusterState } from './cluster-state.js';
 import type { Guard } from './guard.js';
 import type { Participation } from './participation.js';
 import type { RingFollower } from './ring-follower.js';
+import type { StateKeys } from './state-keys.js';
 
 /** The defaults of `quorum.founding_timeout` and `quorum.handover_timeout`, in milliseconds. */
 const FOUNDING_TIMEOUT = 10_000;

@@ -1,3 +1,4 @@
+import type { ConnectionKeys } from '@coterie/observe';
 import {
   Complaints,
   CsError,
@@ -14,12 +15,11 @@ import {
   type Timers,
 } from '@coterie/sdk';
 import { type RequestHandler } from '@coterie/sdk/host';
-import type { ConnectionKeys } from '../observe/connections.js';
 import type { HandlerWatch } from '../engines/handler-watch.js';
 import type { ClusterState } from '../engines/cluster-state.js';
+import { whyNotReady } from '../engines/state-keys.js';
 import { Reserve } from './backlog.js';
 import { EngineClients, LocalClient } from './clients.js';
-import { whyNotReady } from '../observe/state-keys.js';
 import { method, type Handler, type RunningEngine } from '../engines/running-engine.js';
 
 /** Header of a request: i32 id at 0, i32 size at 8. */

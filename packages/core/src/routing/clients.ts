@@ -1,3 +1,4 @@
+import { ConnectionCounts, type CountedConnection } from '@coterie/observe';
 import {
   CsError,
   EVENT_QUEUE_LIMIT,
@@ -9,7 +10,6 @@ import {
 } from '@coterie/sdk';
 import { Backlog, RESERVE, type Borrower, type Reserve } from './backlog.js';
 import { Pace } from './pace.js';
-import { ConnectionCounts, type CountedConnection } from '../observe/connections.js';
 
 /** Header of a response or event: i32 id at 0, i32 size at 8, i32 error at 16. */
 const HEADER = 24;

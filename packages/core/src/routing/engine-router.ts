@@ -1,7 +1,6 @@
+import type { CounterRegistry, EngineTraffic, Traffic } from '@coterie/observe';
 import type { Codec, Counter, EngineIdentity, Logger, NodeId } from '@coterie/sdk';
 import type { Deliver, Totem } from '@coterie/totem';
-import type { CounterRegistry } from '../observe/counters.js';
-import type { EngineTraffic, Traffic } from '../observe/statistics.js';
 import type { HandlerWatch } from '../engines/handler-watch.js';
 import type { MessageSender } from '../engines/engine-cluster.js';
 import { copyOf, type KeptMessage } from '../engines/backlog.js';

@@ -1,8 +1,15 @@
-import { value, type Database, type Logger, type RingStall, type Timer, type Timers } from '@coterie/sdk';
+import { MirroredKeys } from '@coterie/observe';
+import {
+  value,
+  type Database,
+  type Logger,
+  type NodeEvent,
+  type RingStall,
+  type Timer,
+  type Timers,
+} from '@coterie/sdk';
 import type { Obstacle, Totem, TotemSettings } from '@coterie/totem';
 import type { ClusterState } from '../engines/cluster-state.js';
-import type { HistoryRecorder } from '../history/recorder.js';
-import { MirroredKeys } from '../observe/mirrored-keys.js';
 import { describeStall, type Wait } from './stall-text.js';
 import type { Synchronisation } from './synchronise.js';
 
@@ -13,10 +20,10 @@ export interface ProgressPorts {
   readonly totem: Pick<Totem, 'progress' | 'obstacle' | 'withdraw' | 'delivered' | 'ring' | 'state'>;
   readonly synchronisation: Pick<Synchronisation, 'awaited'>;
   readonly state: Pick<ClusterState, 'nodeId' | 'synchronising' | 'stall'>;
-  readonly history: Pick<HistoryRecorder, 'asked'>;
   readonly database: Database;
   readonly timers: Timers;
   readonly log: Logger;
+  emit(event: NodeEvent): void;
   settings(): Pick<TotemSettings, 'token' | 'consensus' | 'hold'>;
 }
 
@@ -121,12 +128,17 @@ export class ProgressWatch {
   }
 
   private withdraw(wait: Wait): void {
-    const { totem, history, log } = this.ports;
+    const { totem, emit, log } = this.ports;
     const reason = describeStall(wait);
     this.atFault = 0;
     const absence = totem.withdraw();
     if (absence === 0) return;
-    history.asked('withdrawal', `this node holds the ring up (${wait.cause}): ${reason}`, wait.cause);
+    emit({
+      kind: 'asked',
+      code: 'withdrawal',
+      stall: wait.cause,
+      why: `this node stalls the ring: ${reason}`,
+    });
     const seconds = Math.round(absence / 1000);
     log.error(`this node leaves the ring for ${seconds} s, so that the others can go on: ${reason}`);
     this.absence.show(new Map([['runtime.ring.withdrawn', value.string(reason)]]));

@@ -3,7 +3,6 @@ import type { Configuration, Totem } from '@coterie/totem';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
 import type { Participation } from '../engines/participation.js';
-import type { TokenKeys } from '../observe/token-keys.js';
 import {
   decodeSync,
   encodeBarrier,
@@ -15,6 +14,7 @@ import {
 } from './messages.js';
 import { ServiceList, type Participant } from './service-list.js';
 import type { StableMessages } from './stable-messages.js';
+import type { TokenKeys } from './token-keys.js';
 import { agreeOnWire, type WireOffer } from './wire.js';
 
 const SYNC_GROUP = 'sync';

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { RecordedLog } from '@coterie/test-support';
 import { DaemonConfigurationFile } from '../../dist/adapters/configuration-file.js';
 import type { CommandLine } from '../../dist/adapters/command-line.js';
 import type { Logging } from '../../dist/adapters/logging.js';
@@ -12,7 +13,6 @@ import {
   type PluginPlan,
   type Reload,
 } from '../../dist/index.js';
-import { RecordedLog } from '../recorded-logs.js';
 
 describe('the configuration file of a daemon', () => {
   const folder = mkdtempSync(join(tmpdir(), 'coterie-reload-'));

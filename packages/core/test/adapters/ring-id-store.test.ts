@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CoterieError, type Storage } from '@coterie/sdk';
+import { RecordedLog } from '@coterie/test-support';
 import { FileStorage } from '../../dist/adapters/file-storage.js';
 import { StoredRingId } from '../../dist/adapters/ring-id-store.js';
-import { RecordedLog } from '../recorded-logs.js';
 
 const code = (wanted: string) => (error: unknown) => error instanceof CoterieError && error.code === wanted;
 

@@ -2,10 +2,9 @@ import assert from 'node:assert/strict';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseRingLine } from '@coterie/core';
+import { parseRingLine } from '@coterie/observe';
 import { TraceFile } from '../../dist/adapters/trace-file.js';
-import { until } from '@coterie/test-support';
-import { RecordedLog } from '../recorded-logs.js';
+import { RecordedLog, until } from '@coterie/test-support';
 
 const ring = { representative: 1, sequence: 4 };
 const packet = new DataView(new ArrayBuffer(100));

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { definePlugin, value, type TransportClass, type TransportContext } from '@coterie/sdk';
+import { ManualTime } from '@coterie/test-support';
 import { settleNetmtu } from '../../dist/assembly/netmtu.js';
 import type { LoadedPlugin } from '../../dist/plugins/plugin-package.js';
-import { ManualTime } from '../manual-time.js';
 import { loaded, threeNodes, totemWith } from '../../../config/dist-test/files.js';
 
 /** A plugin whose transport has this way to find out what it carries. */

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Cluster, Outbox } from '@coterie/sdk';
+import { ManualTime, RecordedLog } from '@coterie/test-support';
 import { EngineTime } from '../../dist/engines/engine-time.js';
 import { Guard } from '../../dist/engines/guard.js';
-import { ManualTime } from '../manual-time.js';
-import { RecordedLog } from '../recorded-logs.js';
 
 describe('the agreed time of an engine', () => {
   it('comes also where the clock cannot show the rest of the waiting', () => {

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Timer, Timers } from '@coterie/sdk';
+import { ManualTime, RecordedLog } from '@coterie/test-support';
 import { Guard } from '../../dist/engines/guard.js';
 import { EngineTimers } from '../../dist/engines/engine-timers.js';
-import { ManualTime } from '../manual-time.js';
-import { RecordedLog } from '../recorded-logs.js';
 
 describe('timers of an engine', () => {
   it('run out, again and again, and what they throw is counted', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { RecordedLog } from '@coterie/test-support';
 import { HandlerWatch } from '../../dist/engines/handler-watch.js';
-import { RecordedLog } from '../recorded-logs.js';
 
 describe('the watch over handlers', () => {
   it('counts those that take too long, and names one a minute', async () => {

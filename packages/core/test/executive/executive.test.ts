@@ -12,6 +12,7 @@ import {
   type Plugin,
 } from '@coterie/sdk';
 import type { Manifest } from '@coterie/sdk/manifest';
+import { ManualTime, RecordedLog } from '@coterie/test-support';
 import {
   Executive,
   StoredRingId,
@@ -21,8 +22,6 @@ import {
   type LoadedPlugin,
 } from '../../dist/index.js';
 import { hello, request } from '../ipc/raw-client.js';
-import { ManualTime } from '../manual-time.js';
-import { RecordedLog } from '../recorded-logs.js';
 import { MemoryListener, type MemoryProgram } from './memory-listener.js';
 import { SimulatedNetwork } from './simulated-network.js';
 import { tallyPlugin, type TallyEngine } from './tally-engine.js';

@@ -10,8 +10,8 @@ import {
   type Transport,
   type TransportEvents,
 } from '@coterie/sdk';
+import type { ManualTime } from '@coterie/test-support';
 import { EventQueue, SimulatedNetwork as Network, Prng } from '@coterie/testkit/simulation';
-import type { ManualTime } from '../manual-time.js';
 
 /** Carries packets between executives of one process, one millisecond each. */
 export class SimulatedNetwork {

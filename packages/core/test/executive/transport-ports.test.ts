@@ -14,10 +14,9 @@ import {
   type Transport,
 } from '@coterie/sdk';
 import type { Manifest } from '@coterie/sdk/manifest';
+import { ManualTime, RecordedLog } from '@coterie/test-support';
 import { Executive, StoredRingId, planReload } from '../../dist/index.js';
 import { keyFile, loaded, nodelist } from '../../../config/dist-test/files.js';
-import { ManualTime } from '../manual-time.js';
-import { RecordedLog } from '../recorded-logs.js';
 
 const change = { pending: false, use: () => undefined, finish: () => undefined };
 const status: LinkStatus = { link: 0, address: '10.0.0.2', up: true, reason: undefined };

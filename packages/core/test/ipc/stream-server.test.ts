@@ -12,11 +12,9 @@ import {
   type Peer,
   type PeerCredentials,
 } from '@coterie/sdk';
-import { until } from '@coterie/test-support';
+import { ManualTime, RecordedLog, until } from '@coterie/test-support';
 import { UnixListener } from '../../dist/adapters/unix-listener.js';
 import { StreamServer } from '../../dist/ipc/stream-server.js';
-import { ManualTime } from '../manual-time.js';
-import { RecordedLog } from '../recorded-logs.js';
 import { RawClient, hello, request } from './raw-client.js';
 
 const SERVICE = 7;

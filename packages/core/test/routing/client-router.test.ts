@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
+import { ConnectionKeys } from '@coterie/observe';
 import { BEHIND, CsError, value, type DatabaseValue, type Peer } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
+import { ManualTime, RecordedLog } from '@coterie/test-support';
 import { MemoryDatabase } from '../../dist/database/database.js';
-import { ConnectionKeys } from '../../dist/observe/connections.js';
 import { LocalClientRouter } from '../../dist/routing/client-router.js';
 import { ClusterState } from '../../dist/engines/cluster-state.js';
 import { Guard } from '../../dist/engines/guard.js';
 import { runningEngine } from '../../dist/engines/running-engine.js';
 import { HandlerWatch } from '../../dist/engines/handler-watch.js';
 import { Participation } from '../../dist/engines/participation.js';
-import { ManualTime } from '../manual-time.js';
-import { RecordedLog } from '../recorded-logs.js';
 import { CounterEngine, Number32 } from './counter-engine.js';
 import { FakeConnection } from './fake-connection.js';
 

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { CounterRegistry } from '@coterie/observe';
+import { ManualTime, RecordedLog } from '@coterie/test-support';
 import fc from 'fast-check';
 import { rest, struct, type Cluster, type Engine } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
@@ -11,9 +13,6 @@ import { Guard } from '../../dist/engines/guard.js';
 import { runningEngine } from '../../dist/engines/running-engine.js';
 import { HandlerWatch } from '../../dist/engines/handler-watch.js';
 import { Participation } from '../../dist/engines/participation.js';
-import { CounterRegistry } from '../../dist/observe/counters.js';
-import { ManualTime } from '../manual-time.js';
-import { RecordedLog } from '../recorded-logs.js';
 import { ClassicEngine, CounterEngine, Number32 } from './counter-engine.js';
 
 class Setup {

@@ -1,4 +1,5 @@
 import type { NodeId, RingId, SyncView, Synchroniser } from '@coterie/sdk';
+import { RecordedLog } from '@coterie/test-support';
 import type { Deliver, Totem } from '@coterie/totem';
 import { Guard } from '../../dist/engines/guard.js';
 import type { RunningEngine } from '../../dist/engines/running-engine.js';
@@ -7,7 +8,6 @@ import type { WireRange } from '../../dist/engines/wire-range.js';
 import { decodeSync, encodeWire } from '../../dist/sync/messages.js';
 import { StableMessages } from '../../dist/sync/stable-messages.js';
 import { Synchronisation, type SynchronisationEvents } from '../../dist/sync/synchronise.js';
-import { RecordedLog } from '../recorded-logs.js';
 
 /** An engine whose synchronisation only writes down what happens to it. */
 export class RecordingEngine implements Synchroniser {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join as path } from 'node:path';
-import { readHistory } from '@coterie/core';
+import { readHistory } from '@coterie/engine-history/internal';
 import { CoterieError } from '@coterie/sdk';
 import { CpgClient } from '@coterie/engine-cpg/client';
 import { HistoryClient } from '@coterie/engine-history/client';

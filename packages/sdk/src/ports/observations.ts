@@ -1,5 +1,6 @@
 import type { GatherReason } from '../reasons.js';
 import type { NodeId, View } from '../ring.js';
+import type { NodeEvent, StallCause, TokenTrail } from './node-events.js';
 import { token } from './token.js';
 
 /** An engine of this node, as programs meet it. */
@@ -33,7 +34,7 @@ export interface RingStall {
    * but messages do not reach the nodes, or do not leave them. `flow-control`: they may not send. `synchronisation`: an engine
    * does not finish on them.
    */
-  readonly cause: 'token' | 'membership' | 'receive' | 'send' | 'flow-control' | 'synchronisation';
+  readonly cause: StallCause;
   /** The nodes that the ring waits for; none if that is not known yet. */
   readonly nodes: readonly NodeId[];
   readonly milliseconds: number;
@@ -63,5 +64,8 @@ export interface Observations {
   counts(): ReadonlyMap<string, number>;
   /** Returns the function that removes the watcher. */
   watch(watcher: RingWatcher): () => void;
+  /** Calls `listener` for each event, under the rules of {@link RingWatcher}. Returns the function that removes it. */
+  follow(listener: (event: NodeEvent) => void): () => void;
+  tokenTrail(): TokenTrail;
 }
 export const Observations = token<Observations>('Observations');

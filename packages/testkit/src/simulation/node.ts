@@ -1,13 +1,16 @@
+import { Executive, RecentLines, StoredRingId, type Configuration, type Ending } from '@coterie/core';
+import { HistoryPages, HistoryStore, recording } from '@coterie/engine-history/internal';
+import { hashPacket } from '@coterie/observe';
 import {
-  Executive,
-  HistoryPages,
-  RecentLines,
-  StoredRingId,
-  hashPacket,
-  type Configuration,
-  type Ending,
-} from '@coterie/core';
-import type { Injectable, KeyChange, Logger, NodeId, Plugin, View } from '@coterie/sdk';
+  History,
+  definePlugin,
+  type Injectable,
+  type KeyChange,
+  type Logger,
+  type NodeId,
+  type Plugin,
+  type View,
+} from '@coterie/sdk';
 import type { RingIdStore, RingState, RingTimer } from '@coterie/totem';
 import type { Coverage } from '../trace/coverage.js';
 import type { Happening } from '../trace/event.js';
@@ -88,12 +91,19 @@ export class SimulatedNode {
     const inForce = configuration();
     this.file = new SimulatedConfigurationFile(inForce, configuration);
     const log = this.logger();
-    const pages = new HistoryPages({
-      numbers: () => Promise.resolve([1]),
-      content: () => Promise.resolve(Buffer.from(`${disk.history.join('\n')}\n`)),
-    });
     const { provides } = storesPlugin((name) => disk.store(name), process);
-    const own = loaded({ name: 'simulation', plugin: { ...simulatedPlugin(socket, transports), provides } });
+    // Every node records its history, also one without the engine that shows it to others.
+    const records = plugins.some(({ plugin }) => plugin.provides.some(({ token }) => token === History));
+    const recorder = records ? definePlugin({}) : recording;
+    const simulated = simulatedPlugin(socket, transports);
+    const own = loaded({
+      name: 'simulation',
+      plugin: {
+        ...simulated,
+        frontEnds: [...simulated.frontEnds, ...recorder.frontEnds],
+        provides: [...provides, ...recorder.provides],
+      },
+    });
     this.executive = new Executive(inForce, [own, ...plugins.map(loaded)], {
       clock: process,
       timers: process,
@@ -106,11 +116,7 @@ export class SimulatedNode {
       configurationFile: this.file,
       httpListener: this.http,
       ringIds: this.ringIds(log),
-      history: {
-        begin: (line) => disk.note(line),
-        add: (line) => disk.note(line),
-        read: (wanted, bytes) => pages.read(wanted, bytes),
-      },
+      hostPorts: new Map([[HistoryStore, historyOn(disk)]]),
       recentLog: this.recent,
       logs: () => log,
       startSeq,
@@ -264,4 +270,16 @@ export class SimulatedNode {
     this.parts.record({ kind: 'fail', how });
     for (const client of [...this.clients]) client.lost();
   }
+}
+
+function historyOn(disk: SimulatedDisk): HistoryStore {
+  const pages = new HistoryPages({
+    numbers: () => Promise.resolve([1]),
+    content: () => Promise.resolve(Buffer.from(`${disk.history.join('\n')}\n`)),
+  });
+  return {
+    begin: (line) => disk.note(line),
+    add: (line) => disk.note(line),
+    read: (wanted, bytes) => pages.read(wanted, bytes),
+  };
 }

@@ -1,7 +1,7 @@
-import type { Origin, RingHappening } from '@coterie/core';
+import type { Origin, RingHappening } from '@coterie/observe';
 import type { NodeId, RingId } from '@coterie/sdk';
 
-export type { Origin, RingHappening } from '@coterie/core';
+export type { Origin, RingHappening } from '@coterie/observe';
 
 /** A process of a group, as cpg names it. */
 export interface Address {

@@ -1,4 +1,4 @@
-import { ringDetails, traceLine } from '@coterie/core';
+import { ringDetails, traceLine } from '@coterie/observe';
 import { formatRing } from '@coterie/sdk';
 import type { Address, Change, Happening, TraceEvent } from './event.js';
 

@@ -1,5 +1,5 @@
 import { closeSync, openSync, readSync } from 'node:fs';
-import { parseRingLine, type RingEvent } from '@coterie/core';
+import { parseRingLine, type RingEvent } from '@coterie/observe';
 import { CoterieError } from '@coterie/sdk';
 import type { TraceEvent } from './event.js';
 

@@ -1,0 +1,69 @@
+import { value, type Database } from '@coterie/sdk';
+import type { ClusterState } from './cluster-state.js';
+import type { RunningEngine } from './running-engine.js';
+
+const FORCE = 'runtime.force_state';
+const NO = value.string('no');
+
+/** Shows whether replicated state is ready (`runtime.state.*`), and takes the order to force it on. */
+export class StateKeys {
+  private engines: readonly RunningEngine[] = [];
+  private readonly forced = new Set<() => void>();
+  private discards = 0;
+
+  constructor(
+    private readonly database: Database,
+    private readonly state: ClusterState,
+  ) {}
+
+  watch(engines: readonly RunningEngine[]): void {
+    const { database } = this;
+    this.engines = engines;
+    this.state.onSet(() => this.update());
+    database.set(FORCE, NO);
+    database.track(FORCE, false, ({ value: set }) => {
+      if (set?.value === NO.value) return;
+      database.set(FORCE, NO);
+      for (const listener of [...this.forced]) listener();
+    });
+    this.update();
+  }
+
+  /** Returns the function that removes the listener. */
+  onForce(listener: () => void): () => void {
+    this.forced.add(listener);
+    return () => this.forced.delete(listener);
+  }
+
+  discarded(engine: string, why: string): void {
+    // The number makes each event a change of the key.
+    this.show('runtime.state.discarded', `${++this.discards}: ${engine}: ${why}`);
+  }
+
+  update(): void {
+    const { database, state, engines } = this;
+    const reasons = engines.flatMap(whyNotReady);
+    if (state.synchronising || !state.open) reasons.splice(0, Infinity, 'the members do not agree yet');
+    else if (!state.foundQuorate) reasons.splice(0, Infinity, 'this part of the cluster has no quorum');
+    const ready = Number(reasons.length === 0);
+    this.show('runtime.state.waiting', reasons.join('; '));
+    if (database.get('runtime.state.ready')?.value !== ready)
+      database.set('runtime.state.ready', value.u8(ready));
+    for (const { identity, participation } of engines)
+      this.show(`runtime.services.${identity.name}.voters`, participation.verdict?.voters.join(' ') ?? '');
+  }
+
+  private show(key: string, text: string): void {
+    if ((this.database.get(key)?.value ?? '') === text) return;
+    if (text === '') this.database.delete(key);
+    else this.database.set(key, value.string(text));
+  }
+}
+
+/** A suspended engine does not count: waiting does not help it, and the others work. */
+export function whyNotReady({ identity: { name }, participation }: RunningEngine): readonly string[] {
+  const { suspended, verdict, backlog } = participation;
+  if (suspended !== undefined) return [];
+  if (verdict !== undefined && verdict.kind !== 'writable') return [`${name} ${verdict.reason}`];
+  return backlog === undefined ? [] : [`${name} still gets its state from the other members`];
+}

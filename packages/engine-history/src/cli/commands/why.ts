@@ -1,0 +1,57 @@
+import { Args, DaemonCommand, Flags, paint, printable } from '@coterie/cli-kit';
+import { CoterieError } from '@coterie/sdk';
+import { beginOfIncident } from '../../explain/changes.js';
+import { explain } from '../../explain/explain.js';
+import type { Verdict } from '../../explain/verdict.js';
+import type { Missing } from '../cluster.js';
+import { gather, missingText } from '../gather.js';
+import { stateDir } from '../source.js';
+import { localTime } from '../time.js';
+
+/** So many changes in a row are a ring that does not settle, and not a node that went and came back. */
+const MANY = 5;
+
+export default class Why extends DaemonCommand {
+  static override summary = 'Explain why the membership changed';
+  static override description =
+    'Explains the last change that this node has seen, and asks all nodes what they have noted. If the daemon does not run, the command reads the state folder of this node. For nodes that cannot be asked, give copies of their state folders.';
+  static override strict = false;
+  static override enableJsonFlag = true;
+  static override examples = ['<%= config.bin %> why', '<%= config.bin %> why ./node-2 ./node-3 --ring 1.2c'];
+  static override args = {
+    files: Args.string({ description: 'Copies of the state folders of other nodes, or files of them' }),
+  };
+  static override flags = {
+    ring: Flags.string({
+      summary: 'Explain the change that made this ring; "coterie history" names them',
+      helpValue: 'RING',
+    }),
+    'state-dir': stateDir,
+  };
+
+  async run(): Promise<Verdict & { readonly missing: readonly Missing[] }> {
+    const { argv, flags } = await this.parse(Why);
+    const { ring, node, 'state-dir': stateDir } = flags;
+    const places = { runDir: () => this.runDir(flags), stateDir, node, copies: argv as string[] };
+    const { own, others, missing } = await gather(places, (history) => beginOfIncident(history, ring));
+    const verdict = explain(own, others, ring);
+    if (verdict === undefined) {
+      const what = ring === undefined ? 'no change' : `no ring ${ring}`;
+      throw new CoterieError('COTERIE_E_USAGE', `the history of node ${own.node} has ${what}`);
+    }
+    this.log(`${paint.quiet(localTime(verdict.change.at))}  ${paint.title(printable(verdict.title))}`);
+    this.log(printable(verdict.summary));
+    for (const { at, text } of verdict.evidence)
+      this.log(`  ${at === undefined ? '' : `${paint.quiet(localTime(at))}  `}${printable(text)}`);
+    this.log(printable(verdict.advice));
+    if (verdict.changes >= MANY) {
+      const { at, ring } = verdict.first;
+      this.log(
+        `This is one of ${verdict.changes} changes in a row since ${localTime(at)}. About the first: coterie why --ring ${printable(ring)}`,
+      );
+    }
+    const without = missingText('the history', missing, own.names);
+    if (without !== undefined) this.log(paint.quiet(printable(without)));
+    return { ...verdict, missing };
+  }
+}

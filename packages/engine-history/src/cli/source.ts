@@ -1,0 +1,74 @@
+import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { Flags } from '@coterie/cli-kit';
+import { runningCluster } from '@coterie/cli-kit/internal';
+import { CoterieError } from '@coterie/sdk';
+import { defaultStateDir } from '@coterie/sdk/internal';
+import { HISTORY_FOLDER, historyFiles } from '../record/files.js';
+import { readHistory, type NodeHistory } from '../record/read.js';
+
+/** The largest file that is read, in bytes. A daemon begins a new one after a sixteenth of this. */
+const LARGEST = 16 * 1024 * 1024;
+/** The state folder of the packages for Linux distributions. */
+const PACKAGED = '/var/lib/coterie';
+
+/** For commands that read the history of this machine's node, whether its daemon runs or not. */
+export const stateDir = Flags.string({
+  summary:
+    'State folder of the node; default: that of the development cluster of this project, else that of this machine',
+  helpValue: 'FOLDER',
+});
+
+/** The state folders of the nodes on this machine: the one that is meant, and the others of a development cluster. */
+export async function stateFolders(given?: string, node = 1): Promise<readonly [string, ...string[]]> {
+  if (given !== undefined) return [resolve(given)];
+  const cluster = runningCluster(process.cwd());
+  if (cluster !== undefined) {
+    const folder = (id: number) => join(dirname(cluster.configuration), `node-${id}`, 'state');
+    const others = cluster.nodes.filter(({ nodeId }) => nodeId !== node);
+    return [folder(node), ...others.map(({ nodeId }) => folder(nodeId))];
+  }
+  const own = defaultStateDir();
+  return [existsSync(join(own, HISTORY_FOLDER)) ? own : PACKAGED];
+}
+
+/**
+ * Reads the history in a state folder, in a copy of its folder `history`, or in a single file.
+ * @throws CoterieError COTERIE_E_USAGE if there is none
+ */
+export async function historyAt(path: string): Promise<NodeHistory> {
+  const history = readHistory((await historyFilesAt(path)).map(read).join('\n'));
+  if (history !== undefined) return history;
+  throw new CoterieError('COTERIE_E_USAGE', `${path} has no history of a node`);
+}
+
+/** The files of the history at a path, the oldest first. @throws CoterieError COTERIE_E_USAGE */
+export async function historyFilesAt(path: string): Promise<string[]> {
+  try {
+    if (!statSync(path).isDirectory()) return [path];
+    const inner = join(path, HISTORY_FOLDER);
+    const folder = existsSync(inner) ? inner : path;
+    return historyFiles(readdirSync(folder)).map((number) => join(folder, `${number}.jsonl`));
+  } catch (cause) {
+    throw unreadable(path, cause);
+  }
+}
+
+function read(file: string): string {
+  try {
+    const status = statSync(file);
+    if (!status.isFile()) throw new Error('it is not a file');
+    if (status.size > LARGEST) throw new Error(`it has more than ${LARGEST} bytes`);
+    return readFileSync(file, 'utf8');
+  } catch (cause) {
+    throw unreadable(file, cause);
+  }
+}
+
+function unreadable(path: string, cause: unknown): CoterieError {
+  return new CoterieError(
+    'COTERIE_E_USAGE',
+    `cannot read the history ${path}: ${(cause as Error).message}. Does the user of this command have the rights of the daemon?`,
+    { cause },
+  );
+}

@@ -1,0 +1,116 @@
+import type { NodeId } from '@coterie/sdk';
+import type { NodeHistory } from '../record/read.js';
+import type { HistoryRecord, RecordKind } from '../record/record.js';
+import type { Incident } from './changes.js';
+
+/** What the nodes have noted about an incident. */
+export class Witness {
+  /** The nodes that were in a ring at that time, or looked for one, in order. */
+  readonly nodes: readonly NodeId[];
+  private readonly during: ReadonlyMap<NodeId, readonly HistoryRecord[]>;
+
+  constructor(
+    private readonly histories: readonly NodeHistory[],
+    readonly incident: Incident,
+  ) {
+    const { from, to, change } = incident;
+    this.during = new Map(
+      histories.map(({ node, records }) => [
+        node,
+        records.filter((record) => record.at >= from && beginOf(record) <= to),
+      ]),
+    );
+    const seen = new Set([...change.members, ...change.left]);
+    for (const { record } of this.all('ring'))
+      for (const node of [...record.members, ...record.left]) seen.add(node);
+    for (const { by } of this.all('search')) seen.add(by);
+    this.nodes = [...seen].sort((a, b) => a - b);
+  }
+
+  /** The name of a node for people. */
+  name(node: NodeId): string {
+    const name = this.histories.map(({ names }) => names[node]).find((each) => each !== undefined);
+    return name ?? `node ${node}`;
+  }
+
+  list(nodes: readonly NodeId[]): string {
+    return nodes.map((node) => this.name(node)).join(', ');
+  }
+
+  /** Is there a history of this node? */
+  knows(node: NodeId): boolean {
+    return this.during.has(node);
+  }
+
+  /** What a node has noted at that time. */
+  noted(node: NodeId): readonly HistoryRecord[] {
+    return this.during.get(node) ?? [];
+  }
+
+  of<K extends RecordKind>(node: NodeId, kind: K): HistoryRecord<K>[] {
+    return this.noted(node).filter((record) => record.kind === kind) as HistoryRecord<K>[];
+  }
+
+  /** The records of this kind of all nodes, with the nodes that have noted them. */
+  all<K extends RecordKind>(kind: K): { readonly by: NodeId; readonly record: HistoryRecord<K> }[] {
+    return [...this.during.keys()].flatMap((by) => this.of(by, kind).map((record) => ({ by, record })));
+  }
+
+  /** The settings that were in force on a node at the end of the incident. */
+  settings(node: NodeId): Readonly<Record<string, string>> | undefined {
+    const history = this.histories.find((each) => each.node === node);
+    const record = history?.records.findLast(
+      (each): each is HistoryRecord<'node'> => each.kind === 'node' && each.at <= this.incident.to,
+    );
+    return record?.settings;
+  }
+
+  /** When this node's history broke off without a goodbye, though the other members went on. Undefined: it did not. */
+  brokeOff(node: NodeId): number | undefined {
+    const records = (this.histories.find((each) => each.node === node)?.records ?? []).filter(
+      ({ kind }) => kind !== 'node' && kind !== 'gap',
+    );
+    const { from, to } = this.incident;
+    const starts = records.flatMap(({ kind, at }, i) =>
+      i > 0 && kind === 'start' && at >= from && at <= to ? [i] : [],
+    );
+    if (starts.length === 0)
+      return records.at(-1)?.kind === 'end' ? undefined : this.leftWithout(node, records, false);
+    // The last one that broke off is closest to what people ask about.
+    for (const start of starts.reverse()) {
+      const life = records.slice(0, start);
+      const last = life.at(-1)!;
+      if (last.kind === 'end') continue;
+      const at = last.at >= from ? last.at : this.leftWithout(node, life, true);
+      if (at !== undefined) return at;
+    }
+    return undefined;
+  }
+
+  /**
+   * When the others left the ring on which these records of a node end, and formed one without the node. If it has
+   * started again, it may be in the next ring already.
+   */
+  private leftWithout(
+    node: NodeId,
+    records: readonly HistoryRecord[],
+    restarted: boolean,
+  ): number | undefined {
+    const step = records.findLast(({ kind }) => kind === 'ring' || kind === 'left');
+    if (step?.kind !== 'ring') return undefined;
+    for (const { by, record } of this.all('left')) {
+      const next = this.of(by, 'ring').find(({ at }) => at >= record.at);
+      if (by === node || record.ring !== step.ring || next === undefined) continue;
+      if (restarted) return record.at;
+      if (next.members.includes(node)) continue;
+      // A node that notes something later is there.
+      return records.at(-1)!.at <= next.at ? record.at : undefined;
+    }
+    return undefined;
+  }
+}
+
+/** A pause is noted when it is over. */
+function beginOf(record: HistoryRecord): number {
+  return record.kind === 'stall' || record.kind === 'disk' ? record.at - record.time : record.at;
+}

@@ -1,0 +1,69 @@
+import type { GatherReason, LinkDownReason, ShutdownReason } from '@coterie/sdk';
+import type { HistoryRecord } from './record.js';
+
+/*
+ * Earlier releases gave reasons as text alone: in their history files, and in the database of their daemons. These are their
+ * words, so the patterns never change. Nothing else may read the text of a reason.
+ */
+
+type Wording<Code> = readonly (readonly [RegExp, Code])[];
+
+const links: Wording<LinkDownReason> = [
+  [/^the link is not open here/, 'closed'],
+  [/^has no address\b/, 'noAddress'],
+  [/^its name does not resolve/, 'unresolved'],
+  [/\bkey\b.*\bdiffers\b/, 'keyMismatch'],
+  [/^(it has not answered yet|no answer since)/, 'noResponse'],
+];
+
+const shutdowns: Wording<ShutdownReason> = [
+  [/^asked to by\b/, 'asked'],
+  [/^told to by\b/, 'killed'],
+  [/^config_version/, 'configVersion'],
+];
+
+const gathers: Wording<GatherReason> = [
+  [/^consensus timeout/, 'consensusTimeout'],
+  [/^the consensus timeout expired/, 'tokenLostInGather'],
+  [/^the token was lost in the commit/, 'tokenLostInCommit'],
+  [/^the token was lost in the recovery/, 'tokenLostInRecovery'],
+  [/^the token was lost/, 'tokenLost'],
+  [/^failed to receive/, 'failedToReceive'],
+  [/^foreign message in the gather/, 'foreignMessageInGather'],
+  [/^foreign message/, 'foreignMessage'],
+  [/^merge during join/, 'joinWithNews'],
+  [/^merge in the gather/, 'foreignRingInGather'],
+  [/^merge/, 'foreignRing'],
+  [/^join in the commit/, 'joinInCommit'],
+  [/^join in the recovery/, 'joinInRecovery'],
+  [/^join/, 'join'],
+  [/^(interface change|the interface of this node)/, 'interfaceChanged'],
+  [/^too many messages to recover/, 'tooManyToRecover'],
+  [/^two nodes do not reach/, 'apart'],
+  [/^a program has set/, 'forced'],
+  [/^an engine has failed/, 'engineRestarted'],
+  [/^a message was cut/, 'resynchronise'],
+];
+
+function codeIn<Code>(wording: Wording<Code>, text = ''): Code | undefined {
+  return wording.find(([pattern]) => pattern.test(text))?.[1];
+}
+
+/** The code for an earlier release's `runtime.links.*.reason`. */
+export function legacyLinkCode(text: string | undefined): LinkDownReason | undefined {
+  return codeIn(links, text);
+}
+
+/** The code for an earlier release's `runtime.ring.changes.*.reason`. */
+export function legacyGatherCode(text: string): GatherReason | undefined {
+  return codeIn(gathers, text);
+}
+
+const wordings = { link: links, end: shutdowns, left: gathers, asked: gathers } as const;
+
+/** The record as this release would have written it. */
+export function withCode(record: HistoryRecord): HistoryRecord {
+  if (!(record.kind in wordings) || !('why' in record) || 'code' in record) return record;
+  const code = codeIn<string>(wordings[record.kind as keyof typeof wordings], record.why);
+  return code === undefined ? record : ({ ...record, code } as HistoryRecord);
+}

@@ -1,0 +1,56 @@
+import type { NodeId } from '@coterie/sdk';
+import { withCode } from './legacy.js';
+import { parseRecord, type HistoryRecord } from './record.js';
+
+/** The smallest jump of a clock, in milliseconds, that counts as one. */
+const JUMP = 1000;
+
+/** What a node has noted, oldest first. */
+export interface NodeHistory {
+  readonly node: NodeId;
+  /** Names of the nodes, by id. */
+  readonly names: Readonly<Record<string, string>>;
+  readonly records: readonly HistoryRecord[];
+  /** The number of lines that could not be read. */
+  readonly damaged: number;
+}
+
+/**
+ * Reads the lines of a history. If the clock of the machine was set back, the records before get earlier times, so that
+ * the order in the file is the order in time. Undefined: nobody knows whose history it is.
+ *
+ * @param node whose history it is, if the lines that say so may be damaged
+ */
+export function readHistory(text: string, node: NodeId): NodeHistory;
+export function readHistory(text: string): NodeHistory | undefined;
+export function readHistory(text: string, node?: NodeId): NodeHistory | undefined {
+  const records: HistoryRecord[] = [];
+  let damaged = 0;
+  for (const line of text.split('\n')) {
+    if (line === '') continue;
+    const record = parseRecord(line);
+    if (record === undefined) damaged++;
+    else records.push(withCode(record));
+  }
+  const owner = records.findLast((record) => record.kind === 'node');
+  const id = node ?? owner?.node;
+  return id === undefined
+    ? undefined
+    : { node: id, names: owner?.names ?? {}, records: inOrder(records), damaged };
+}
+
+function inOrder(records: readonly HistoryRecord[]): HistoryRecord[] {
+  const ordered: HistoryRecord[] = [];
+  let shift = 0;
+  for (const [i, record] of [...records.entries()].reverse()) {
+    const next = records[i + 1];
+    if (next !== undefined) {
+      const sameBoot = next.up >= record.up;
+      const passed = sameBoot ? next.up - record.up : 0;
+      const setBack = record.at + passed - next.at;
+      if (setBack > JUMP) shift += setBack;
+    }
+    ordered.push(shift === 0 ? record : { ...record, at: record.at - shift });
+  }
+  return ordered.reverse();
+}

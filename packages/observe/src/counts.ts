@@ -1,0 +1,41 @@
+import type { Counter, Transport } from '@coterie/sdk';
+import type { Totem } from '@coterie/totem';
+import type { CounterRegistry } from './counters.js';
+
+/** The messages sent and received by one function of a service, as corosync counts them. */
+export interface Traffic {
+  readonly service: string;
+  readonly fn: number;
+  readonly sent: Counter;
+  readonly received: Counter;
+}
+
+/** The messages of all engines. */
+export interface EngineTraffic {
+  /** Messages that reached no engine, by reason. */
+  readonly dropped: Readonly<Record<string, number>>;
+  traffic(): Iterable<Traffic>;
+}
+
+export interface CountSources {
+  readonly totem: Pick<Totem, 'counters'>;
+  readonly transport: Pick<Transport, 'counters'>;
+  readonly router: EngineTraffic;
+  readonly counters: CounterRegistry;
+}
+
+/** Calls `take` with every number that the parts of the daemon have counted since its start, and with its database key. */
+export function eachCount(
+  { totem, transport, router, counters }: CountSources,
+  take: (key: string, count: number) => void,
+): void {
+  for (const [name, count] of totem.counters()) take(`stats.${name}`, count);
+  for (const [name, count] of transport.counters()) take(`stats.transport.${name}`, count);
+  for (const [name, counter] of counters.entries()) take(name, counter.value);
+  for (const [reason, count] of Object.entries(router.dropped))
+    take(`stats.service.dropped.${reason}`, count);
+  for (const { service, fn, sent, received } of router.traffic()) {
+    take(`runtime.services.${service}.${fn}.tx`, sent.value);
+    take(`runtime.services.${service}.${fn}.rx`, received.value);
+  }
+}

@@ -1,0 +1,22 @@
+import type { Configuration } from '@coterie/config';
+import type { NodeEvent } from '@coterie/sdk';
+
+/** Says who the node is, and which settings every member needs alike. There is no secret among them. */
+export function describeNode(configuration: Configuration): NodeEvent {
+  const { local, clusterName, totem, transport, transportSettings, nodes } = configuration;
+  const { knet } = transportSettings;
+  const ids = nodes.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
+  return {
+    kind: 'configured',
+    node: local.nodeId,
+    cluster: clusterName,
+    names: Object.fromEntries(nodes.flatMap(({ nodeId, name }) => (name ? [[nodeId, name]] : []))),
+    settings: {
+      nodelist: ids.join(' '),
+      transport,
+      token: `${totem.token}`,
+      consensus: `${totem.consensus}`,
+      ...(knet === undefined ? {} : { crypto_cipher: knet.cipher, crypto_hash: knet.hash }),
+    },
+  };
+}

@@ -1,0 +1,11 @@
+export { ConnectionCounts, ConnectionKeys, type CountedConnection } from './connections.js';
+export { CounterRegistry } from './counters.js';
+export type { EngineTraffic, Traffic } from './counts.js';
+export { describeNode } from './description.js';
+export { watchDisk } from './disk-watch.js';
+export { MirroredKeys } from './mirrored-keys.js';
+export { Monitor } from './monitor.js';
+export { NodeObservations } from './observations.js';
+export { hashPacket } from './trace/packet-hash.js';
+export type { Origin, RingEvent, RingHappening } from './trace/ring-event.js';
+export { TORN, parseRingLine, ringDetails, traceLine } from './trace/ring-line.js';

@@ -1,0 +1,63 @@
+import type { Configuration } from '@coterie/config';
+import type { Clock, Logger, NodeId, Timers } from '@coterie/sdk';
+import type { Totem } from '@coterie/totem';
+import { BrokenConnections } from './broken-connections.js';
+import { FlightRecorder } from './flight-recorder.js';
+import { LoopbackWarning } from './loopback-warning.js';
+import { MemberKeys } from './members.js';
+import type { NodeObservations, NodeState } from './observations.js';
+import { RingKeys } from './ring-keys.js';
+import { StallDetector } from './stall-detector.js';
+import { Statistics, type StatisticsSources } from './statistics.js';
+
+/** The node that is monitored. */
+export interface MonitoredNode extends Omit<StatisticsSources, 'stalls' | 'linksSeen'> {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly log: Logger;
+  readonly totem: Totem;
+  readonly state: NodeState;
+  /** The configuration that is in force. */
+  configuration(): Configuration;
+}
+
+/** Keeps the keys `runtime.*` and `stats.*` about the ring, the links and the counters of a node. */
+export class Monitor {
+  readonly recorder: FlightRecorder;
+  private readonly stalls: StallDetector;
+  private readonly statistics: Statistics;
+
+  constructor(events: NodeObservations, node: MonitoredNode) {
+    const { clock, timers, database, log, totem, transport, state, configuration } = node;
+    const token = () => configuration().totem.token;
+    const nodes = () => configuration().nodes;
+    const nodeOf = (id: NodeId) => nodes().find(({ nodeId }) => nodeId === id);
+    this.recorder = new FlightRecorder(clock);
+    this.stalls = new StallDetector(clock, timers, database, log, token, (time) =>
+      events.emit({ kind: 'stall', time }),
+    );
+    this.statistics = new Statistics(timers, {
+      ...node,
+      stalls: this.stalls,
+      linksSeen: (links) => events.emit({ kind: 'links', links }),
+    });
+    const followers = [
+      this.recorder,
+      new RingKeys(database, clock),
+      new MemberKeys(database, nodeOf, transport),
+      new LoopbackWarning(nodes, transport, log),
+      new BrokenConnections(database, totem, state),
+    ];
+    for (const follower of followers) events.follow((event) => follower.follow(event));
+  }
+
+  start(): void {
+    this.statistics.start();
+    this.stalls.start();
+  }
+
+  stop(): void {
+    this.statistics.stop();
+    this.stalls.stop();
+  }
+}

@@ -1,0 +1,57 @@
+import { formatRing, value, type Clock, type Database, type NodeEvent, type NodeId } from '@coterie/sdk';
+
+/** How many changes the database has. */
+const KEPT = 10;
+const FIELDS = ['at', 'ring', 'members', 'joined', 'left', 'reason', 'code'] as const;
+
+/**
+ * Shows in the database since when this daemon runs and each member is in the ring, and the last changes of the members
+ * with their reasons: `runtime.ring.*`. Times are milliseconds since the Unix epoch.
+ */
+export class RingKeys {
+  private members: readonly NodeId[] = [];
+  /** The members that come to the next ring together with this node. Others may have left and come back. */
+  private stayed: readonly NodeId[] = [];
+  /** Why this node has left the last ring. Later steps only say how the next one came about. */
+  private reason: { readonly why: string; readonly code?: string | undefined } | undefined;
+  private changes = 0;
+
+  constructor(
+    private readonly database: Database,
+    private readonly clock: Clock,
+  ) {
+    database.set('runtime.ring.started', time(clock.wall()));
+  }
+
+  follow(event: NodeEvent): void {
+    if (event.kind === 'state' && event.state === 'gather') this.reason ??= event;
+    if (event.kind === 'transitional')
+      this.stayed = event.members.filter((node) => this.members.includes(node));
+    if (event.kind !== 'regular') return;
+    const { ring, members } = event;
+    const at = this.clock.wall();
+    const joined = members.filter((node) => !this.stayed.includes(node));
+    const left = this.members.filter((node) => !this.stayed.includes(node));
+    this.members = members;
+    for (const node of left) this.database.delete(`runtime.ring.members.${node}`);
+    for (const node of joined) this.database.set(`runtime.ring.members.${node}`, time(at));
+    const prefix = `runtime.ring.changes.${++this.changes}`;
+    const [all, came, went] = [members, joined, left].map((nodes) => value.string(nodes.join(' ')));
+    const change = {
+      at: time(at),
+      ring: value.string(formatRing(ring)),
+      members: all!,
+      joined: came!,
+      left: went!,
+      reason: value.string(this.reason?.why ?? ''),
+      code: value.string(this.reason?.code ?? ''),
+    };
+    for (const field of FIELDS) this.database.set(`${prefix}.${field}`, change[field]);
+    for (const field of FIELDS) this.database.delete(`runtime.ring.changes.${this.changes - KEPT}.${field}`);
+    this.reason = undefined;
+  }
+}
+
+function time(at: number) {
+  return value.u64(BigInt(Math.max(0, Math.floor(at))));
+}

@@ -1,0 +1,74 @@
+import {
+  ValueType,
+  value,
+  type Clock,
+  type Database,
+  type Logger,
+  type Timer,
+  type Timers,
+} from '@coterie/sdk';
+
+const KEPT = 10;
+
+/**
+ * Notices when the process has not run for a large part of the token timeout: the other members may have taken it for
+ * dead. As corosync does, it keeps the last ten cases under `stats.schedmiss.`, the newest as number 0.
+ */
+export class StallDetector {
+  private readonly timer: Timer;
+  /** When the timer should run out. */
+  private due = 0;
+  private readonly stalls: { timestamp: bigint; delay: number }[] = [];
+
+  /**
+   * @param token returns the effective token timeout in milliseconds
+   * @param noticed is told how long the process did not run
+   */
+  constructor(
+    private readonly clock: Clock,
+    timers: Timers,
+    private readonly database: Database,
+    private readonly log: Logger,
+    private readonly token: () => number,
+    private readonly noticed: (milliseconds: number) => void = () => undefined,
+  ) {
+    this.timer = timers.timer(() => this.tick());
+  }
+
+  start(): void {
+    const interval = this.token() / 5;
+    this.due = this.clock.now() + interval;
+    this.timer.start(interval);
+  }
+
+  stop(): void {
+    this.timer.stop();
+  }
+
+  /** Forgets all cases. */
+  clear(): void {
+    this.stalls.length = 0;
+    for (const key of this.database.keys('stats.schedmiss.')) this.database.delete(key);
+  }
+
+  private tick(): void {
+    const paused = this.clock.now() - this.due;
+    const threshold = 0.8 * this.token();
+    if (paused > threshold) this.stalled(paused, threshold);
+    this.start();
+  }
+
+  private stalled(paused: number, threshold: number): void {
+    this.noticed(paused);
+    this.log.warn(
+      `the daemon was paused for ${Math.round(paused)} ms (more than ${Math.round(threshold)} ms): ` +
+        'the other members may have formed a ring without this node. If this happens often, set a longer totem.token.',
+    );
+    this.stalls.unshift({ timestamp: BigInt(Math.round(this.clock.wall())), delay: paused });
+    this.stalls.length = Math.min(this.stalls.length, KEPT);
+    this.stalls.forEach(({ timestamp, delay }, index) => {
+      this.database.set(`stats.schedmiss.${index}.timestamp`, value.u64(timestamp));
+      this.database.set(`stats.schedmiss.${index}.delay`, { type: ValueType.float, value: delay });
+    });
+  }
+}
