@@ -91,19 +91,19 @@ describe('A generated project', function () {
       'sends what chance tells',
       'client: client.id, text',
       'client: client.id, text: `${Math.random()}`',
-      'does the same again from the same seed',
+      'is deterministic: the same seed gives the same run',
     ],
     [
       'throws at an empty line that a program sends',
       'const sent =',
       "if (text === '') throw new Error('spoilt'); const sent =",
-      'goes on after requests that make no sense',
+      'survives malformed requests',
     ],
     [
       'throws at an empty line that a member sends',
       'const number =',
       "if (text === '') throw new Error('spoilt'); const number =",
-      'goes on after messages that make no sense',
+      'survives malformed messages',
     ],
     [
       'throws when it is to leave',

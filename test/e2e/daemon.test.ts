@@ -57,10 +57,7 @@ describeWith([program('setpriv')], 'a second daemon', () => {
       assert.match(sameRunDir.output, /another daemon answers on .*coteried\.sock \[COTERIE_E_IPC_IN_USE\]/);
       const samePort = await run(...config, ...other, '--run-dir', join(cluster.folder, 'other-run'));
       assert.equal(samePort.code, 7, samePort.output);
-      assert.match(
-        samePort.output,
-        /UDP port 127\.0\.0\.1:\d+ is taken by another program \[COTERIE_E_UDP_PORT\]/,
-      );
+      assert.match(samePort.output, /UDP port 127\.0\.0\.1:\d+ is already in use \[COTERIE_E_UDP_PORT\]/);
       await messages([[300, 10]]).run(cluster);
     });
   }).timeout(90_000);

@@ -139,7 +139,7 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     const first = await discovering(1, 1);
     await first.says(/waits for an address of this host behind the name shop\.test, which has none/);
     site.publish({ 'shop.test': [1, 2] });
-    await first.says(/waits for a node id .*: no answer from 10\.98\.0\.2/);
+    await first.says(/waits for a node id .*: no response from 10\.98\.0\.2/);
     assert.ok(!first.leads);
     site.publish({ 'shop.test': [1] });
     await settled([first], [1]);

@@ -12,7 +12,7 @@ describeWith([program('setpriv')], 'a ring on machines without native parts', ()
       await messages([[300, 10]]).run(cluster);
       const told = cluster.node(1).log().split('\n');
       for (const [name, loss] of [
-        ['udp-sockets', 'packets go one by one'],
+        ['udp-sockets', 'packets are sent unbatched'],
         ['transport-knet', 'node:crypto encrypts packets'],
         ['ipc-qb', "programs linked with corosync's libraries cannot connect"],
       ] as const) {

@@ -153,7 +153,7 @@ describeScenarios('Names', [
       server.set('node3');
       site.node(3).start();
       await site.boot([1, 2]);
-      await site.logs(3, /"node3" of this node .* (alone until|as soon as)/);
+      await site.logs(3, /"node3" of this node .* (isolated until|as soon as)/);
       server.set('node3', site.hosts.address(3));
       await site.formed();
       const shown = await site.node(3).machine.must('corosync-cmapctl', '-g', 'runtime.members.3.ip');

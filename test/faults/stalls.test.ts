@@ -65,10 +65,7 @@ describeScenarios('Stalls', [
       await dropLongPackets(site, 2, 'INPUT');
       site.node(1).client.send(1000, 0, 1);
       await statusSays(site, 1, /^The ring makes no progress: it waits for node 2 to receive/);
-      assert.match(
-        await readiness(site, 1),
-        /^503 not ready: the ring makes no progress: it waits for node 2/,
-      );
+      assert.match(await readiness(site, 1), /^503 not ready: the ring is stalled: it waits for node 2/);
       await site.hosts.heal();
       await site.delivers();
       await statusSays(site, 1, /^All is well/);

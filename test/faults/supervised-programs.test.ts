@@ -22,11 +22,8 @@ describeScenarios('Supervised programs', [
       // It runs nearly all the time, so the status cannot rely on catching it in a pause.
       const terms = ['--name', 'flaky', '--backoff', '10', '--backoff-max', '10'];
       const supervisor = node.coterie('sam', 'run', ...terms, '--', 'sh', '-c', 'sleep 1; exit 3');
-      await site.logs(1, /warning .*flaky, supervised by process \d+: it ended with exit code 3/, 40_000);
-      const status = await statusSays(
-        site,
-        /flaky does not stay up: it ended with exit code 3 \(\d+ failures/,
-      );
+      await site.logs(1, /warning .*flaky, supervised by process \d+: it exited with code 3/, 40_000);
+      const status = await statusSays(site, /flaky does not stay up: it exited with code 3 \(\d+ failures/);
       const [, id] = /coterie\s+sam\s+stop\s+(\d+)/.exec(status)!;
       await node.coterie('sam', 'stop', id!);
       await supervisor;

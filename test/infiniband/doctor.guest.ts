@@ -48,7 +48,7 @@ describe('coterie doctor over soft-RoCE', function () {
     const verdict = (await examine('5000')).at(-1);
     assert.deepEqual(
       verdict?.findings.map(({ what }) => what),
-      ['totem.netmtu is 5000, but rxe1 port 1 carries only 4096 bytes: the daemon will not start.'],
+      ['totem.netmtu is 5000, but rxe1 port 1 has an MTU of only 4096 bytes: the daemon will not start.'],
     );
   });
 });

@@ -79,7 +79,7 @@ describe('The findings of status about links', () => {
   });
 
   it('name a link that is down, its nodes and the reason', () => {
-    const reason = 'no answer since 12 s';
+    const reason = 'no response for 12 s';
     assert.deepEqual(wrong({ path: only(1, [3], { reason }) }), [`Link 1 to node 3 is down: ${reason}.`]);
     const all = findings(seen({ path: only(1, [2, 3], { reason }) }));
     assert.equal(all[0]?.what, `Link 1 to nodes 2, 3 is down: ${reason}.`);
@@ -87,7 +87,7 @@ describe('The findings of status about links', () => {
   });
 
   it('leave out the links to a node that is not in the ring', () => {
-    const path = (_: number, node: number): Path => (node === 3 ? { reason: 'no answer since 60 s' } : {});
+    const path = (_: number, node: number): Path => (node === 3 ? { reason: 'no response for 60 s' } : {});
     assert.deepEqual(wrong({ path, absent: [3] }), ['A node is not in the ring: node-3 (192.0.2.3).']);
   });
 
@@ -125,7 +125,7 @@ describe('The findings of status about links', () => {
   });
 
   it('name nodes with another key, and point to the key first', () => {
-    const reason = 'packets from it do not open: its key, cipher or hash differs';
+    const reason = 'decryption failed: its key, cipher or hash differs';
     const other = (nodes: readonly number[]): World => ({
       path: (_, node) => (nodes.includes(node) ? { reason } : {}),
       absent: nodes,

@@ -149,7 +149,7 @@ describe('The findings of status', () => {
   it('name a program that does not stay up, its end and its restart', () => {
     const program = (name: string, record: Record<string, DatabaseValue>) =>
       Object.entries(record).map(([key, one]) => [`resources.process.${name}.${key}`, one] as const);
-    const [state, reason] = [value.string('failed'), value.string('it ended with exit code 127')];
+    const [state, reason] = [value.string('failed'), value.string('it exited with code 127')];
     const failing = new Map([
       ...keys,
       ...program('web', { state: value.string('stopped'), reason, pause: value.u32(4000) }),
@@ -160,8 +160,8 @@ describe('The findings of status', () => {
     assert.deepEqual(
       found.map(({ what, hint }) => `${what} ${hint.slice(0, 28)}`),
       [
-        'The program web does not stay up: it ended with exit code 127. The daemon restarts it after',
-        'The program mail does not stay up: it ended with exit code 127. The daemon does not restart ',
+        'The program web does not stay up: it exited with code 127. The daemon restarts it after',
+        'The program mail does not stay up: it exited with code 127. The daemon does not restart ',
       ],
     );
   });

@@ -27,5 +27,5 @@ export function findOutliers(protections: ReadonlyMap<NodeId, Protection>): Read
 }
 
 function how(method = 'none'): string {
-  return method === 'none' ? 'in clear' : `sealed with ${method}`;
+  return method === 'none' ? 'unencrypted' : `protected with ${method}`;
 }

@@ -111,7 +111,7 @@ describe('a reload of the cluster', () => {
     ]);
     assert.deepEqual(await errors(ours, ours, sealed('', 'none')), [
       ...[none, none],
-      `node 3 would send its packets in clear, nodes 1, 2 sealed with aes256/sha256${code}`,
+      `node 3 would send its packets unencrypted, nodes 1, 2 protected with aes256/sha256${code}`,
     ]);
     // Nodes of an older version do not report their keys.
     assert.deepEqual(await errors(fine, ours, ours), [none, none, none]);

@@ -3,9 +3,9 @@ import { declareErrors } from '@coterie/sdk';
 export const errors = declareErrors({
   COTERIE_E_LOCK_LOST: {
     meaning:
-      'A program has lost a lock before it gave the lock back. The message has the reason. Another program may have the lock now.',
+      'A program has lost a lock before releasing it. The message has the reason. Another program may have the lock now.',
     remedy:
-      'Stop the work that needs the lock, and ask for the lock again. Let the resource check the fencing number, so that late work does no harm.',
+      'Stop the work that needs the lock, and ask for the lock again. Let the resource check the fencing token, so that it rejects stale writes.',
   },
   COTERIE_E_LOCK_ORPHAN: {
     meaning:

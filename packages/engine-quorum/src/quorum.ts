@@ -141,7 +141,7 @@ export class QuorumEngine implements Engine {
     const { quorate } = this.primary.verdict;
     const reason = this.hasProvider
       ? this.control.reason
-      : 'there is no quorum provider: every part is quorate';
+      : 'there is no quorum provider: every partition is quorate';
     const explanation = this.primary.explanation() ?? { quorate, reason, changes: [] };
     client.respond(QuorumResponse.explain, CsError.OK, ExplanationText, explanation);
   }

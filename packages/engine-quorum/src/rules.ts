@@ -234,7 +234,7 @@ function usableTieBreaker(
 function excludes(setting: string, other: string, where = ''): ConfigurationFault {
   return {
     code: 'COTERIE_E_QUORUM_CONFLICT',
-    message: `${setting}${where} and ${other} exclude each other`,
+    message: `${setting}${where} and ${other} are mutually exclusive`,
     setting,
   };
 }

@@ -53,7 +53,7 @@ export function conflictsIn({ process = [] }: SamSection): readonly Configuratio
     const { name, on_daemon_stop: onStop, requires_quorum: needsQuorum, health_check: health } = section;
     const fault = (setting: string, what: string): ConfigurationFault => ({
       code: 'COTERIE_E_SAM_CONFLICT',
-      message: `${what}, which exclude each other`,
+      message: `${what}, which are mutually exclusive`,
       setting: `sam.process.${i}.${setting}`,
     });
     const faults: ConfigurationFault[] = [];

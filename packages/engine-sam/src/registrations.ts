@@ -58,7 +58,7 @@ export class Registrations {
     if (recorded === undefined || !fitsDatabase(rest.reason)) return CsError.INVALID_PARAM;
     const { id, name, recovery, pollPeriod, stoppers } = registration;
     if (over !== 0 && recorded === 'failed')
-      this.log.error(`${title(registration)}: not started again: ${rest.reason}`);
+      this.log.error(`${title(registration)}: not restarted: ${rest.reason}`);
     else if (over === 0 && recorded === 'stopped' && rest.pid === 0) this.restarting(registration, rest);
     if (over !== 0) {
       client.state = undefined;
@@ -79,7 +79,7 @@ export class Registrations {
     const registration = registrationOf(client);
     if (registration === undefined) return;
     if (this.ledger.has(registration.id)) {
-      this.ledger.state(registration.id, 'failed', 'its supervisor has gone without a word');
+      this.ledger.state(registration.id, 'failed', 'its supervisor disconnected unexpectedly');
       this.log.warn(`${title(registration)}: its supervisor has disconnected, so its state is unknown`);
     }
     answer(registration.stoppers, CsError.FAILED_OPERATION);
@@ -110,7 +110,7 @@ export class Registrations {
     const at = this.clock.now();
     if (restarts <= warned.restarts || at - warned.at < WARNING_INTERVAL) return;
     registration.warned = { restarts, at };
-    this.log.warn(`${title(registration)}: ${reason}; it is started again (restart ${restarts})`);
+    this.log.warn(`${title(registration)}: ${reason}; restarting (restart ${restarts})`);
   }
 
   private find(id: string): Client | undefined {

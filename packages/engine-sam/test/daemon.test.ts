@@ -80,7 +80,7 @@ describe('the daemon and the programs of its configuration', () => {
     assert.deepEqual(pauses, [100, 200, 400, 500, 500]);
     assert.equal(lab.key('restarts'), 5);
     await lab.until(() => lab.key('state') === 'stopped');
-    assert.equal(lab.key('reason'), 'it ended with exit code 1');
+    assert.equal(lab.key('reason'), 'it exited with code 1');
     assert.equal(lab.key('pause'), 500);
     assert.equal(lab.key('pid'), undefined);
   });
@@ -104,7 +104,7 @@ describe('the daemon and the programs of its configuration', () => {
     );
     await lab.until(() => lab.key('state') === 'failed');
     assert.equal(lab.starts.length, 3);
-    assert.equal(lab.key('reason'), 'it ended with exit code 1, after 2 restarts in a row');
+    assert.equal(lab.key('reason'), 'it exited with code 1, after 2 consecutive restarts');
     await lab.cluster.run(60_000);
     assert.equal(lab.starts.length, 3);
   });

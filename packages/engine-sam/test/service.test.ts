@@ -106,7 +106,7 @@ describe('the service', () => {
   });
 
   describe('with a program that keeps failing under another supervisor', () => {
-    const reason = 'it ended with exit code 3';
+    const reason = 'it exited with code 3';
     const streak = () =>
       ['failures', 'last_failure'].map((key) => database().get(`resources.process.4711.${key}`)?.value);
     const logged = () =>
@@ -144,9 +144,9 @@ describe('the service', () => {
         reason,
       });
       assert.deepEqual(logged(), [
-        `warn mine, supervised by process 4711: ${reason}; it is started again (restart 1)`,
-        `warn mine, supervised by process 4711: ${reason}; it is started again (restart 5)`,
-        `error mine, supervised by process 4711: not started again: ${reason}`,
+        `warn mine, supervised by process 4711: ${reason}; restarting (restart 1)`,
+        `warn mine, supervised by process 4711: ${reason}; restarting (restart 5)`,
+        `error mine, supervised by process 4711: not restarted: ${reason}`,
       ]);
       assert.deepEqual(streak(), [undefined, undefined]);
     });
@@ -218,7 +218,7 @@ describe('the service', () => {
     supervisor.client.disconnect();
     assert.equal((await asker.answer()).error, CsError.FAILED_OPERATION);
     const [only] = await asker.list();
-    assert.deepEqual([only?.state, only?.reason], ['failed', 'its supervisor has gone without a word']);
+    assert.deepEqual([only?.state, only?.reason], ['failed', 'its supervisor disconnected unexpectedly']);
     assert.ok(only!.lastUpdated > 0n);
   });
 

@@ -48,8 +48,8 @@ export const EVENT = 5;
 /** The reasons why the addon has ended a connection; undefined if the client has ended it. */
 export const endings: readonly (string | undefined)[] = [
   undefined,
-  'a request of impossible size',
-  'a message is longer than it asked to be able to receive',
+  'invalid request size',
+  'a message exceeds its receive buffer',
 ];
 
 /** The values for `hold`. FLOW_CONTROL makes multicasts of the client fail with CS_ERR_TRY_AGAIN. NOT_READ also stops reading from it. */

@@ -35,7 +35,7 @@ export async function configure(
   });
   const host = await readHost(namesToResolve(source(options.nodes)), {
     purpose: 'start',
-    slow: (names) => log('warn', `COTERIE_W_MEMBER_WAITING: waits for the name server: ${names.join(', ')}`),
+    slow: (names) => log('warn', `COTERIE_W_MEMBER_WAITING: waits for DNS: ${names.join(', ')}`),
   });
   const load = (nodes: readonly ListedNode[], warn: (problem: Problem) => void): Configuration => {
     const { configuration, problems } = loadConfiguration({

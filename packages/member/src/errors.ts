@@ -23,7 +23,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_MEMBER_NAME: {
     meaning:
-      'The name of one member has several addresses. If these are replicas, each takes itself for that member, and each leads.',
+      'The name of one member has several addresses. If these are replicas, each acts as that member, and each becomes leader (split brain).',
     remedy: 'List each replica by a name of its own, or use the option "discover".',
   },
   COTERIE_W_MEMBER_OPTION: {
@@ -37,7 +37,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_MEMBER_TOKEN: {
     meaning:
-      'The ring has formed again without a change, beside a node that does not tell its token timeout, as corosync does not. The timeouts may differ.',
+      'The ring has formed again without a change, beside a node that does not advertise its token timeout, as corosync does not. The timeouts may differ.',
     remedy: 'Give the members the token timeout of that node: settings: { totem: { token } }.',
   },
   COTERIE_W_MEMBER_WAITING: {

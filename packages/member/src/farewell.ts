@@ -78,7 +78,7 @@ function exits(): void {
 function signalled(signal: NodeJS.Signals): void {
   dying = true;
   standIn();
-  for (const member of members) member.leave(`the program got ${signal}`);
+  for (const member of members) member.leave(`the program received ${signal}`);
   awaitGoodbyes(SIGNAL_MARGIN + Math.max(HANDOVER, ...Array.from(members, ({ handover }) => handover ?? 0)));
   process.kill(process.pid, signal);
   // The kernel drops such a signal for the first process of a container.

@@ -34,7 +34,7 @@ export async function join(options: JoinOptions | DiscoverOptions): Promise<Memb
     });
     const member = new Member(seat);
     const abort = (): void => {
-      seat.leave('the program has given up joining');
+      seat.leave('the join was aborted');
       reject(signal?.reason as Error);
     };
     signal?.addEventListener('abort', abort, { once: true });

@@ -23,7 +23,7 @@ export function watchSharedNames(nodes: readonly ListedNode[], log: Logger): () 
       if (several === undefined || !names.delete(name)) continue;
       log.warn(
         `COTERIE_W_MEMBER_NAME: ${name} is one member, but has the addresses ${several.sort().join(', ')}. ` +
-          'If these are replicas, each takes itself for that member, and each leads: use the option "discover" instead of "members".',
+          'If these are replicas, each acts as that member, and each becomes leader (split brain): use the option "discover" instead of "members".',
       );
     }
     next(Math.min(2 * pause, LONGEST));

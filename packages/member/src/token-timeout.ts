@@ -81,8 +81,8 @@ export class TokenTimeout implements Synchroniser {
     if (this.warned) return;
     this.warned = true;
     this.log.warn(
-      `COTERIE_W_MEMBER_TOKEN: the ring has formed again with the same members, and node ${this.untold.join(', ')} does not tell ` +
-        'its token timeout, so this member measures it. Better give join the totem.token of that node: settings: { totem: { token } }.',
+      `COTERIE_W_MEMBER_TOKEN: the ring has formed again with the same members, and node ${this.untold.join(', ')} does not advertise ` +
+        'its token timeout, so this member measures it. Pass the totem.token of that node to join: settings: { totem: { token } }.',
     );
   }
 

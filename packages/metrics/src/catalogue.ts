@@ -47,7 +47,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_up_since_seconds',
     [],
-    'The start of the daemon, in seconds since 1970',
+    'Start time of the daemon, in seconds since the Unix epoch',
     ({ startedAt }, give) => give(startedAt),
   ),
   gauge(
@@ -67,7 +67,7 @@ export const catalogue: readonly Metric[] = [
       give(1, `${representative}`, `${sequence}`);
     },
   ),
-  gauge('coterie_quorate', [], '1: this part of the cluster has quorum', ({ observations }, give) =>
+  gauge('coterie_quorate', [], '1: this partition has quorum', ({ observations }, give) =>
     give(observations.quorate ? 1 : 0),
   ),
   gauge('coterie_ring_members', [], 'Nodes in the ring', ({ observations }, give) =>
@@ -89,7 +89,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_synchronised',
     [],
-    '0: programs have to wait, because the members do not agree yet',
+    '0: the members are synchronising, so clients have to wait',
     ({ observations }, give) => give(observations.synchronised ? 1 : 0),
   ),
   gauge(
@@ -116,32 +116,27 @@ export const catalogue: readonly Metric[] = [
   ),
   histogram(
     'coterie_membership_duration_seconds',
-    'From the end of a ring until programs can use the next one',
+    'Downtime of a membership change: from the end of a ring until clients can use the next one',
     ({ interruptions }) => interruptions,
   ),
   histogram(
     'coterie_token_rotation_seconds',
-    'Time between two visits of the token; a ring without messages lets it rest',
+    'Token rotation time; an idle ring holds the token',
     ({ rotations }) => rotations,
   ),
-  gauge('coterie_token_age_seconds', [], 'Time since the last visit of the token', (node, give) =>
+  gauge('coterie_token_age_seconds', [], 'Time since the token was last received', (node, give) =>
     give(count(node, 'stats.srp.time_since_token_last_received') / 1000),
   ),
   gauge(
     'coterie_token_timeout_seconds',
     [],
-    'After this time without the token, the node looks for a new ring',
+    'The token timeout, after which the node forms a new ring',
     ({ setting }, give) => give(Number(setting('runtime.config.totem.token')) / 1000),
   ),
   counter('coterie_token_lost_total', ['state'], 'Lost tokens, by the state of the ring', (node, give) => {
     for (const state of STATES) give(count(node, `stats.srp.${state}_token_lost`), state);
   }),
-  counter(
-    'coterie_consensus_timeouts_total',
-    [],
-    'How often the nodes did not agree on members in time',
-    ring('consensus_timeouts'),
-  ),
+  counter('coterie_consensus_timeouts_total', [], 'Consensus timeouts', ring('consensus_timeouts')),
   gauge(
     'coterie_gather_rounds',
     [],
@@ -161,13 +156,13 @@ export const catalogue: readonly Metric[] = [
   counter(
     'coterie_retransmissions_total',
     [],
-    'Packets with messages that this node has sent again',
+    'Retransmissions of message packets by this node',
     ring('mcast_retx'),
   ),
   counter(
     'coterie_packets_dropped_total',
     ['reason'],
-    'Ignored packets. If the reason begins with `tx_`, this node could not send them',
+    'Dropped packets. If the reason begins with `tx_`, this node could not send them',
     ({ counts }, give) => {
       for (const [key, value] of counts) {
         const [, direction, reason = ''] =
@@ -176,11 +171,17 @@ export const catalogue: readonly Metric[] = [
       }
     },
   ),
-  gauge('coterie_send_queue_packets', [], 'Packets that wait for the token', (node, give) =>
-    give(count(node, 'stats.pg.msg_reserved')),
+  gauge(
+    'coterie_send_queue_packets',
+    [],
+    'Length of the send queue: packets that wait for the token',
+    (node, give) => give(count(node, 'stats.pg.msg_reserved')),
   ),
-  gauge('coterie_send_queue_free', [], 'Packets for which there is room', (node, give) =>
-    give(count(node, 'stats.pg.msg_queue_avail')),
+  gauge(
+    'coterie_send_queue_free',
+    [],
+    'Free space in the send queue, in packets; at 0, clients get backpressure',
+    (node, give) => give(count(node, 'stats.pg.msg_queue_avail')),
   ),
   gauge(
     'coterie_link_up',
@@ -223,7 +224,7 @@ export const catalogue: readonly Metric[] = [
   counter(
     'coterie_engine_slow_handlers_total',
     ['engine'],
-    'How often an engine kept the token waiting',
+    'Slow engine calls that delayed the token',
     ofEachPlugin('slow_handlers'),
   ),
   counter('coterie_engine_restarts_total', ['engine'], 'Restarts after a failure', ofEachPlugin('restarts')),
@@ -235,13 +236,13 @@ export const catalogue: readonly Metric[] = [
       for (const { name, serving } of engines) give(serving ? 0 : 1, name);
     },
   ),
-  gauge('coterie_clients', ['service'], 'Connected programs', ({ engines }, give) => {
+  gauge('coterie_clients', ['service'], 'Connected clients', ({ engines }, give) => {
     for (const { name, clients } of engines) give(clients, name);
   }),
   counter(
     'coterie_clients_disconnected_total',
     ['reason'],
-    'Ended connections: the program has `left`, was `behind` with its events, or the daemon has `closed` it',
+    'Disconnects: the client has `left`, fell `behind` with its events, or the daemon has `closed` it',
     ({ observations }, give) => {
       for (const [reason, times] of Object.entries(observations.disconnected)) give(times, reason);
     },
@@ -249,14 +250,10 @@ export const catalogue: readonly Metric[] = [
   counter(
     'coterie_stalls_total',
     [],
-    'How often the daemon did not run for a large part of the token timeout',
+    'Scheduling pauses of the daemon that took a large part of the token timeout',
     ({ observations }, give) => give(observations.stalls),
   ),
-  histogram(
-    'coterie_event_loop_delay_seconds',
-    'How late the daemon comes to its work',
-    ({ loopDelays }) => loopDelays,
-  ),
+  histogram('coterie_event_loop_delay_seconds', 'Event loop lag', ({ loopDelays }) => loopDelays),
 ];
 
 /** These have metrics of their own. */

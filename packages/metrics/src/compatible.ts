@@ -4,7 +4,7 @@ import { nodeName, type Reading } from './reading.js';
 
 /** The metrics of ha_cluster_exporter about corosync, for dashboards and alerts that use them. */
 export const compatible: readonly Metric[] = [
-  gauge('ha_cluster_corosync_quorate', [], '1: this part of the cluster has quorum', (node, give) =>
+  gauge('ha_cluster_corosync_quorate', [], '1: this partition has quorum', (node, give) =>
     give(node.observations.quorate ? 1 : 0),
   ),
   gauge(

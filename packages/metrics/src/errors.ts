@@ -3,7 +3,7 @@ import { declareErrors } from '@coterie/sdk';
 export const errors = declareErrors({
   COTERIE_W_METRICS_ADDRESS: {
     meaning:
-      'Monitoring cannot ask this node, because the daemon cannot listen at the address of the section metrics. The node itself works.',
+      'This node cannot be scraped, because the daemon cannot listen on the address in the section metrics. The node itself works.',
     remedy:
       'The daemon tries again by itself. If another program has the port, write another one into the setting "listen", and run "coterie reload".',
   },

@@ -91,7 +91,7 @@ export class MetricsFrontEnd implements FrontEnd {
     } catch (error) {
       await this.close();
       this.retry.start(RETRY);
-      const fault = `monitoring cannot ask this node at ${listen}: ${(error as Error).message}`;
+      const fault = `cannot serve metrics at ${listen}: ${(error as Error).message}`;
       if (fault !== this.fault) this.log.warn(`COTERIE_W_METRICS_ADDRESS: ${fault}`);
       this.fault = fault;
       return;

@@ -3,9 +3,9 @@ import type { HttpAnswer, Observations } from '@coterie/sdk';
 /** Says whether programs can use this node, and otherwise what is missing. */
 export function readiness(observations: Observations, needsQuorum: boolean): HttpAnswer {
   const { state, ringStall, synchronised, quorate } = observations;
-  if (state !== 'operational') return notReady(`the nodes look for a new ring (${state})`);
-  if (ringStall !== undefined) return notReady(`the ring makes no progress: ${ringStall.reason}`);
-  if (!synchronised) return notReady('the members do not agree yet');
+  if (state !== 'operational') return notReady(`a new ring is forming (${state})`);
+  if (ringStall !== undefined) return notReady(`the ring is stalled: ${ringStall.reason}`);
+  if (!synchronised) return notReady('the members are synchronising');
   const waiting = observations.engines.find((engine) => engine.waiting)?.waiting;
   // A rollout must not take a node for a copy of replicated state while it is alone.
   if (!quorate && (needsQuorum || waiting)) return notReady('this part of the cluster has no quorum');

@@ -102,7 +102,7 @@ describe('the health checks', () => {
     nodes.network.losses.push({ rate: 1, to: 2, kinds: ['message'] });
     new CpgProgram(nodes, nodes.node(1), 'group', 1000);
     await nodes.run(3000);
-    assert.match((await checks(nodes))[1]!, /^503 .*no progress: it waits for node 2 to receive/);
+    assert.match((await checks(nodes))[1]!, /^503 .*is stalled: it waits for node 2 to receive/);
     const { body } = await get(nodes, 1, '/metrics');
     assert.match(body, /^coterie_ring_stalled_seconds [23]/m);
     assert.match(body, /^coterie_ring_waiting_for\{node_id="2",cause="receive"\} 1$/m);
@@ -112,7 +112,7 @@ describe('the health checks', () => {
     const nodes = await observedCluster({ nodes: 3 });
     nodes.crash(3);
     await nodes.runUntil(() => nodes.node(1).state === 'gather');
-    const searching = '503 not ready: the nodes look for a new ring (gather)';
+    const searching = '503 not ready: a new ring is forming (gather)';
     assert.deepEqual(await checks(nodes), ['200 alive', searching, searching]);
   });
 

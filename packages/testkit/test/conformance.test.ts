@@ -67,7 +67,7 @@ describe('engineConformance', function () {
       engine: Clockwork,
       state: ({ time }) => time,
       change: (program) => program.request(0, Time, { time: 0 }),
-    }).find(({ title }) => title === 'does the same again from the same seed');
+    }).find(({ title }) => title === 'is deterministic: the same seed gives the same run');
     await assert.rejects(
       demand!.run(),
       /another run:\n.* node 3 sends node 1 .*, and then\n.* node 3 sends node 1 /,

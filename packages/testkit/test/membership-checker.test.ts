@@ -39,7 +39,7 @@ describe('the membership checker', () => {
     assert.equal(verdict([3, regular(4, 1, 2)]), 'M1');
   });
 
-  it('wants ring sequences to grow, from life to life too (M2)', () => {
+  it('wants ring sequences to grow, also across restarts (M2)', () => {
     assert.equal(verdict([1, regular(8, 1)], [1, transitional(4, [1], 1)], [1, regular(4, 1)]), 'M2');
     assert.equal(verdict([1, regular(8, 1)], ['1.2', regular(8, 1)]), 'M2');
   });

@@ -3,8 +3,8 @@ import { declareErrors } from '@coterie/sdk';
 export const errors = declareErrors({
   COTERIE_E_RING_STATE: {
     meaning:
-      'The daemon found a contradiction in its own state and stopped. The cause is a bug in Coterie or faulty memory in the machine.',
-    remedy: 'Start the daemon again, and report the line of the log as a bug.',
+      'An internal invariant was violated, so the daemon stopped. The cause is a bug in Coterie or faulty memory in the machine.',
+    remedy: 'Restart the daemon, and report the log line as a bug.',
   },
 });
 

@@ -173,7 +173,7 @@ describe('a token', () => {
     }
     // There is also a warning if it then does not come at all.
     ring.world.schedule.runFor(10_000);
-    const line = 'the token has not come for 750 ms; after 3000 ms it counts as lost';
+    const line = 'the token has not been received for 750 ms; the token timeout is 3000 ms';
     assert.deepEqual(ring.node.warnings, [line, line]);
   });
 

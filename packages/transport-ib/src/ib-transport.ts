@@ -166,8 +166,8 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
     throw new CoterieError(
       'COTERIE_E_IB_MCASTADDR',
       group === undefined
-        ? 'there is neither a totem.interface.mcastaddr nor a cluster_name to make one of'
-        : `${group} is no multicast address of IPv${family}, the IP version of this node`,
+        ? 'there is neither a totem.interface.mcastaddr nor a cluster_name to derive one from'
+        : `${group} is not an IPv${family} multicast address, as this node needs`,
     );
   }
 
@@ -177,7 +177,7 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
     if (netmtu <= mtu) return;
     throw new CoterieError(
       'COTERIE_E_IB_MTU',
-      `totem.netmtu is ${netmtu}, but the port carries datagrams of ${mtu} bytes at most: ` +
+      `totem.netmtu is ${netmtu}, but the MTU of the port is ${mtu} bytes: ` +
         `set netmtu to ${mtu} or less, or to auto, on every node`,
     );
   }
@@ -216,7 +216,7 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
   private linkDown(reason: Failure, status: number): void {
     this.tally.add(`down.${reason}`);
     this.downReason = `${reason}${status === 0 ? '' : ` (status ${status})`}`;
-    this.log.error(`The link is down: ${this.downReason}. This node is alone until it is back.`);
+    this.log.error(`The link is down: ${this.downReason}. This node is isolated until it is back.`);
     this.site!.paths.stop();
     this.queue.clear();
     this.events!.linkChanged(false);
@@ -244,7 +244,7 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
   private keepWaiting({ code, message }: CoterieError): void {
     if (this.closed) return;
     this.downReason = message;
-    this.complaints.warn(`${message}: this node is alone until the link can be opened`, code);
+    this.complaints.warn(`${message}: this node is isolated until the link can be opened`, code);
   }
 
   private async bringBack(site: Site): Promise<void> {
@@ -265,6 +265,6 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
     site.paths.start(site.link.up!);
     this.events!.linkChanged(true);
     const { netmtu } = this.context.totem;
-    if (mtu < netmtu) this.complaints.warn(`The port carries ${mtu} bytes now`);
+    if (mtu < netmtu) this.complaints.warn(`The MTU of the port is now ${mtu} bytes`);
   }
 }

@@ -55,7 +55,9 @@ export class Link {
   ) {
     this.receives = Math.max(LEAST_RECEIVES, options.receives);
     this.joinTimer = timers.timer(() =>
-      this.settle((joining) => joining.reject(this.noGroup(`no answer within ${JOIN_TIMEOUT} ms`))),
+      this.settle((joining) =>
+        joining.reject(this.noGroup(`timeout: no response within ${JOIN_TIMEOUT} ms`)),
+      ),
     );
   }
 

@@ -19,10 +19,7 @@ export function explainOpenError(cause: unknown, address: string, port: number):
     return explained('COTERIE_E_IB_ADDRESS', `${address} is not an address of this machine`);
   }
   if (code === 'EADDRINUSE') {
-    return explained(
-      'COTERIE_E_IB_PORT',
-      `port ${port} of rdma_cm at ${address} is taken by another program`,
-    );
+    return explained('COTERIE_E_IB_PORT', `port ${port} of rdma_cm at ${address} is already in use`);
   }
   if (
     code === 'ENOMEM' &&

@@ -219,7 +219,7 @@ export class Paths {
     }
     this.endpoint?.cancel(path.number);
     this.counters.add('paths_timed_out');
-    this.fail(path, `no answer within ${ATTEMPT_TIMEOUT} ms`);
+    this.fail(path, `timeout: no response within ${ATTEMPT_TIMEOUT} ms`);
   }
 
   private fail(path: Path, reason: string): void {
@@ -227,7 +227,7 @@ export class Paths {
     this.down(path, reason);
     if (!path.complained) {
       const { nodeId, address } = path.member;
-      this.log.warn(`There is no path to node ${nodeId} (${address}) yet: ${reason}. The node keeps trying.`);
+      this.log.warn(`There is no path to node ${nodeId} (${address}) yet: ${reason}. Retrying.`);
     }
     path.complained = true;
     path.timer.start(Math.min(LONGEST_PAUSE, FIRST_PAUSE << Math.min(path.failures++, 10)));

@@ -43,7 +43,7 @@ describeWith([prebuilds], 'a node that starts before its address is there', () =
       addon.Endpoint = Late;
       await transport.open({ received: () => undefined, linkChanged: (up) => changes.push(up) });
       assert.equal(transport.links()[0]?.reason, '192.0.2.1 is not an address of this machine');
-      assert.match(logged.join(), /alone until the link can be opened/);
+      assert.match(logged.join(), /isolated until the link can be opened/);
       hasAddress = true;
       await until(() => changes.length > 0, 'a change of the link');
       assert.deepEqual([changes, transport.links()[0]?.up], [[true], true]);

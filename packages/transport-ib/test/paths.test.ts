@@ -114,9 +114,7 @@ describe('the paths to members', () => {
     assert.deepEqual(pauses, [50, 100, 200, 400, 800, 1000, 1000, 1000]);
     assert.equal(endpoint.connecting.length, 9);
     assert.equal(counters.get('paths_failed'), 8);
-    assert.deepEqual(logged, [
-      'There is no path to node 2 (10.0.0.2) yet: address: ETIMEDOUT. The node keeps trying.',
-    ]);
+    assert.deepEqual(logged, ['There is no path to node 2 (10.0.0.2) yet: address: ETIMEDOUT. Retrying.']);
     paths.established(1, '::ffff:10.0.0.2', 2, 100, 4096);
     assert.equal(logged.length, 2);
     assert.equal(timers.running.size, 0);
@@ -128,7 +126,7 @@ describe('the paths to members', () => {
     assert.deepEqual(timers.pass(), [2000]);
     assert.deepEqual(endpoint.cancelled, [1]);
     assert.equal(counters.get('paths_timed_out'), 1);
-    assert.match(paths.status()[0]!.reason!, /no answer/);
+    assert.match(paths.status()[0]!.reason!, /no response/);
     timers.pass();
     assert.equal(endpoint.connecting.length, 2);
   });

@@ -125,7 +125,7 @@ export class Introductions {
 
   private learn(holder: Holder): void {
     this.learned.set(holder.nodeId, { holder, silent: 0 });
-    this.log.info(`Node ${holder.nodeId} has introduced itself at ${endText(holder)}`);
+    this.log.info(`Node ${holder.nodeId} has announced itself at ${endText(holder)}`);
     this.owner.changed();
   }
 

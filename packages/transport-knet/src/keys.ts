@@ -175,7 +175,7 @@ export class Keys implements KeyChange {
       const reason = (cause as Error).message;
       throw new CoterieError(
         'COTERIE_E_KNET_CRYPTO',
-        `Packets cannot be sealed with crypto_cipher ${cipher} and crypto_hash ${hash}: ${reason}`,
+        `Cannot encrypt packets with crypto_cipher ${cipher} and crypto_hash ${hash}: ${reason}`,
         { cause },
       );
     }

@@ -25,7 +25,7 @@ export class MtuReport {
     if (before === undefined && tooLarge === undefined) return;
     this.reportedAt = now;
     if (tooLarge === undefined) {
-      this.log.info(`${this.path} has a new MTU: packets have up to ${size} bytes instead of ${before}`);
+      this.log.info(`${this.path} has a new MTU: ${size} bytes instead of ${before}`);
     } else {
       this.log.warn(
         `${this.path} has a smaller MTU than totem.knet_mtu (${tooLarge}): packets have up to ${size} bytes. Raise the MTU, or remove knet_mtu`,

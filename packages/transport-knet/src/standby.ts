@@ -42,7 +42,7 @@ export class Standby {
     this.elders.set(endText(elder), { holder: elder, blocks: twin !== undefined, silent: 0 });
     if (twin === undefined || this.waiting) return;
     this.log.warn(
-      `Another process is node ${this.ownId}, at ${endText(twin)}: this one waits until that has stopped`,
+      `Another process is node ${this.ownId}, at ${endText(twin)}: this one stays on standby until it stops`,
     );
     this.enter('waiting');
   }
@@ -50,7 +50,7 @@ export class Standby {
   round(isUp: (nodeId: NodeId) => boolean): void {
     for (const [end, elder] of this.elders) if (++elder.silent > SILENT_ROUNDS) this.elders.delete(end);
     if (this.waiting && ![...this.elders.values()].some(({ blocks }) => blocks)) {
-      this.log.info(`The other process that was node ${this.ownId} has gone: this one takes its place`);
+      this.log.info(`The other process that was node ${this.ownId} has stopped: this one takes over`);
       this.returningFor = this.connectedFor = 0;
       this.enter('returning');
     } else if (this.state === 'returning') {

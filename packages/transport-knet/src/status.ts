@@ -41,13 +41,13 @@ interface Down {
 }
 
 function whyDown({ target, pings, lastUnopened, link }: Path, now: number): Down {
-  if (!link.isOpen) return { code: 'closed', reason: 'the link is not open here' };
+  if (!link.isOpen) return { code: 'closed', reason: 'the local socket is not bound' };
   if (target < 0) return { code: 'unresolved', reason: 'its name does not resolve to an address' };
   const { lastPong } = pings;
   if (lastUnopened > (lastPong ?? -Infinity)) {
-    return { code: 'keyMismatch', reason: 'packets from it do not open: its key, cipher or hash differs' };
+    return { code: 'keyMismatch', reason: 'decryption failed: its key, cipher or hash differs' };
   }
-  if (lastPong === undefined) return { code: 'noResponse', reason: 'it has not answered yet' };
+  if (lastPong === undefined) return { code: 'noResponse', reason: 'no response yet' };
   const seconds = Math.max(1, Math.round((now - lastPong) / 1000));
-  return { code: 'noResponse', reason: `no answer since ${seconds} s` };
+  return { code: 'noResponse', reason: `no response for ${seconds} s` };
 }

@@ -70,7 +70,7 @@ describe('members that introduce themselves', () => {
     const moved = [await site.start(2, { 1: 1, 2: 12, 3: 3 }), await site.start(3, { 1: 1, 2: 2, 3: 13 })];
     site.time.run(2500);
     assert.ok(site.connects(one, ...moved));
-    assert.ok(one.logged.includes('Node 2 has introduced itself at 10.0.0.12:5405'));
+    assert.ok(one.logged.includes('Node 2 has announced itself at 10.0.0.12:5405'));
   });
 
   it('find each other again after a long cut', async () => {
@@ -154,7 +154,10 @@ describe('second processes with the ids of running members', function () {
       assert.deepEqual(fresh.map(upAt), [[], []]);
       assert.ok(site.connects(...old));
     }
-    assert.match(fresh[0]!.logged.join('\n'), /Another process is node 2, at 10.0.0.2:5405: this one waits/);
+    assert.match(
+      fresh[0]!.logged.join('\n'),
+      /Another process is node 2, at 10.0.0.2:5405: this one stays on standby/,
+    );
   });
 
   it('go on waiting when the member that has told them is gone', async () => {

@@ -74,7 +74,7 @@ describe('the key of knet', () => {
     ring.time.run(8000);
     assert.equal(a.frames.length, 0);
     assert.ok(a.counter('rx_dropped.seal') > 0);
-    assert.equal(a.peer(2).reason, 'packets from it do not open: its key, cipher or hash differs');
+    assert.equal(a.peer(2).reason, 'decryption failed: its key, cipher or hash differs');
     assert.ok(a.logged.some((line) => line.startsWith('Packets from node 2 do not open')));
   });
 

@@ -36,7 +36,7 @@ describe('links of knet', () => {
     ring.cut(0, 2);
     assert.ok(ring.time.until(() => !a.peer(2).up) < 3000);
     ring.time.run(5000);
-    assert.match(a.peer(2).reason!, /^no answer since [78] s$/);
+    assert.match(a.peer(2).reason!, /^no response for [78] s$/);
     assert.equal(a.peer(2, 1).up, true);
     ring.network.passes = before;
     const took = ring.time.until(() => a.peer(2).up);

@@ -9,7 +9,7 @@ const sealed: RingOptions = { key, settings: { cipher: 'aes256', hash: 'sha256' 
 
 for (const sockets of ['native', 'dgram'] as const) {
   for (const [how, options] of [
-    ['in clear', {}],
+    ['unencrypted', {}],
     ['sealed', sealed],
   ] as const) {
     describe(`knet over ${sockets} sockets, ${how}`, () => {

@@ -91,7 +91,7 @@ describe('the MTU of a link of knet', () => {
         assert.equal(b.numbers.at(-1), 15);
         ring.time.run(10_000);
         assert.equal(a.peer(2).mtu, content(after));
-        assert.ok(a.logged.some((line) => line.endsWith(`up to ${after} bytes instead of ${before}`)));
+        assert.ok(a.logged.some((line) => line.endsWith(`MTU: ${after} bytes instead of ${before}`)));
         limit(before);
         ring.time.run(35_000);
         assert.equal(a.peer(2).mtu, content(before));

@@ -27,7 +27,7 @@ describe('the self-test of a sealer', () => {
     }
     assert.equal(
       selfTest((settings, key) => new Wrong(settings, key)),
-      'it seals packets wrongly',
+      'it encrypts packets incorrectly',
     );
   });
 
@@ -40,7 +40,7 @@ describe('the self-test of a sealer', () => {
     }
     assert.equal(
       selfTest((settings, key) => new Wrong(settings, key)),
-      'it does not open sound packets',
+      'it fails to decrypt valid packets',
     );
   });
 });

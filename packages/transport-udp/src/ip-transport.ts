@@ -226,7 +226,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
   private keepWaiting({ code, message }: CoterieError): void {
     if (this.closed) return;
     this.downReason = message;
-    this.complaints.warn(`${message}: this node is alone until the link can be opened`, code);
+    this.complaints.warn(`${message}: this node is isolated until the link can be opened`, code);
   }
 
   private async attachLate(): Promise<void> {
@@ -336,7 +336,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     const usable = await this.machine.isUsable(site.address, site.family, this.device);
     if (this.closed) return;
     if (this.sockets && (!usable || this.isDeaf(site))) {
-      this.log.error(`The address ${site.address} is gone: this node is alone until it is back`);
+      this.log.error(`The address ${site.address} is gone: this node is isolated until it is back`);
       this.bringDown(`${site.address} is not on this machine, or its interface is down`);
       this.events!.linkChanged(false);
     }

@@ -312,7 +312,7 @@ overBothSockets('udpu', (_path, track) => {
     await node.open();
     assert.equal(node.link.up, false);
     assert.equal(node.link.reason, '198.51.100.7 is not an address of this machine');
-    assert.match(node.logged.join(), /198\.51\.100\.7 .* alone until the link can be opened/);
+    assert.match(node.logged.join(), /198\.51\.100\.7 .* isolated until the link can be opened/);
   });
 
   it('waits for a name that does not resolve', async () => {

@@ -46,7 +46,7 @@ function chooseKind(wanted: string | undefined, log: Logger): OpenSocket {
     });
   }
   log.warn(
-    `COTERIE_W_NATIVE_PART: packets go one by one through node:dgram, which is slower and cannot set ip_dscp: ${found.message}`,
+    `COTERIE_W_NATIVE_PART: packets are sent unbatched through node:dgram, which is slower and cannot set ip_dscp: ${found.message}`,
   );
   return DgramSocket.open;
 }
@@ -57,7 +57,7 @@ export function explainOpenError(cause: unknown, address: string, port: number):
   const code = (cause as NodeJS.ErrnoException).code;
   const place = address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
   if (code === 'EADDRINUSE') {
-    return new CoterieError('COTERIE_E_UDP_PORT', `UDP port ${place} is taken by another program`, { cause });
+    return new CoterieError('COTERIE_E_UDP_PORT', `UDP port ${place} is already in use`, { cause });
   }
   if (code === 'EADDRNOTAVAIL' || code === 'ENODEV') {
     return new CoterieError('COTERIE_E_UDP_ADDRESS', `${address} is not an address of this machine`, {

@@ -22,7 +22,9 @@ export async function mustBeWell(cluster: SimulatedCluster, group: string): Prom
 }
 
 function contradictions(cluster: SimulatedCluster): number {
-  return cluster.nodes.flatMap(({ log }) => log).filter((line) => line.includes('claim one place')).length;
+  return cluster.nodes
+    .flatMap(({ log }) => log)
+    .filter((line) => line.includes('have the same sequence number')).length;
 }
 
 async function mustWork(cluster: SimulatedCluster, group: string): Promise<void> {

@@ -252,11 +252,7 @@ describe('The commands on a development cluster', function () {
     const options = ['--name', 'sleeper', '--backoff', '10'];
     const run = new Coterie(['sam', 'run', ...options, '--', 'sh', '-c', script], project.folder);
     await run.says(/up 1\nup 2\n/);
-    await until(
-      () => /it ended with exit code 3; it is started again in 10 ms/.test(run.err),
-      'the restart',
-      GONE,
-    );
+    await until(() => /it exited with code 3; restarting in 10 ms/.test(run.err), 'the restart', GONE);
     let pid = 0;
     await until(
       async () => {

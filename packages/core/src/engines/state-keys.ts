@@ -43,7 +43,7 @@ export class StateKeys {
   update(): void {
     const { database, state, engines } = this;
     const reasons = engines.flatMap(whyNotReady);
-    if (state.synchronising || !state.open) reasons.splice(0, Infinity, 'the members do not agree yet');
+    if (state.synchronising || !state.open) reasons.splice(0, Infinity, 'the members are synchronising');
     else if (!state.foundQuorate) reasons.splice(0, Infinity, 'this part of the cluster has no quorum');
     const ready = Number(reasons.length === 0);
     this.show('runtime.state.waiting', reasons.join('; '));

@@ -82,7 +82,7 @@ describe('the program coteried', function () {
       assert.equal(await contradictory.ended(), 7);
       assert.match(
         contradictory.output,
-        /conf:21: error: quorum.device and quorum.two_node exclude each other/,
+        /conf:21: error: quorum.device and quorum.two_node are mutually exclusive/,
       );
     }
   });
@@ -101,7 +101,7 @@ describe('the program coteried', function () {
     const daemon = start('-f');
     await daemon.says('ready for clients');
     assert.match(daemon.output, /conf:22: warning: this host has no user "nobody-here", so the program/);
-    await daemon.says('web: it could not be started: there is no user nobody-here; it is started again');
+    await daemon.says('web: it could not be started: there is no user nobody-here; restarting');
     daemon.child.kill('SIGTERM');
     assert.equal(await daemon.ended(), 0);
   });

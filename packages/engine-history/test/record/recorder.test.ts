@@ -78,13 +78,13 @@ describe('what a node notes in its history', () => {
       });
     };
     look(true);
-    look(false, 'no answer since 1 s');
-    look(false, 'no answer since 2 s');
+    look(false, 'no response for 1 s');
+    look(false, 'no response for 2 s');
     look(true);
     assert.deepEqual(
       of('link').map(({ peer, down, why }) => [peer, down, why]),
       [
-        [2, true, 'no answer since 1 s'],
+        [2, true, 'no response for 1 s'],
         [2, false, ''],
       ],
     );

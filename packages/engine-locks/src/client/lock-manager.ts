@@ -109,7 +109,7 @@ function parse<T>(given: readonly unknown[]): { name: string; options: LockOptio
   if (typeof callback !== 'function') throw new TypeError('the callback must be a function');
   const unsupported = (what: string): DOMException => new DOMException(what, 'NotSupportedError');
   if (name.startsWith('-')) throw unsupported('names that start with "-" are reserved');
-  if (steal && ifAvailable) throw unsupported('steal and ifAvailable exclude each other');
+  if (steal && ifAvailable) throw unsupported('steal and ifAvailable are mutually exclusive');
   if (steal && mode !== 'exclusive') throw unsupported('steal needs the mode "exclusive"');
   if (signal && (steal || ifAvailable)) throw unsupported('a signal excludes steal and ifAvailable');
   signal?.throwIfAborted();

@@ -195,7 +195,7 @@ export class Supervision {
   private expired(): void {
     if (this.phase === 'pausing') this.launch();
     else if (this.phase === 'running') {
-      this.warn('silence', `it has been silent for ${this.terms.interval} ms`);
+      this.warn('silence', `no heartbeat for ${this.terms.interval} ms`);
     } else if (this.phase === 'ending') this.checkGroup();
   }
 
@@ -252,24 +252,24 @@ export class Supervision {
   /** Returns why the end was a failure; undefined if it was not. */
   private failure(): string | undefined {
     const { end, endReason } = this;
-    if (endReason === 'silence') return `it was silent for ${this.terms.interval} ms`;
-    if (endReason === 'failed') return 'it said that it has failed';
+    if (endReason === 'silence') return `no heartbeat for ${this.terms.interval} ms`;
+    if (endReason === 'failed') return 'it reported a failure';
     if (end?.kind === 'not-started') return `it could not be started: ${end.reason}`;
     if (!this.checking) return undefined;
     if (end?.kind === 'exit' && end.code === 0 && this.terms.health !== 'library') return undefined;
-    if (end?.kind === 'exit') return `it ended with exit code ${end.code}`;
-    return end?.kind === 'signal' ? `it was ended by ${end.signal}` : 'it has ended';
+    if (end?.kind === 'exit') return `it exited with code ${end.code}`;
+    return end?.kind === 'signal' ? `it was killed by ${end.signal}` : 'it has ended';
   }
 
   private retry(failure: string): void {
     const { backoff, backoffMax, maxRestarts } = this.terms;
     if (this.ports.clock.now() - this.startedAt > backoffMax) this.failuresInARow = 0;
     if (this.failuresInARow >= maxRestarts) {
-      return this.finish('failed', `${failure}, after ${maxRestarts} restarts in a row`);
+      return this.finish('failed', `${failure}, after ${maxRestarts} consecutive restarts`);
     }
     const pause = Math.min(backoffMax, backoff * 2 ** this.failuresInARow++);
     this.restarts++;
-    this.ports.log.warn(`${failure}; it is started again in ${pause} ms`);
+    this.ports.log.warn(`${failure}; restarting in ${pause} ms`);
     this.timer.start(pause);
     this.pause = pause;
     this.enter('pausing', failure);
@@ -278,7 +278,7 @@ export class Supervision {
   private finish(phase: 'ended' | 'failed', reason: string): void {
     this.wanted = false;
     this.timer.stop();
-    if (phase === 'failed') this.ports.log.error(`not started again: ${reason}`);
+    if (phase === 'failed') this.ports.log.error(`not restarted: ${reason}`);
     this.enter(phase, reason);
     this.tellFinished();
   }
@@ -334,7 +334,7 @@ export class Supervision {
   private markFailed(): void {
     this.endReason = 'failed';
     this.killAt = this.ports.clock.now();
-    this.enter('ending', 'it said that it has failed');
+    this.enter('ending', 'it reported a failure');
     this.checkGroup();
   }
 }

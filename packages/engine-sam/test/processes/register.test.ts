@@ -103,7 +103,7 @@ describe('a Node program that registers', function () {
     assert.equal(await sam.code(), 1);
     const { state, recovery, supervisor, name, reason } = (await entry(sam))!;
     assert.deepEqual([state, recovery, supervisor, name], ['failed', 'restart', 'client', 'registered.js']);
-    assert.equal(reason, 'it said that it has failed');
+    assert.equal(reason, 'it reported a failure');
     await using client = await SamClient.connect({ runDir: daemon.runDir });
     await client.stop(`${sam.child.pid}`);
     assert.equal(await entry(sam), undefined);

@@ -150,7 +150,7 @@ export class Roster {
     if (this.listed === undefined) return 'the name has no address';
     const answering = new Set([this.address, ...this.live(now).map(({ address }) => address)]);
     const silent = this.listed.filter((address) => !answering.has(address));
-    return silent.length === 0 ? undefined : `no answer from ${silent.join(', ')}`;
+    return silent.length === 0 ? undefined : `no response from ${silent.join(', ')}`;
   }
 
   private vacancy(now: number): NodeId | undefined {

@@ -132,7 +132,7 @@ export function describeFault(fault: Fault): string {
     case 'newKey':
       return `key ${fault.key}, ${fault.pace.toFixed(0)} ms a step`;
     case 'intruder':
-      return `on link ${fault.link} ${fault.node} hears packets again ${fault.time.toFixed(0)} ms late, and ${fault.bytes} bytes of nonsense`;
+      return `on link ${fault.link} ${fault.node} receives replayed packets ${fault.time.toFixed(0)} ms late, and ${fault.bytes} bytes of garbage`;
     case 'wrongKey':
       return `crash and start ${fault.node} with another key`;
   }

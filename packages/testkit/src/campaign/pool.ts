@@ -120,7 +120,7 @@ class Worker<Job, Report> {
     return new Promise((resolve) => {
       const hang = setTimeout(() => {
         this.kill();
-        resolve({ kind: 'hang', how: `no sign of life for ${patience} ms` });
+        resolve({ kind: 'hang', how: `no heartbeat for ${patience} ms` });
       }, patience);
       const end = (answer: Answer<Report>) => {
         clearTimeout(hang);

@@ -1,7 +1,7 @@
 /** What the checkers ask for, by the name that violations carry. */
 export const properties = {
   M1: 'members of a ring agree on who they are, and a node is in its ring',
-  M2: 'ring ids of a node only grow, from life to life too',
+  M2: 'ring ids of a node only grow, also across restarts',
   M3: 'a transitional configuration, of exactly those who came along, leads to every regular one but the first',
   M4: 'who came from the same ring to the same ring did it with the same transitional configuration',
   '1.2': 'packets are sent and delivered on the ring that the node is on (with 2.2)',
@@ -35,9 +35,9 @@ export const properties = {
 } as const;
 /** What schedules ask for besides; the last two hold for every trace. */
 export const scheduleProperties = {
-  L4: 'a crash is noticed within the token and consensus timeouts, a goodbye and a start without waiting for any',
+  L4: 'a crash is noticed within the token and consensus timeouts, a graceful leave and a start without any timeout',
   L5: 'while one of several links fails and comes back, no member is lost and everything is heard',
-  L6: 'while the members go over to another key, none is lost and everything is heard',
+  L6: 'during a key rotation, no member is lost and everything is delivered',
   T1: 'what comes out of a transport was given to one, whole and unchanged',
   T2: 'while one of several links fails, nothing comes out of a transport twice',
   F2: 'no message is sent in a packet longer than netmtu',
@@ -45,6 +45,6 @@ export const scheduleProperties = {
   Q7: 'with wait_for_all there is no quorum before all nodes were there at once',
   Q8: 'a running node that is cut off tells its programs that quorum is lost before the others are told that they have it',
   F1: 'a visit of the token sends at most max_messages messages, or the window without the share of another node',
-  alive: 'no daemon ends by an error of its own but for want of storage',
+  alive: 'no daemon crashes, unless its storage fails',
 } as const;
 export type Property = keyof typeof properties;

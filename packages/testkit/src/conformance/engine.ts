@@ -54,10 +54,10 @@ export function engineConformance<E extends object>(subject: EngineSubject<E>): 
     ),
     on('agrees whatever happens while it synchronises', unrest),
     on('agrees at each step while its nodes are upgraded', upgraded),
-    on('goes on after requests that make no sense', hostileRequests),
-    on('goes on after messages that make no sense', hostileMessages),
+    on('survives malformed requests', hostileRequests),
+    on('survives malformed messages', hostileMessages),
     on('leaves the ring when it is asked to', leaves),
-    on('does the same again from the same seed', deterministic),
+    on('is deterministic: the same seed gives the same run', deterministic),
   ];
 }
 

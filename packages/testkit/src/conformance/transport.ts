@@ -118,7 +118,7 @@ async function waitsForFlush(a: TransportNode, b: TransportNode): Promise<void> 
   a.broadcast(packet(1, 100));
   a.unicast(b.id, packet(2, 100));
   await setTimeout(SILENCE);
-  assert.deepEqual(b.numbers, [], 'packets came that nobody had flushed');
+  assert.deepEqual(b.numbers, [], 'packets arrived before flush');
   a.flush();
   await until(
     () => b.numbers.includes(1) || b.numbers.includes(2) || b.numbers.includes(3),
@@ -140,7 +140,7 @@ async function intact(a: TransportNode, b: TransportNode): Promise<void> {
   );
   for (const bytes of b.packets) {
     const number = bytes.readUInt32LE(0);
-    assert.deepEqual(bytes, packet(number, sizes[number]!), `packet ${number} came with other bytes`);
+    assert.deepEqual(bytes, packet(number, sizes[number]!), `packet ${number} arrived corrupted`);
   }
 }
 
@@ -256,6 +256,6 @@ async function until(condition: () => boolean, attempt: () => void = () => undef
     attempt();
     await setTimeout(PAUSE);
     if (condition()) return;
-    assert.ok(performance.now() < deadline, `nothing came of it within ${PATIENCE} ms`);
+    assert.ok(performance.now() < deadline, `timeout after ${PATIENCE} ms`);
   }
 }

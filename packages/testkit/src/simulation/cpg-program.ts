@@ -154,6 +154,6 @@ function numberOf(data: Uint8Array): number {
 }
 
 function must<T>(decoded: { ok: true; value: T } | { ok: false; reason: string }): T {
-  if (!decoded.ok) throw new TypeError(`the daemon sent what cannot be read: ${decoded.reason}`);
+  if (!decoded.ok) throw new TypeError(`the daemon sent a malformed message: ${decoded.reason}`);
   return decoded.value;
 }

@@ -10,7 +10,7 @@ export class SimulatedHttp implements HttpListener {
 
   listen({ port }: HttpAddress, answer: HttpHandler): Promise<HttpServer> {
     if (this.servers.has(port)) {
-      const error = new Error(`port ${port} is taken`);
+      const error = new Error(`port ${port} is in use`);
       return Promise.reject(Object.assign(error, { code: 'EADDRINUSE' }));
     }
     this.servers.set(port, answer);

@@ -35,7 +35,7 @@ export class QuorumProgram {
   private heard({ kind, id, body }: Frame): void {
     if (kind !== 'event' || id !== QuorumEvent.quorum) return;
     const decoded = QuorumNotification.decode(body, 0, body.byteLength);
-    if (!decoded.ok) throw new TypeError(`the daemon sent what cannot be read: ${decoded.reason}`);
+    if (!decoded.ok) throw new TypeError(`the daemon sent a malformed message: ${decoded.reason}`);
     const { quorate, ring, members } = decoded.value;
     const { verdict: former } = this;
     if (former !== undefined && sameRing(former.ring, ring) && former.quorate === (quorate !== 0))

@@ -63,7 +63,7 @@ describe('a pool of processes', function () {
     };
     assert.match(how(1), /code 1[^]*job 1 is bad/);
     assert.match(how(2), /SIGABRT/);
-    assert.match(how(3), /no sign of life for 4000 ms/);
+    assert.match(how(3), /no heartbeat for 4000 ms/);
   });
 
   it('does not take a long job for a hang as long as it shows signs of life', async () => {

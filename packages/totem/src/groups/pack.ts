@@ -79,7 +79,7 @@ export class Packer {
     if (length > MAX_MESSAGE_SIZE) {
       throw new CoterieError(
         'COTERIE_E_MESSAGE_SIZE',
-        `message of ${length} bytes, the longest has ${MAX_MESSAGE_SIZE}`,
+        `message of ${length} bytes exceeds the maximum of ${MAX_MESSAGE_SIZE}`,
       );
     }
     if (!this.room(length)) return false;

@@ -36,7 +36,7 @@ export class LateToken {
     if (r.state !== 'operational') return;
     const away = Math.round(now - this.last);
     r.ports.log.warn(
-      `the token has not come for ${away} ms; after ${r.tokenLossTimeout} ms it counts as lost`,
+      `the token has not been received for ${away} ms; the token timeout is ${r.tokenLossTimeout} ms`,
     );
   }
 }

@@ -61,7 +61,7 @@ function dropMcast(r: RingContext, reason: string, slab: Slab, offset: number, l
   if (!contradicts(r, slab, offset, length)) return;
   r.counters.drop('mcast_conflict');
   const { nodeId, seq } = r.scratch.mcast;
-  r.ports.log.error(`two different messages of node ${nodeId} claim one place in the order of the ring`, {
+  r.ports.log.error(`two different messages of node ${nodeId} have the same sequence number`, {
     seq,
   });
   r.contradicted = true;

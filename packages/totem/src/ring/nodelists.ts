@@ -60,7 +60,7 @@ export function settleRefusals({ sides, membership, ports, me }: RingContext): R
   const waits = new Map<NodeId, number>();
   for (const [out, [id, by]] of sides.refusals.ringFormed(membership.newMembers, me)) {
     ports.log.warn(
-      `node ${id} is not in the nodelist of node ${by}: the ring goes on without node ${out}. Give all nodes the same corosync.conf`,
+      `node ${id} is not in the nodelist of node ${by}: the ring continues without node ${out}. Give all nodes the same corosync.conf`,
     );
     waits.set(out, by === me ? 0 : id === me ? UNLISTED_WAIT : BYSTANDER_WAIT);
   }

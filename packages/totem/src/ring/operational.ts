@@ -53,7 +53,9 @@ function startRing(r: RingContext, recovery: Recovery): void {
     refused,
   );
   for (const [id, by] of apart)
-    r.ports.log.warn(`node ${id} is heard here, but node ${by} has given it up: the ring goes on without it`);
+    r.ports.log.warn(
+      `node ${id} is reachable from here, but node ${by} has declared it failed: the ring continues without it`,
+    );
   r.hearing.ringFormed(membership.newMembers);
   r.strangers.ringFormed(membership.newMembers);
   r.sides.clear();

@@ -217,7 +217,7 @@ export class Ring {
     if (broken === undefined) return;
     r.left = true;
     r.upcalls.fatal(
-      new CoterieError('COTERIE_E_RING_STATE', `this does not hold in the ${r.state} state: ${broken}`),
+      new CoterieError('COTERIE_E_RING_STATE', `invariant violated in the ${r.state} state: ${broken}`),
     );
   }
 }

@@ -259,7 +259,7 @@ describe('the ring, simulated', function () {
       two.pausedUntil = world.schedule.now + 850;
       world.schedule.runFor(3000);
       const late = one.warnings.filter((line) =>
-        /^the token has not come for 7\d\d ms; after 1000 ms it counts as lost$/.test(line),
+        /^the token has not been received for 7\d\d ms; the token timeout is 1000 ms$/.test(line),
       );
       assert.equal(late.length, lines, one.warnings.join());
       assert.ok(world.stable());

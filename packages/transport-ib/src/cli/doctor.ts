@@ -63,7 +63,7 @@ function findingsOf(ports: readonly Port[], address: string, netmtu: number): Fi
     );
   if (netmtu <= own.activeMtu) return [];
   return error(
-    `totem.netmtu is ${netmtu}, but ${place} carries only ${own.activeMtu} bytes: the daemon will not start.`,
+    `totem.netmtu is ${netmtu}, but ${place} has an MTU of only ${own.activeMtu} bytes: the daemon will not start.`,
     `Write "netmtu: ${own.activeMtu}" or "netmtu: auto" into the section totem on every node.`,
   );
 }

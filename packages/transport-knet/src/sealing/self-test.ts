@@ -15,8 +15,8 @@ const LENGTHS = [60, 40];
 export function selfTest(make: (settings: SealingSettings, key: Uint8Array) => Sealer): string | undefined {
   const [tested, reference] = [make(SETTINGS, KEY), new NodeSealer(SETTINGS, KEY)];
   try {
-    if (!opens(reference, tested)) return 'it seals packets wrongly';
-    return opens(tested, reference) ? undefined : 'it does not open sound packets';
+    if (!opens(reference, tested)) return 'it encrypts packets incorrectly';
+    return opens(tested, reference) ? undefined : 'it fails to decrypt valid packets';
   } finally {
     tested.wipe();
     reference.wipe();

@@ -13,8 +13,8 @@ const KILL_TIMEOUT = 10_000;
 const LOOK = 50;
 
 export default class Lock extends DaemonCommand {
-  static override summary = 'Run a program while it has a lock of the cluster';
-  static override description = `The program runs on one node at a time, or with --shared beside others that share the lock. It finds the fencing number of the lock in COTERIE_LOCK_FENCE. If the lock is lost, because this node is cut off from the cluster or its daemon ends, the program and all processes that it has started get SIGTERM, and SIGKILL ${KILL_TIMEOUT / 1000} seconds later. Exit code: that of the program; ${NOT_LOCKED} if it did not get the lock, 127 if the program does not exist, 126 if it cannot run.`;
+  static override summary = 'Run a program while holding a cluster-wide lock';
+  static override description = `The program runs on one node at a time, or with --shared beside others that share the lock. It finds the fencing token of the lock in COTERIE_LOCK_FENCE. If the lock is lost, because this node is cut off from the cluster or its daemon ends, the program and all processes that it has started get SIGTERM, and SIGKILL ${KILL_TIMEOUT / 1000} seconds later. Exit code: that of the program; ${NOT_LOCKED} if it did not get the lock, 127 if the program does not exist, 126 if it cannot run.`;
   static override usage = 'lock NAME [FLAGS] -- PROGRAM [ARGUMENTS]';
   static override examples = [
     '<%= config.bin %> lock invoices -- ./print.sh',
@@ -29,7 +29,7 @@ export default class Lock extends DaemonCommand {
       exclusive: ['wait'],
     }),
     wait: Flags.integer({
-      summary: 'How long to wait for the lock; default: no limit',
+      summary: 'Timeout for acquiring the lock; default: none',
       min: 1,
       helpValue: 'SECONDS',
     }),
@@ -68,7 +68,7 @@ export default class Lock extends DaemonCommand {
     }
     process.exitCode = NOT_LOCKED;
     const waited = wait === undefined ? '' : `; waited ${wait} s`;
-    throw new CoterieError('COTERIE_E_LOCK_TAKEN', `another program has lock ${name}${waited}`);
+    throw new CoterieError('COTERIE_E_LOCK_TAKEN', `another program holds lock ${name}${waited}`);
   }
 }
 

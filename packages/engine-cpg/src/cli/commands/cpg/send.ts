@@ -6,7 +6,7 @@ import { CpgClient, type Group } from '../../../client/index.js';
 export default class CpgSend extends DaemonCommand {
   static override summary = 'Join a process group, send it a message, and leave';
   static override description =
-    'Without MESSAGE, the command sends its standard input, byte for byte. It ends when the message has come back: then every member has it or will get it, in the same order.';
+    'Without MESSAGE, the command sends its standard input, byte for byte. It exits when the message has been delivered locally: then every member has it or will get it, in the same order.';
   static override examples = [
     '<%= config.bin %> cpg send chat hello',
     '<%= config.bin %> cpg send chat <file',
@@ -17,7 +17,7 @@ export default class CpgSend extends DaemonCommand {
   };
   static override flags = {
     timeout: Flags.integer({
-      summary: 'Milliseconds after which the command gives up',
+      summary: 'Timeout in milliseconds',
       default: 10_000,
       min: 1,
     }),
@@ -35,7 +35,7 @@ export default class CpgSend extends DaemonCommand {
       await delivery(group);
     } catch (error) {
       if (!signal.aborted) throw error;
-      const late = `the message did not come back within ${flags.timeout} ms`;
+      const late = `timeout: the message was not delivered within ${flags.timeout} ms`;
       throw new CoterieError('COTERIE_E_SEND_TIMEOUT', late, { cause: error });
     }
   }
@@ -46,7 +46,7 @@ async function readMessage(message: string | undefined): Promise<Buffer> {
   if (!process.stdin.isTTY) return buffer(process.stdin);
   throw new CoterieError(
     'COTERIE_E_USAGE',
-    'there is no message: write it behind the group, or pass it on standard input',
+    'there is no message: give it after the group name, or pass it on standard input',
   );
 }
 

@@ -5,7 +5,7 @@ import { QuorumClient } from '../../../client.js';
 export default class QuorumExpected extends DaemonCommand {
   static override summary = 'Set the expected votes on all nodes';
   static override description =
-    'Before you lower the number, make sure that the missing nodes are down. Otherwise two parts of a split cluster can be quorate at the same time.';
+    'Before you lower the number, make sure that the missing nodes are down. Otherwise two partitions can be quorate at the same time (split brain).';
   static override args = {
     votes: numberArg({ description: 'Expected votes', required: true }),
   };

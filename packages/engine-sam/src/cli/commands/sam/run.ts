@@ -20,22 +20,22 @@ export default class SamRun extends DaemonCommand {
     }),
     'requires-quorum': Flags.boolean({ summary: 'Run the program only while this node is quorate' }),
     health: Flags.option({ options: ['exit', 'pipe'] as const, default: 'exit' as const })({
-      summary: 'What counts as a failure: only the exit code, or also silence on descriptor 3',
+      summary: 'What counts as a failure: only the exit code, or also a missed heartbeat on descriptor 3',
     }),
-    interval: milliseconds('With --health pipe: the longest silence that is not a failure', 10_000, 100),
+    interval: milliseconds('With --health pipe: the heartbeat timeout', 10_000, 100),
     'warn-signal': Flags.string({
       summary: 'Signal that asks the program to end',
       default: defaultTerms.warnSignal,
     }),
-    'kill-timeout': milliseconds('Time from that signal to SIGKILL', defaultTerms.killTimeout),
+    'kill-timeout': milliseconds('Grace period between that signal and SIGKILL', defaultTerms.killTimeout),
     backoff: milliseconds(
-      'Pause before the first restart; each further failure in a row doubles it',
+      'Initial restart backoff; each consecutive failure doubles it',
       defaultTerms.backoff,
       10,
     ),
-    'backoff-max': milliseconds('The longest pause before a restart', defaultTerms.backoffMax, 10),
+    'backoff-max': milliseconds('Maximum restart backoff', defaultTerms.backoffMax, 10),
     'max-restarts': Flags.integer({
-      summary: 'Restarts in a row before the command gives up; default: no limit',
+      summary: 'Consecutive restarts before the command gives up; default: no limit',
       min: 1,
     }),
     record: Flags.boolean({
