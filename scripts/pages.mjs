@@ -37,8 +37,8 @@ export function pages() {
 export async function allErrors() {
   const tables = [errors];
   for (const name of readdirSync(join(root, 'packages')).sort()) {
-    const own = join(root, 'packages', name, 'dist', 'errors.js');
-    if (name !== 'sdk' && existsSync(own)) tables.push((await import(pathToFileURL(own).href)).errors);
+    const own = join(root, 'packages', name, 'dist', name === 'sdk' ? 'define' : '', 'errors.js');
+    if (existsSync(own)) tables.push((await import(pathToFileURL(own).href)).errors);
   }
   return Object.assign({}, ...tables);
 }

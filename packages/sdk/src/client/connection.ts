@@ -200,6 +200,11 @@ export class Connection implements AsyncDisposable {
     return queue;
   }
 
+  /** From now on the connection does not keep the program running. */
+  unref(): void {
+    (this.socket as { unref?(): void }).unref?.();
+  }
+
   /** Ends the connection. Requests that were sent before still leave if the daemon reads them within a second. */
   async close(): Promise<void> {
     if (this.over === undefined) {

@@ -1,5 +1,6 @@
 import type { Configuration } from '@coterie/config';
 import type { NodeId, Plugin } from '@coterie/sdk';
+import { clientOn, type EngineClient, type EngineDescription, type UseOptions } from '@coterie/sdk/define';
 import { Coverage } from '../trace/coverage.js';
 import { Trace } from '../trace/trace.js';
 import { configure, type SectionSettings, type Settings } from './configuration.js';
@@ -11,6 +12,7 @@ import { SimulatedNode } from './node.js';
 import { classicPlugins, type SimulatedPlugin } from './plugins.js';
 import { Prng } from './prng.js';
 import { SimulatedProcess } from './process.js';
+import { ProgramHost } from './program-host.js';
 import { SimulatedPrograms } from './programs.js';
 import { EventQueue } from './event-queue.js';
 import { injectable, type SocketTransport } from './socket-transport.js';
@@ -81,6 +83,12 @@ export class SimulatedCluster {
   private readonly configurations = new Map<NodeId, Configuration>();
   private unsettled = false;
   private settledAt = 0;
+  /** The programs of {@link use}: how many there have been, and those that wait for an answer. */
+  private callers = 0;
+  private readonly calling = new Set<ProgramHost>();
+  private driving = false;
+  /** Calls of {@link runUntil} that have not returned. */
+  private runs = 0;
 
   constructor(private readonly options: ClusterOptions) {
     const { nodes, seed = 1, plugins = [], config = {}, transport, links = 1 } = options;
@@ -134,6 +142,30 @@ export class SimulatedCluster {
     let programs = this.machines.get(id);
     if (programs === undefined) this.machines.set(id, (programs = new SimulatedPrograms(this.schedule, id)));
     return programs;
+  }
+
+  /**
+   * Starts a program on a node, and returns its client of an engine that `defineEngine` has made. It is the real client, so it
+   * survives restarts of the node. While a call waits and the test runs nothing else, virtual time passes by itself.
+   */
+  use<D extends EngineDescription>(
+    engine: D,
+    node: NodeId = this.ids[0]!,
+    options?: UseOptions,
+  ): EngineClient<D> {
+    const host: ProgramHost = new ProgramHost({
+      schedule: this.schedule,
+      connect: () => this.alive(node)?.connect(engine.service),
+      id: () => `program-${++this.callers}`,
+      waiting: (calls) => {
+        // The test may go on from an answer.
+        this.unsettled = true;
+        if (calls === 0) return void this.calling.delete(host);
+        this.calling.add(host);
+        if (!this.driving) void this.drive();
+      },
+    });
+    return clientOn(engine, host, options);
   }
 
   /** The configured size limit of packets with messages, in bytes. */
@@ -229,15 +261,20 @@ export class SimulatedCluster {
    * evaluated after each event, but at most once in `every` milliseconds.
    */
   async runUntil(condition: () => boolean, limit = 60_000, every = 0): Promise<boolean> {
-    const end = this.now + limit;
-    await this.settle();
-    for (let looked = -Infinity; ;) {
-      if (this.now >= looked + every) {
-        looked = this.now;
-        if (condition()) return true;
+    this.runs++;
+    try {
+      const end = this.now + limit;
+      await this.settle();
+      for (let looked = -Infinity; ;) {
+        if (this.now >= looked + every) {
+          looked = this.now;
+          if (condition()) return true;
+        }
+        if (this.schedule.next > end || !this.schedule.step()) return condition();
+        if (this.unsettled || this.now >= this.settledAt + SETTLE_EVERY) await this.settle();
       }
-      if (this.schedule.next > end || !this.schedule.step()) return condition();
-      if (this.unsettled || this.now >= this.settledAt + SETTLE_EVERY) await this.settle();
+    } finally {
+      this.runs--;
     }
   }
 
@@ -265,6 +302,20 @@ export class SimulatedCluster {
     if (await this.runUntil(() => this.stable, limit)) return;
     const last = this.trace.text().split('\n').slice(-40).join('\n');
     throw new Error(`no common ring within ${limit} ms:\n${last}`);
+  }
+
+  /** Lets time pass for the calls that wait, but never beside a test that does so itself. */
+  private async drive(): Promise<void> {
+    this.driving = true;
+    while (this.calling.size > 0) {
+      await new Promise((resolve) => setImmediate(resolve));
+      if (this.runs > 0) continue;
+      this.unsettled = false;
+      this.settledAt = this.now;
+      while (this.calling.size > 0 && !this.unsettled && this.now < this.settledAt + SETTLE_EVERY)
+        if (!this.schedule.step()) this.calling.clear();
+    }
+    this.driving = false;
   }
 
   private startOne(id: NodeId): void {

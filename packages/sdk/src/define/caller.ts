@@ -1,0 +1,286 @@
+import { copyError } from '../client/copy-error.js';
+import { withEffect } from '../client/effect.js';
+import { isBusy, isLost } from '../client/retry.js';
+import { ServiceError } from '../client/service-error.js';
+import { CoterieError } from '../coterie-error.js';
+import { CsError } from '../cs-error.js';
+import type { Timer } from '../ports/runtime.js';
+import { Calls, type Call } from './calls.js';
+import type { EngineDescription } from './definition.js';
+import type { ClientHost, Link } from './host.js';
+import type { Subscriptions } from './subscriptions.js';
+import { writeValue } from './values.js';
+import { EventId, Lines, NO_LINES, RequestId, WINDOW, inBatches } from './wire.js';
+
+/** Milliseconds before a refused call is sent again, and before a lost connection is opened again. */
+const BUSY_PAUSE = 50;
+const ABSENT_PAUSE = 200;
+const MOST_WAITING = 100_000;
+/** Queries that are underway at once: their answers have to fit into the daemon's queue. */
+const QUERY_WINDOW = 32;
+
+const NO_QUORUM = 'the node has no quorum, or its ring changes';
+const REFUSALS: Readonly<Record<number, string>> = {
+  [CsError.NOT_SUPPORTED]: 'durable state needs a state folder, a plugin with stores and a quorum provider',
+  [CsError.NO_SPACE]: 'too many members cannot write to their disks',
+  [CsError.ACCESS]: 'this user may only read',
+};
+
+/**
+ * The client's side of the protocol. It attaches its id to each connection, through the ring, and then sends its commands in
+ * numbered batches. After any refusal or loss it attaches again, and repeats all that has no answer: see `Callers`.
+ */
+export class Caller {
+  private readonly commands = new Calls();
+  private readonly queries = new Calls();
+  private readonly queryNames: ReadonlySet<string>;
+  private id: string;
+  /** True: the members have known {@link id}. */
+  private known = false;
+  private link: Link | undefined;
+  private phase: 'idle' | 'connecting' | 'open' | 'attaching' | 'attached' | 'closed' = 'idle';
+  private connected = false;
+  private flushing = false;
+  /** What the calls wait for. */
+  private obstacle: string | undefined;
+  private readonly pause: Timer;
+  private readonly expiry: Timer;
+
+  constructor(
+    private readonly engine: EngineDescription,
+    private readonly host: ClientHost,
+    private readonly subscriptions: Subscriptions,
+    private readonly timeout: number,
+  ) {
+    this.queryNames = new Set(engine.queries);
+    this.id = host.id();
+    this.pause = host.timer(() => this.flush());
+    this.expiry = host.timer(() => this.expire());
+  }
+
+  get isClosed(): boolean {
+    return this.phase === 'closed';
+  }
+
+  call(name: string, args: readonly unknown[]): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const { commands, queries, timeout } = this;
+      const line = this.admit(name, args);
+      const deadline = this.host.now() + timeout;
+      const call = { name, line, deadline, after: commands.last, doubts: 0, resolve, reject };
+      (this.queryNames.has(name) ? queries : commands).add(call);
+      if (!this.expiry.running && timeout < Infinity) this.expiry.start(timeout);
+      this.flushSoon();
+    });
+  }
+
+  /** The client listens to other events now. */
+  subscribe(): void {
+    this.link?.send(RequestId.listen, Lines, { ...NO_LINES, text: this.subscriptions.names.join('\n') });
+    this.flushSoon();
+  }
+
+  async close(): Promise<void> {
+    const { link, phase } = this;
+    this.phase = 'closed';
+    this.link = undefined;
+    this.pause.stop();
+    this.expiry.stop();
+    this.fail(this.closed());
+    this.subscriptions.end(undefined);
+    this.host.waiting(0, false);
+    this.host.end?.();
+    if (phase === 'attached') link?.send(RequestId.leave, Lines, NO_LINES);
+    await link?.close();
+  }
+
+  private admit(name: string, args: readonly unknown[]): string {
+    try {
+      if (this.phase === 'closed') throw this.closed();
+      if (this.commands.size + this.queries.size < MOST_WAITING) return writeValue([name, ...args]);
+      throw new CoterieError(
+        'COTERIE_E_CLIENT_OVERFLOW',
+        `${this.engine.name}: ${MOST_WAITING} calls wait already`,
+      );
+    } catch (cause) {
+      if (cause instanceof CoterieError) throw withEffect(cause, false);
+      const message = `${this.engine.name}.${name}: ${(cause as Error).message}`;
+      throw withEffect(new CoterieError('COTERIE_E_CALL_INVALID', message, { cause }), false);
+    }
+  }
+
+  private flushSoon(): void {
+    if (this.isClosed) return;
+    this.host.waiting(this.commands.size + this.queries.size, this.subscriptions.any);
+    if (!this.flushing) this.host.soon(this.flushed);
+    this.flushing = true;
+  }
+
+  private readonly flushed = (): void => {
+    this.flushing = false;
+    this.flush();
+  };
+
+  private flush(): void {
+    const { link, commands, queries, subscriptions, phase } = this;
+    if (phase === 'closed') return;
+    this.host.waiting(commands.size + queries.size, subscriptions.any);
+    if (this.pause.running) return;
+    if (link === undefined) {
+      const wanted = commands.size + queries.size > 0 || subscriptions.wantsConnection;
+      if (phase === 'idle' && wanted) this.connect();
+      return;
+    }
+    if (phase === 'attached') this.sendCommands(link);
+    else if (phase === 'open' && commands.size > 0) this.attach(link);
+    for (; queries.unsent <= Math.min(queries.last, queries.floor + QUERY_WINDOW - 1); queries.unsent++) {
+      const query = queries.get(queries.unsent);
+      // A query sees the commands that the program has made before it.
+      if (query !== undefined && query.after >= commands.floor) return;
+      if (query !== undefined)
+        link.send(RequestId.query, Lines, { first: queries.unsent, floor: 0, text: query.line });
+    }
+  }
+
+  private sendCommands(link: Link): void {
+    const { commands } = this;
+    const { floor } = commands;
+    const end = Math.min(commands.last + 1, floor + WINDOW);
+    while (commands.unsent < end) {
+      const first = commands.unsent;
+      const lines: string[] = [];
+      for (let call: Call | undefined; commands.unsent < end && (call = commands.get(commands.unsent++));) {
+        call.doubts++;
+        lines.push(call.line);
+      }
+      inBatches(lines, (text, from) =>
+        link.send(RequestId.calls, Lines, { first: first + from, floor, text }),
+      );
+    }
+  }
+
+  private attach(link: Link): void {
+    this.phase = 'attaching';
+    link.ask(RequestId.attach, Lines, { first: Number(this.known), floor: 0, text: this.id }, (error) => {
+      if (this.link !== link) return;
+      this.phase = error === CsError.OK ? 'attached' : 'open';
+      if (error === CsError.OK) {
+        this.known = true;
+        this.obstacle = undefined;
+        this.commands.rewind();
+      } else if (error === CsError.NOT_EXIST) this.forgotten();
+      else if (error === CsError.TRY_AGAIN || error === CsError.NO_SPACE)
+        this.wait(REFUSALS[error] ?? NO_QUORUM);
+      else {
+        const what = `${this.engine.name}: ${REFUSALS[error] ?? 'the node refuses commands'}`;
+        this.commands.fail(() => new ServiceError('COTERIE_E_CLIENT_REQUEST', error, what));
+      }
+      this.flush();
+    });
+  }
+
+  /** Nobody can tell any more which calls have run, so none of those that were sent is repeated. */
+  private forgotten(): void {
+    const { commands } = this;
+    let doubtful = 0;
+    for (let number = commands.floor; number <= commands.last; number++)
+      if ((commands.get(number)?.doubts ?? 0) > 0) doubtful = number;
+    const message = 'the cluster has forgotten this caller, and whether the command has run';
+    commands.fail(({ name }) =>
+      commands.floor > doubtful
+        ? undefined
+        : new CoterieError('COTERIE_E_CALL_UNANSWERED', `${this.engine.name}.${name}: ${message}`),
+    );
+    this.id = this.host.id();
+    this.known = false;
+  }
+
+  private connect(): void {
+    this.phase = 'connecting';
+    this.host.connect({ opened: (link) => this.opened(link), ended: (reason) => this.ended(reason) });
+  }
+
+  private opened(link: Link): void {
+    if (this.phase === 'closed') return void link.close();
+    const { commands, queries, subscriptions, connected } = this;
+    this.link = link;
+    this.phase = 'open';
+    this.connected = true;
+    this.obstacle = undefined;
+    link.on(EventId.answers, Lines, ({ first, text }) => {
+      text.split('\n').forEach((line, at) => commands.answer(first + at, line));
+      this.flushSoon();
+    });
+    link.on(EventId.again, Lines, ({ first, floor }) => {
+      for (let number = first; number < Math.min(floor, first + WINDOW); number++) {
+        const call = commands.get(number);
+        if (call !== undefined) call.doubts--;
+      }
+      if (this.phase !== 'attached') return;
+      this.phase = 'open';
+      this.wait(NO_QUORUM);
+    });
+    link.on(EventId.result, Lines, ({ first, text }) => {
+      if (text !== '') queries.answer(first, text);
+      else {
+        queries.rewind();
+        this.wait(NO_QUORUM);
+      }
+      this.flushSoon();
+    });
+    link.on(EventId.emitted, Lines, ({ text }) => subscriptions.heard(text));
+    link.on(EventId.missed, Lines, () => subscriptions.resync());
+    queries.rewind();
+    if (subscriptions.any) this.subscribe();
+    this.flush();
+    if (connected) subscriptions.resync();
+  }
+
+  private ended(reason: Error): void {
+    if (this.phase === 'closed') return;
+    this.link = undefined;
+    this.phase = 'idle';
+    const passes = isBusy(reason) || isLost(reason);
+    // As other clients do, it does not wait for a daemon that it has never seen.
+    const absent = !this.connected && (reason as CoterieError).code === 'COTERIE_E_CLIENT_ABSENT';
+    if (!passes || absent) {
+      this.fail(reason);
+      this.subscriptions.end(reason);
+    }
+    if (passes) this.wait(reason.message, ABSENT_PAUSE);
+    this.host.waiting(this.commands.size + this.queries.size, passes && this.subscriptions.any);
+  }
+
+  private wait(obstacle: string, milliseconds = BUSY_PAUSE): void {
+    this.obstacle = obstacle;
+    if (!this.pause.running) this.pause.start(milliseconds);
+  }
+
+  private expire(): void {
+    const { commands, queries, engine, timeout } = this;
+    const now = this.host.now();
+    const why = `no answer within ${timeout / 1000} s${this.obstacle === undefined ? '' : `: ${this.obstacle}`}`;
+    for (const calls of [commands, queries])
+      calls.fail(({ name, deadline }) =>
+        deadline > now
+          ? undefined
+          : new CoterieError('COTERIE_E_CALL_TIMEOUT', `${engine.name}.${name}: ${why}`),
+      );
+    const next = Math.min(
+      ...[commands, queries].map((calls) => calls.get(calls.floor)?.deadline ?? Infinity),
+    );
+    if (next < Infinity) this.expiry.start(Math.ceil(next - now));
+    this.flush();
+  }
+
+  private fail(reason: Error): void {
+    for (const calls of [this.commands, this.queries])
+      calls.fail(({ name }) =>
+        reason instanceof CoterieError ? copyError(reason, `${this.engine.name}.${name}`) : reason,
+      );
+  }
+
+  private closed(): CoterieError {
+    return new CoterieError('COTERIE_E_CLIENT_CLOSED', 'the client was closed');
+  }
+}

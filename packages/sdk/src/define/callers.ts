@@ -1,0 +1,149 @@
+import type { Session } from '../ports/sessions.js';
+import { WINDOW, failure } from './wire.js';
+
+/** Milliseconds for which the members remember a caller that has lost its connection, and how many such callers at most. */
+const REMEMBERED_FOR = 10 * 60_000;
+const MOST_ABSENT = 10_000;
+/** Characters of the answers that are kept for one caller, and for all absent ones together. */
+const MOST_KEPT = 4 * 1024 * 1024;
+const MOST_KEPT_ABSENT = 64 * 1024 * 1024;
+
+const DROPPED = failure({ kind: 'UNANSWERED', message: 'it has taken effect, but its answer was not kept' });
+
+/** What all members know of a client. */
+export interface CallerRecord {
+  readonly id: string;
+  /** Undefined: it has no connection, since `left`. */
+  session: Session | undefined;
+  left: number;
+  /** The number of its last call that has run. */
+  last: number;
+  /** The answers up to that call which the caller may still lack, and their characters. */
+  readonly answers: string[];
+  size: number;
+}
+
+export interface SavedCallers {
+  readonly records: readonly CallerRecord[];
+  readonly gone: readonly string[];
+}
+
+/**
+ * Makes calls take effect once, as client sessions do in Raft: a call runs only if it is its caller's next one, and a repeated
+ * one gets the answer that was kept. A caller that was forgotten is told so, and repeats nothing.
+ */
+export class Callers {
+  /** Callers for which `gone` has yet to run. */
+  readonly gone: string[] = [];
+  private readonly present = new Map<string, CallerRecord>();
+  private readonly bySession = new Map<string, CallerRecord>();
+  /** In the order in which they have left. */
+  private readonly absent = new Map<string, CallerRecord>();
+  private absentSize = 0;
+
+  constructor(saved?: SavedCallers) {
+    for (const record of saved?.records ?? []) this.add(record);
+    for (const id of saved?.gone ?? []) this.gone.push(id);
+  }
+
+  save(): SavedCallers {
+    return { records: [...this.present.values(), ...this.absent.values()], gone: this.gone };
+  }
+
+  get size(): number {
+    return this.present.size + this.absent.size;
+  }
+
+  get sessions(): Session[] {
+    return Array.from(this.present.values(), ({ session }) => session!);
+  }
+
+  of(session: Session): CallerRecord | undefined {
+    return this.bySession.get(keyOf(session));
+  }
+
+  /** From now on only this session speaks for the caller. False: it has to be `known`, and is not. */
+  attach(id: string, { node, life, client }: Session, known: boolean, now: number): boolean {
+    const session = { node, life, client };
+    if (this.of(session)?.id === id) return true;
+    this.end(session, now);
+    const earlier = this.present.get(id)?.session;
+    if (earlier !== undefined) this.end(earlier, now);
+    const record = this.absent.get(id);
+    if (record === undefined && known) return false;
+    this.forget(id);
+    this.add({ id, last: 0, answers: [], size: 0, ...record, session, left: 0 });
+    return true;
+  }
+
+  /** Returns the id of the caller that had this session. */
+  end(session: Session, now: number): string | undefined {
+    const record = this.of(session);
+    if (record === undefined) return undefined;
+    this.bySession.delete(keyOf(session));
+    this.present.delete(record.id);
+    this.add({ ...record, session: undefined, left: now });
+    this.gone.push(record.id);
+    return record.id;
+  }
+
+  forget(id: string): void {
+    this.absentSize -= this.absent.get(id)?.size ?? 0;
+    this.absent.delete(id);
+  }
+
+  /** Returns the callers for which `gone` runs now. Their absence counts from here, because a session ends without a time. */
+  takeGone(now: number): readonly string[] {
+    const { absent } = this;
+    const gone = this.gone.splice(0);
+    for (const id of gone) {
+      const record = absent.get(id);
+      if (record !== undefined) record.left = now;
+    }
+    if (absent.size === 0) return gone;
+    for (const { id, left } of absent.values()) {
+      const crowded = absent.size > MOST_ABSENT || this.absentSize > MOST_KEPT_ABSENT;
+      if (!crowded && now < left + REMEMBERED_FOR) break;
+      this.forget(id);
+    }
+    return gone;
+  }
+
+  private add(record: CallerRecord): void {
+    if (record.session === undefined) {
+      this.absent.set(record.id, record);
+      this.absentSize += record.size;
+    } else {
+      this.present.set(record.id, record);
+      this.bySession.set(keyOf(record.session), record);
+    }
+  }
+}
+
+/** The caller waits for no call below `floor`: it has their answers, or has given them up. */
+export function acknowledge(record: CallerRecord, floor: number): void {
+  drop(record, floor - 1 - (record.last - record.answers.length));
+  record.last = Math.max(record.last, floor - 1);
+}
+
+/** Notes the answer to the caller's next call. */
+export function keep(record: CallerRecord, answer: string): void {
+  record.last++;
+  record.answers.push(answer);
+  record.size += answer.length;
+  while (record.answers.length > WINDOW || record.size > MOST_KEPT) drop(record, 1);
+}
+
+/** The answer to a call that has run. */
+export function kept({ answers, last }: CallerRecord, number: number): string {
+  return answers[answers.length - 1 - (last - number)] ?? DROPPED;
+}
+
+function drop(record: CallerRecord, count: number): void {
+  for (let left = Math.min(count, record.answers.length); left > 0; left--)
+    record.size -= record.answers.shift()!.length;
+}
+
+function keyOf({ node, life, client }: Session): string {
+  return `${node}.${life}.${client}`;
+}

@@ -1,0 +1,63 @@
+import { Caller } from './caller.js';
+import type { EngineDefinition, EngineDescription, EventTypes, PayloadOf } from './definition.js';
+import type { ClientHost } from './host.js';
+import { Subscriptions } from './subscriptions.js';
+
+const TIMEOUT = 30_000;
+
+export interface UseOptions {
+  /** Milliseconds for which a call waits for quorum, a connection and its answer. Default 30,000. */
+  readonly timeout?: number;
+}
+
+/** What every client has besides the commands and queries of its engine. */
+export interface ClientBase<E = EventTypes> extends AsyncDisposable {
+  /** Calls a command or a query by its name. */
+  call(name: string, ...args: unknown[]): Promise<unknown>;
+  /** Calls `listener` for each such event from now on. Returns the function that removes it. */
+  on<K extends keyof E & string>(name: K, listener: (payload: PayloadOf<E[K]>) => void): () => void;
+  /** As {@link on}, for `for await`. The loop ends with the client, and throws if the daemon refuses it for good. */
+  events<K extends keyof E & string>(name: K): AsyncIterableIterator<PayloadOf<E[K]>, undefined>;
+  /**
+   * Calls `listener` after each reconnection, and when events were lost in a change of the ring. `gone` may have run for this
+   * client: announce again what it has removed, and read again what you follow by events.
+   */
+  onResync(listener: () => void): () => void;
+  /** Calls that still wait fail with COTERIE_E_CLIENT_CLOSED. */
+  close(): Promise<void>;
+}
+
+/** The client of a definition: `EngineClient<typeof limiter>`. */
+export type EngineClient<D extends EngineDescription = EngineDescription> =
+  D extends EngineDefinition<unknown, infer Calls, infer E> ? Calls & ClientBase<E> : ClientBase;
+
+/** As `use`, on other connections and clocks than real ones. The testkit makes its clients so. */
+export function clientOn<D extends EngineDescription>(
+  engine: D,
+  host: ClientHost,
+  { timeout = TIMEOUT }: UseOptions = {},
+): EngineClient<D> {
+  if (!(timeout > 0)) throw new RangeError(`${engine.name}: a timeout of ${timeout} ms`);
+  const subscriptions = new Subscriptions();
+  const caller = new Caller(engine, host, subscriptions, timeout);
+  subscriptions.changed = () => caller.subscribe();
+  const declared = (name: string): string => {
+    if (engine.events.includes(name)) return name;
+    throw new TypeError(`${engine.name} has no event ${name}`);
+  };
+  const base: ClientBase = {
+    call: (name, ...args) => caller.call(name, args),
+    on: (name, listener) => subscriptions.on(declared(name), listener),
+    events: (name) => {
+      const loop = subscriptions.loop(declared(name));
+      if (caller.isClosed) subscriptions.end(undefined);
+      return loop;
+    },
+    onResync: (listener) => subscriptions.onResync(listener),
+    close: () => caller.close(),
+    [Symbol.asyncDispose]: () => caller.close(),
+  };
+  const names = [...engine.commands, ...engine.queries];
+  const calls = names.map((name) => [name, (...args: unknown[]) => caller.call(name, args)]);
+  return { ...Object.fromEntries(calls), ...base } as EngineClient<D>;
+}

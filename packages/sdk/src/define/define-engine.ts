@@ -1,0 +1,153 @@
+import { isAbsolute } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { ServiceEngine } from '../plugin/engine.js';
+import { inject } from '../plugin/inject.js';
+import { definePlugin, type Injectable } from '../plugin/plugin.js';
+import type {
+  CallsOf,
+  CommandContext,
+  EngineDefinition,
+  EngineDescription,
+  EngineSpec,
+  EventTypes,
+  Handlers,
+  Injected,
+  QueryContext,
+  SettingValues,
+  Tokens,
+  Widened,
+} from './definition.js';
+import { DefinedEngine, PORTS, type Ports } from './engine.js';
+import { writeState } from './values.js';
+import { versionOf, type Spec, type Version } from './version.js';
+
+const VERSIONS = Symbol.for('@coterie/sdk/versions@1');
+const FIRST_SERVICE = 1024;
+
+type Nothing = Record<never, never>;
+
+/**
+ * Makes a replicated service of a state and the functions that change and read it. The result is a plugin, and `use` makes a
+ * typed client of it. Quorum, flow control, state transfer, retries and safe answers are taken care of: see docs/sdk.md.
+ *
+ * @example
+ * export const counter = defineEngine({
+ *   name: 'counter',
+ *   state: () => ({ sum: 0 }),
+ *   commands: { add: ({ state }, amount: number) => (state.sum += amount) },
+ * });
+ * @throws TypeError that says what is wrong with the definition
+ */
+export function defineEngine<
+  S extends object,
+  N extends string,
+  C extends Handlers<CommandContext<S, N, E, Widened<T>> & Injected<I>>,
+  Q extends Handlers<QueryContext<S, Widened<T>> & Injected<I>> | Nothing,
+  E extends EventTypes = Nothing,
+  T extends SettingValues = Nothing,
+  I extends Tokens = Nothing,
+  Old = never,
+>(spec: EngineSpec<S, N, C, Q, E, T, I, Old>): EngineDefinition<S, CallsOf<C & Q>, E>;
+export function defineEngine(given: object): EngineDefinition {
+  const spec = given as Spec;
+  const earlier = versionsOf(spec.upgrade?.from) ?? [];
+  const latest = versionOf(spec, earlier.at(-1));
+  const versions = [...earlier, latest];
+  checkFirstState(spec);
+  const { name, durable = false } = spec;
+  const service = versions.findLast((each) => each.spec.service)?.spec.service ?? serviceOf(name);
+  const handlers = Object.entries({ ...spec.commands, ...spec.queries });
+  const description: EngineDescription = {
+    name,
+    service,
+    commands: [...latest.commands.keys()],
+    queries: [...latest.queries.keys()],
+    events: Object.keys(spec.events ?? {}),
+    arity: Object.fromEntries(handlers.map(([key, { length }]) => [key, Math.max(0, length - 1)])),
+  };
+  const engine = classOf(description, versions);
+  const wire = { min: versions[0]!.number, max: latest.number };
+  const settings = versions.flatMap((each) => Object.entries(each.spec.settings ?? {}));
+  const plugin = definePlugin({ engines: [engine] });
+  return Object.assign(plugin, description, {
+    [VERSIONS]: versions,
+    engine,
+    plugin,
+    wire,
+    durable,
+    ...(settings.length > 0 && { schema: schemaOf(settings) }),
+    manifest: { manifest: 1, kind: 'engine', name, service: { number: service, wire } } as const,
+    module: callingModule(),
+  });
+}
+
+/** True for what `defineEngine` of any copy of the SDK has returned. */
+export function isEngineDefinition(value: unknown): value is EngineDefinition {
+  return versionsOf(value) !== undefined;
+}
+
+/** The service number of an engine that names none: FNV-1a of its name, in the range for everybody. */
+export function serviceOf(name: string): number {
+  let hash = 0x811c9dc5;
+  for (const byte of Buffer.from(name)) hash = Math.imul(hash ^ byte, 0x01000193);
+  return FIRST_SERVICE + ((hash >>> 0) % (0x10000 - FIRST_SERVICE));
+}
+
+function versionsOf(value: unknown): readonly Version[] | undefined {
+  return (value as { [VERSIONS]?: readonly Version[] } | null | undefined)?.[VERSIONS];
+}
+
+function checkFirstState({ name, state }: Spec): void {
+  try {
+    const first: unknown = state();
+    if (typeof first !== 'object' || first === null)
+      throw new TypeError('it must be an object, such as { count: 0 }');
+    if (first === state()) throw new TypeError('it must be a new object each time');
+    writeState(first);
+  } catch (error) {
+    throw new TypeError(`defineEngine ${name}: the first state: ${(error as Error).message}`, {
+      cause: error,
+    });
+  }
+}
+
+/** What an author would write with decorators. */
+function classOf(description: EngineDescription, versions: readonly Version[]): Injectable<DefinedEngine> {
+  const wanted = versions.flatMap(({ spec }) => Object.values(spec.inject ?? {}));
+  const tokens = [...new Set<symbol>([...Object.values(PORTS), ...wanted])];
+  const pick = (named: Tokens, values: readonly unknown[]): object =>
+    Object.fromEntries(Object.entries(named).map(([key, token]) => [key, values[tokens.indexOf(token)]]));
+  const { name, service } = description;
+
+  @ServiceEngine({ name, service, onFailure: versions.at(-1)!.spec.onFailure ?? 'disable' })
+  class Defined extends DefinedEngine {
+    constructor(...values: unknown[]) {
+      const injected = new Map(versions.map((version) => [version, pick(version.spec.inject ?? {}, values)]));
+      super(description, versions, pick(PORTS, values) as Ports, (version) => injected.get(version)!);
+    }
+  }
+  tokens.forEach((token, index) => inject(token)(Defined, undefined, index));
+  return Object.defineProperty(Defined, 'name', { value: name });
+}
+
+/** Without defaults: those of the version in force count, and not those of the node that has started last. */
+function schemaOf(
+  settings: readonly (readonly [string, unknown])[],
+): NonNullable<EngineDefinition['schema']> {
+  const properties = Object.fromEntries(settings.map(([key, value]) => [key, { type: typeof value }]));
+  const schema = { type: 'object', properties, additionalProperties: false } as const;
+  return schema;
+}
+
+function callingModule(): string | undefined {
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  try {
+    Object.assign(Error, { prepareStackTrace: (_: Error, sites: unknown) => sites, stackTraceLimit: 1 });
+    const trace: { stack?: NodeJS.CallSite[] } = {};
+    Error.captureStackTrace(trace, defineEngine);
+    const file = trace.stack?.[0]?.getFileName() ?? undefined;
+    return file !== undefined && isAbsolute(file) ? pathToFileURL(file).href : file;
+  } finally {
+    Object.assign(Error, { prepareStackTrace, stackTraceLimit });
+  }
+}

@@ -1,0 +1,140 @@
+import type { FailurePolicy } from '../plugin/engine.js';
+import type { Injectable, Plugin } from '../plugin/plugin.js';
+import type { Token } from '../ports/token.js';
+
+declare const carries: unique symbol;
+
+/** Declares an event that carries a `T`. */
+export interface EventType<T> {
+  readonly [carries]?: T;
+}
+
+/** For `events` of a definition: `{ joined: event<string>() }`. */
+export function event<T = void>(): EventType<T> {
+  return {};
+}
+
+export type EventTypes = Readonly<Record<string, EventType<unknown>>>;
+export type PayloadOf<E> = E extends EventType<infer T> ? T : never;
+export type SettingValues = Readonly<Record<string, string | number | boolean>>;
+export type Tokens = Readonly<Record<string, Token<unknown>>>;
+export type Injected<I> = { readonly [K in keyof I]: I[K] extends Token<infer T> ? T : never };
+export type Widened<T> = {
+  readonly [K in keyof T]: T[K] extends string ? string : T[K] extends number ? number : boolean;
+};
+
+// Parameters without an annotation, as in JavaScript, take their type from here.
+// oxlint-disable-next-line typescript/no-explicit-any
+export type Handlers<Context> = Readonly<Record<string, (context: Context, ...args: any[]) => unknown>>;
+
+/** The first parameter of a query, which must not change the state. */
+export interface QueryContext<S, T = unknown> {
+  readonly state: S;
+  /** Milliseconds since 1970. In commands it is the same on all members, and never goes back. */
+  readonly now: number;
+  /** The engine's section of corosync.conf. All members use that of the node that has started or reloaded last. */
+  readonly settings: T;
+}
+
+/** The first parameter of a command. All of it is the same on every member. */
+export interface CommandContext<
+  S,
+  N extends string = string,
+  E = EventTypes,
+  T = unknown,
+> extends QueryContext<S, T> {
+  /** Identifies the client that has called. Empty in a command that a timer runs. */
+  readonly caller: string;
+  /** As `Math.random`. Not for secrets. */
+  readonly random: () => number;
+  /** Runs a command once, so many milliseconds from now or later. Returns the timer's number. */
+  readonly after: (milliseconds: number, command: N, ...args: unknown[]) => number;
+  /** False: the timer has run, or was cancelled before. */
+  readonly cancel: (timer: number) => boolean;
+  /** Sends an event to the clients that listen, on all nodes, as soon as the command is safe. */
+  readonly emit: <K extends keyof E & string>(
+    name: K,
+    ...payload: undefined extends PayloadOf<E[K]> ? [payload?: PayloadOf<E[K]>] : [payload: PayloadOf<E[K]>]
+  ) => void;
+}
+
+/** A Standard Schema (Zod, Valibot, ArkType) that validates synchronously, or a JSON Schema. `true` takes any argument. */
+export type ArgumentSchema = object | true;
+
+/** What `defineEngine` takes. Handlers are synchronous, and commands use nothing but their context and arguments. */
+export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
+  /** A lower-case letter, then 1 to 39 of a-z, 0-9 and `-`. */
+  readonly name: string;
+  /** 1024 to 65535. Default: `serviceOf(name)`. */
+  readonly service?: number;
+  /** Returns the first state: an object of plain data, which commands change in place. */
+  readonly state: () => S;
+  /** Every member runs them, in the same order. The caller gets what they return or throw. */
+  readonly commands: C & Readonly<Record<N, unknown>>;
+  /** They read the copy of the caller's node. */
+  readonly queries?: Q;
+  readonly events?: E;
+  /** Runs as a command when `caller` has closed its client or lost its connection, or its node has left. */
+  readonly gone?: NoInfer<(context: CommandContext<S, N, E, Widened<T>> & Injected<I>) => void>;
+  /** For commands and queries by name: a schema for each argument. */
+  readonly schemas?: NoInfer<{ readonly [K in N | keyof Q]?: readonly ArgumentSchema[] }>;
+  /** The keys of the engine's section in corosync.conf, with their defaults. */
+  readonly settings?: T;
+  /** Adds objects of the executive or of other plugins to the context: `{ log: Logger }`. */
+  readonly inject?: I;
+  /** True: the state survives a stop of all nodes. See docs/durable.md. */
+  readonly durable?: boolean;
+  /** 1 to 255. Default: 1, or one more than that of `upgrade.from`. */
+  readonly version?: number;
+  /** The earlier version runs until every member has this one. Then all migrate, at the same place in the order. */
+  readonly upgrade?: {
+    readonly from: { readonly engine: Injectable<{ readonly state: Old }> };
+    readonly migrate: (state: Old) => NoInfer<S>;
+  };
+  /** For failures of the engine as a whole, which a command that throws is not. Default `disable`. */
+  readonly onFailure?: FailurePolicy;
+}
+
+/** What a client has to know of an engine. */
+export interface EngineDescription {
+  readonly name: string;
+  readonly service: number;
+  readonly commands: readonly string[];
+  readonly queries: readonly string[];
+  readonly events: readonly string[];
+  /** For each command and query: the number of its parameters before the first default, without the context. */
+  readonly arity: Readonly<Record<string, number>>;
+}
+
+declare const typed: unique symbol;
+
+/** What `defineEngine` returns: a plugin, and the description from which `use` makes a typed client. */
+export interface EngineDefinition<S = unknown, Calls = unknown, E = unknown>
+  extends Plugin, EngineDescription {
+  readonly [typed]?: { readonly calls: Calls; readonly events: E };
+  /** The class, for tests: `node.engine(limiter.engine).state`. */
+  readonly engine: Injectable<{ readonly state: S }>;
+  /** The definition itself. So it has the form of a plugin of the testkit. */
+  readonly plugin: Plugin;
+  /** The versions that it can run. */
+  readonly wire: { readonly min: number; readonly max: number };
+  readonly durable: boolean;
+  /** The JSON Schema of its section in corosync.conf. Absent: it has no settings. */
+  readonly schema?: { readonly type: 'object'; readonly properties: Readonly<Record<string, object>> };
+  /** The key `coterie` of a package.json, without `entry`, `sdk` and `config`. */
+  readonly manifest: {
+    readonly manifest: 1;
+    readonly kind: 'engine';
+    readonly name: string;
+    readonly service: { readonly number: number; readonly wire: EngineDefinition['wire'] };
+  };
+  /** The URL of the module that has called `defineEngine`, for another thread to import. */
+  readonly module: string | undefined;
+}
+
+/** Handlers as a client calls them. */
+export type CallsOf<H> = {
+  readonly [K in keyof H]: H[K] extends (context: never, ...args: infer A) => infer R
+    ? (...args: A) => Promise<R>
+    : never;
+} & {};

@@ -1,0 +1,35 @@
+import { declareErrors } from '../declared-errors.js';
+
+export const errors = declareErrors({
+  COTERIE_E_CALL_FAILED: {
+    meaning:
+      'A command or query of an engine has thrown, or has returned what cannot be sent. The message is that of its error. What the command had changed before stays.',
+    remedy:
+      'See the message. The log of the node has the stack of a TypeError, ReferenceError or RangeError.',
+  },
+  COTERIE_E_CALL_INVALID: {
+    meaning: 'The engine has no such command or query, or it refuses the arguments. Nothing has changed.',
+    remedy: 'Correct the call. During an upgrade, new commands work once every member has the new version.',
+  },
+  COTERIE_E_CALL_TIMEOUT: {
+    meaning:
+      'A call got no answer in time. The message says what it has waited for, and "mayHaveTakenEffect" whether it may have changed the state.',
+    remedy: 'Check the cluster with "coterie status", or give "use" a longer timeout.',
+  },
+  COTERIE_E_CALL_UNANSWERED: {
+    meaning:
+      'A command has taken effect once or not at all, and its answer is lost: the cluster has forgotten the caller, or had no room for the answer.',
+    remedy: 'Read the state before you repeat the command.',
+  },
+  COTERIE_E_STATE_UNUSABLE: {
+    meaning:
+      'An engine cannot serialise, read or migrate its state: it is of a version that this code lacks, or contains something other than plain data.',
+    remedy:
+      'Install a version of the engine that knows the state, and keep functions and instances of classes out of it.',
+  },
+});
+
+type Codes = typeof errors;
+declare module '../index.js' {
+  interface DeclaredErrors extends Codes {}
+}

@@ -1,0 +1,22 @@
+import type { Client } from '../ports/clients.js';
+import type { Outcome } from './machine.js';
+import { EventId, Lines, NO_LINES, inBatches } from './wire.js';
+
+/** The clients of this node that listen to events, each with the names that it wants. */
+export class Listeners {
+  private readonly names = new Map<Client, ReadonlySet<string>>();
+
+  set(client: Client, names: readonly string[]): void {
+    if (names.length === 0) this.names.delete(client);
+    else this.names.set(client, new Set(names));
+  }
+
+  /** @param safe false: the step that has emitted them may be lost, so the clients only hear that they miss something */
+  tell(events: Outcome['events'], safe: boolean): void {
+    for (const [client, names] of this.names) {
+      const lines = events.filter(([name]) => names.has(name)).map(([, line]) => line);
+      if (safe) inBatches(lines, (text) => client.dispatch(EventId.emitted, Lines, { ...NO_LINES, text }));
+      else if (lines.length > 0) client.dispatch(EventId.missed, Lines, NO_LINES);
+    }
+  }
+}

@@ -1,0 +1,68 @@
+import { createAjv } from '../schema-validators.js';
+import type { ArgumentSchema } from './definition.js';
+
+let ajv: ReturnType<typeof createAjv> | undefined;
+
+/** Returns the value that the handler gets. @throws Error with what is wrong */
+type Check = (value: unknown) => unknown;
+
+/** The part of https://standardschema.dev that is needed here. */
+interface Standard {
+  validate(
+    value: unknown,
+  ): { readonly value?: unknown; readonly issues?: readonly Issue[] } | Promise<unknown>;
+}
+interface Issue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[];
+}
+
+/** Compiles a schema for each argument into a function that returns the arguments, or throws. @throws Error for an invalid schema */
+export function argumentCheck(schemas: readonly ArgumentSchema[]): (args: unknown[]) => unknown[] {
+  const checks = schemas.map(checkOf);
+  return (args) => {
+    if (args.length > checks.length)
+      throw new TypeError(`${args.length} arguments, for ${checks.length} at most`);
+    return checks.map((check, at) => {
+      try {
+        return check(args[at]);
+      } catch (error) {
+        throw new TypeError(`argument ${at + 1}: ${(error as Error).message}`, { cause: error });
+      }
+    });
+  };
+}
+
+function checkOf(schema: ArgumentSchema): Check {
+  if (schema === true) return (value) => value;
+  return '~standard' in schema ? standardCheck(schema['~standard'] as Standard) : jsonCheck(schema);
+}
+
+function standardCheck(schema: Standard): Check {
+  return (value) => {
+    const result = schema.validate(value);
+    if (result instanceof Promise) {
+      result.catch(() => undefined);
+      throw new TypeError('its schema is asynchronous');
+    }
+    if (result.issues === undefined) return result.value;
+    const { message = 'invalid', path = [] } = result.issues[0] ?? {};
+    const keys = path.map((step) => `/${String(typeof step === 'object' ? step.key : step)}`).join('');
+    throw new TypeError(`${keys} ${message}`.trimStart());
+  };
+}
+
+function jsonCheck(schema: object): Check {
+  const validate = (ajv ??= createAjv({
+    strictTypes: false,
+    strictTuples: false,
+    addUsedSchema: false,
+  })).compile(schema);
+  const fallback: unknown = Reflect.get(schema, 'default');
+  return (value) => {
+    if (value === undefined && fallback !== undefined) return structuredClone(fallback);
+    if (validate(value)) return value;
+    const { instancePath = '', message = 'invalid' } = validate.errors?.[0] ?? {};
+    throw new TypeError(`${instancePath} ${message}`.trimStart());
+  };
+}

@@ -1,0 +1,137 @@
+import { randomBytes } from 'node:crypto';
+import { connect, type DaemonOptions } from '../client/connect.js';
+import type { Connection } from '../client/connection.js';
+import { ServiceError } from '../client/service-error.js';
+import { empty } from '../codec/scalars.js';
+import { CoterieError } from '../coterie-error.js';
+import { CsError } from '../cs-error.js';
+import type { Timer } from '../ports/runtime.js';
+import { clientOn, type EngineClient, type UseOptions } from './client.js';
+import { serviceOf } from './define-engine.js';
+import type { EngineDescription } from './definition.js';
+import type { ClientHost, Link, LinkListener } from './host.js';
+import { Lines, RequestId } from './wire.js';
+
+const LONGEST_TIMER = 2 ** 31 - 1;
+
+/**
+ * Returns the client of an engine, with a method for each of its commands and queries. It connects when it is first used, and
+ * again after a loss. Its commands take effect once, in the order of the calls. It keeps the program running only while it waits
+ * for an answer or listens to events.
+ *
+ * @param daemon where the daemon is, or a member. Default: the local daemon.
+ */
+export function use<D extends EngineDescription>(
+  engine: D,
+  daemon: DaemonOptions = {},
+  options?: UseOptions,
+): EngineClient<D> {
+  return clientOn(engine, new SystemHost(engine.service, daemon), options);
+}
+
+/**
+ * Asks a running engine what it offers, for a program that lacks its definition: `use` takes the result.
+ * @throws CoterieError as `connect`
+ */
+export async function describeEngine(
+  { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },
+  daemon: DaemonOptions = {},
+): Promise<EngineDescription> {
+  const connection = await connect({ ...daemon, service, requests: RequestId });
+  try {
+    const { text } = await connection.call(RequestId.describe, empty, undefined, Lines);
+    return JSON.parse(text) as EngineDescription;
+  } finally {
+    await connection.close();
+  }
+}
+
+class SystemHost implements ClientHost {
+  private connected = false;
+  /** The one handle that keeps the program running. */
+  private hold: NodeJS.Timeout | undefined;
+
+  constructor(
+    private readonly service: number,
+    private readonly daemon: DaemonOptions,
+  ) {}
+
+  connect(listener: LinkListener): void {
+    const { daemon, service } = this;
+    const { signal: _, ...later } = { ...daemon, wait: 0 };
+    connect({ ...(this.connected ? later : daemon), service, requests: RequestId }).then(
+      async (connection) => {
+        this.connected = true;
+        connection.unref();
+        listener.opened(linkOf(connection));
+        listener.ended(
+          (await connection.closed) ??
+            new CoterieError('COTERIE_E_CLIENT_LOST', 'the connection was given up'),
+        );
+      },
+      (error: Error) => listener.ended(error),
+    );
+  }
+
+  now(): number {
+    return performance.now();
+  }
+
+  /** From a promise's continuation, that is after those of all calls that were answered with it. */
+  soon(step: () => void): void {
+    queueMicrotask(() => process.nextTick(step));
+  }
+
+  id(): string {
+    return randomBytes(12).toString('base64url');
+  }
+
+  end(): void {
+    clearInterval(this.hold);
+  }
+
+  waiting(calls: number, listening: boolean): void {
+    if (calls > 0 || listening) (this.hold ??= setInterval(() => undefined, LONGEST_TIMER)).ref();
+    else this.hold?.unref();
+  }
+
+  timer(expire: () => void): Timer {
+    let handle: NodeJS.Timeout | undefined;
+    const stop = (): void => {
+      clearTimeout(handle);
+      handle = undefined;
+    };
+    return {
+      get running() {
+        return handle !== undefined;
+      },
+      start(milliseconds) {
+        stop();
+        handle = setTimeout(() => (stop(), expire()), Math.min(milliseconds, LONGEST_TIMER)).unref();
+      },
+      stop,
+    };
+  }
+}
+
+/** A connection that has ended throws, and its `closed` reports that. */
+function linkOf(connection: Connection): Link {
+  return {
+    send(id, codec, value) {
+      try {
+        connection.send(id, codec, value)?.catch(() => undefined);
+      } catch {
+        // Also if too much is waiting: the next connection begins with the first call that has no answer.
+        void connection.close();
+      }
+    },
+    ask(id, codec, value, answered) {
+      connection.call(id, codec, value, empty).then(
+        () => answered(CsError.OK),
+        (error: unknown) => error instanceof ServiceError && answered(error.csError),
+      );
+    },
+    on: (id, codec, handler) => void connection.on(id, codec, handler),
+    close: () => connection.close(),
+  };
+}

@@ -1,0 +1,98 @@
+import type { FailurePolicy } from '../plugin/engine.js';
+import type { ArgumentSchema, EventTypes, Handlers, SettingValues, Tokens } from './definition.js';
+import { argumentCheck } from './schemas.js';
+
+/** An `EngineSpec` without its types. */
+export interface Spec {
+  readonly name: string;
+  readonly service?: number;
+  readonly state: () => object;
+  readonly commands: Handlers<object>;
+  readonly queries?: Handlers<object>;
+  readonly events?: EventTypes;
+  readonly gone?: (context: object) => void;
+  readonly schemas?: Readonly<Record<string, readonly ArgumentSchema[]>>;
+  readonly settings?: SettingValues;
+  readonly inject?: Tokens;
+  readonly durable?: boolean;
+  readonly version?: number;
+  readonly upgrade?: { readonly from: object; readonly migrate: (state: object) => object };
+  readonly onFailure?: FailurePolicy;
+}
+
+export interface Handler {
+  readonly run: Handlers<object>[string];
+  readonly check: ((args: unknown[]) => unknown[]) | undefined;
+}
+
+/** One version of an engine's code. */
+export interface Version {
+  readonly number: number;
+  readonly spec: Spec;
+  readonly commands: ReadonlyMap<string, Handler>;
+  readonly queries: ReadonlyMap<string, Handler>;
+}
+
+const OPTIONS =
+  'name service state commands queries events gone schemas settings inject durable version upgrade onFailure';
+/** The members of every client, and those that JavaScript looks for in any object. */
+const OF_CLIENTS = ['call', 'on', 'events', 'onResync', 'close', 'then'];
+const OF_CONTEXTS = ['state', 'now', 'settings', 'caller', 'random', 'after', 'cancel', 'emit'];
+
+/** Checks all that a compiler would, because JavaScript has none. @throws TypeError that says what is wrong */
+export function versionOf(spec: Spec, earlier: Version | undefined): Version {
+  const { name, commands, queries = {}, schemas = {}, upgrade } = spec;
+  const demand = (holds: boolean, otherwise: string): void => {
+    if (!holds) throw new TypeError(`defineEngine ${String(name)}: ${otherwise}`);
+  };
+  const isSynchronous = (run: unknown): boolean => typeof run === 'function' && !(Symbol.toStringTag in run);
+  const handlers = (all: Handlers<object>): Map<string, Handler> =>
+    new Map(
+      Object.entries(all).map(([key, run]) => {
+        demand(isSynchronous(run), `${key} must be a synchronous function`);
+        demand(!OF_CLIENTS.includes(key), `every client has a member "${key}": choose another name`);
+        const check = Object.hasOwn(schemas, key) ? argumentCheck(schemas[key]!) : undefined;
+        return [key, { run: run.bind(all), check }];
+      }),
+    );
+
+  const named = typeof name === 'string' && /^[a-z][a-z0-9-]{1,39}$/.test(name);
+  demand(named, 'a name is a lower-case letter, then 1 to 39 of a-z, 0-9 and -');
+  const known = OPTIONS.split(' ');
+  for (const key of Object.keys(spec))
+    demand(known.includes(key), `"${key}" is not known; known are ${known.join(', ')}`);
+  demand(isWithin(spec.service ?? 1024, 1024, 65535), 'a service number is 1024 to 65535');
+  demand(isSynchronous(spec.state), '"state" must be a function that returns the first state');
+  demand(typeof commands === 'object' && commands !== null, '"commands" must be an object with functions');
+  demand(spec.gone === undefined || isSynchronous(spec.gone), '"gone" must be a synchronous function');
+  for (const key of Object.keys(queries))
+    demand(!Object.hasOwn(commands, key), `${key} is a command and a query`);
+  for (const [key, list] of Object.entries(schemas)) {
+    demand(
+      Object.hasOwn(commands, key) || Object.hasOwn(queries, key),
+      `"schemas" names ${key}, which it lacks`,
+    );
+    demand(Array.isArray(list), `the schemas of ${key} must be a list, with one for each argument`);
+  }
+  for (const [key, value] of Object.entries(spec.settings ?? {}))
+    demand(
+      /^(string|number|boolean)$/.test(typeof value),
+      `setting ${key} needs a string, number or boolean`,
+    );
+  for (const [key, token] of Object.entries(spec.inject ?? {})) {
+    demand(typeof token === 'symbol', `inject.${key} is not a token`);
+    demand(!OF_CONTEXTS.includes(key), `every context has a member "${key}": choose another name`);
+  }
+  if (upgrade !== undefined) {
+    demand(earlier?.spec.name === name, '"upgrade.from" must be the definition of an engine with this name');
+    demand(isSynchronous(upgrade.migrate), '"upgrade.migrate" must be a synchronous function');
+  }
+  const least = (earlier?.number ?? 0) + 1;
+  const number = spec.version ?? least;
+  demand(isWithin(number, least, 255), `its version must be ${least} to 255`);
+  return { number, spec, commands: handlers(commands), queries: handlers(queries) };
+}
+
+function isWithin(value: number, least: number, most: number): boolean {
+  return Number.isInteger(value) && value >= least && value <= most;
+}

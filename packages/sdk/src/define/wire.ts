@@ -1,0 +1,126 @@
+import type { Codec, Infer } from '../codec/codec.js';
+import { safeU64, u32 } from '../codec/scalars.js';
+import { struct } from '../codec/struct.js';
+import { Session } from '../ports/sessions.js';
+
+/*
+ * The messages of every engine that `defineEngine` makes: docs/protocol.md. Values travel as lines of text. A call is the line
+ * of `[name, ...arguments]`, and an event that of `[name, payload]`.
+ */
+
+/** Tools send `describe` to any engine, so it has a number that no other kind of engine uses. */
+export const RequestId = {
+  attach: 0,
+  calls: 1,
+  query: 2,
+  listen: 3,
+  leave: 4,
+  describe: 0x64657363,
+} as const;
+export const EventId = { answers: 0, again: 1, result: 2, emitted: 3, missed: 4 } as const;
+
+/** A caller sends no call that is so many numbers ahead of the first one for which it waits. */
+export const WINDOW = 1024;
+/** Characters from which on further lines go into another message. */
+export const BATCH = 16 * 1024;
+
+/** The fields of `head`, and then UTF-8 to the end of the message. */
+function withText<H extends object>(head: Codec<H>, blank: H): Codec<H & { readonly text: string }> {
+  const size = head.size(blank);
+  const bytes = (view: DataView, offset: number, length: number): Buffer =>
+    Buffer.from(view.buffer, view.byteOffset + offset, length);
+  return {
+    size: ({ text }) => size + Buffer.byteLength(text),
+    encode(value, into, offset) {
+      const at = head.encode(value, into, offset);
+      return at + bytes(into, at, into.byteLength - at).write(value.text);
+    },
+    decode(from, offset, length) {
+      const decoded = head.decode(from, offset, length);
+      if (!decoded.ok) return decoded;
+      const value = decoded.value as H & { text: string };
+      value.text = bytes(from, offset + size, length - size).toString();
+      return { ok: true, value };
+    },
+  };
+}
+
+/**
+ * Between a client and its node. `first` numbers the first line of `text`. `floor`: the caller waits for no call below it.
+ * - `attach`: the caller's id; `first` is 1 if the members must know it already.
+ * - `again`: the calls from `first` to below `floor` have certainly changed nothing.
+ * - `result`: the answer to a query, or no text if it has to be asked again.
+ */
+export const Lines = withText(struct({ first: safeU64, floor: safeU64 }), { first: 0, floor: 0 });
+export type Lines = Infer<typeof Lines>;
+export const NO_LINES: Lines = { first: 0, floor: 0, text: '' };
+
+/** `ended` is in journals only: the executive tells all members when a session ends. */
+export const StepKind = {
+  tick: 0,
+  calls: 1,
+  attach: 2,
+  leave: 3,
+  settings: 4,
+  snapshot: 5,
+  ended: 6,
+} as const;
+
+export const NO_STEP = {
+  sequence: 0,
+  now: 0,
+  first: 0,
+  floor: 0,
+  representative: 0,
+  kind: StepKind.tick as number,
+  version: 0,
+  seed: 0,
+  session: { node: 0, life: 0, client: 0 },
+  text: '',
+};
+
+/** The one message between members, and the record of the journal: all that the state depends on. */
+export const Step = withText(
+  struct({
+    /** With `representative`: the ring on which the sender had quorum. */
+    sequence: safeU64,
+    now: safeU64,
+    first: safeU64,
+    floor: safeU64,
+    representative: u32,
+    kind: u32,
+    /** The latest version of the engine that all members have. */
+    version: u32,
+    seed: u32,
+    session: Session,
+  }),
+  NO_STEP,
+);
+export type Step = Infer<typeof Step>;
+
+/** An answer is this character and a value, or {@link FAILURE} and a {@link Failure} in JSON. */
+export const VALUE = '=';
+export const FAILURE = '!';
+export interface Failure {
+  readonly kind: 'FAILED' | 'INVALID' | 'UNANSWERED';
+  readonly message: string;
+  /** Of the error that was thrown. */
+  readonly name?: string;
+  readonly code?: string;
+}
+
+export function failure(what: Failure): string {
+  return FAILURE + JSON.stringify({ ...what, message: what.message.slice(0, 10_000) });
+}
+
+/** Joins lines to texts of about {@link BATCH} characters. A longer line has a text of its own. */
+export function inBatches(
+  lines: readonly string[],
+  send: (text: string, from: number, to: number) => void,
+): void {
+  for (let from = 0, to = 1; from < lines.length; from = to++) {
+    let text = lines[from]!;
+    while (to < lines.length && text.length + lines[to]!.length < BATCH) text += `\n${lines[to++]}`;
+    send(text, from, to);
+  }
+}

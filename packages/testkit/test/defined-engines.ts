@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { defineEngine, event, type EngineDefinition } from '@coterie/sdk/define';
+import { cluster, type ClusterOptions, type SimulatedCluster } from '@coterie/testkit';
+
+/** Notes everything that happens to it, so that a call that runs twice, or out of its order, shows. */
+export function ledgerOf(durable: boolean) {
+  return defineEngine({
+    name: 'ledger',
+    durable,
+    state: () => ({ entries: [] as string[], present: new Set<string>(), rolls: 0 }),
+    events: { added: event<string>(), left: event() },
+    commands: {
+      add({ state, emit, random }, entry: string) {
+        state.rolls += random();
+        emit('added', entry);
+        return state.entries.push(entry);
+      },
+      later: ({ after }, milliseconds: number, entry: string) => after(milliseconds, 'add', entry),
+      never: ({ cancel }, timer: number) => cancel(timer),
+      fail({ state }, entry: string) {
+        state.entries.push(entry);
+        throw Object.assign(new Error(`no ${entry}`), { code: 'E_NO' });
+      },
+      enter: ({ state, caller }) => void state.present.add(caller),
+      time: ({ now }) => now,
+      echo: (_, value: unknown) => value,
+    },
+    queries: {
+      entries: ({ state }) => state.entries,
+      present: ({ state }) => state.present.size,
+    },
+    gone({ state, caller, emit }) {
+      if (state.present.delete(caller)) emit('left');
+    },
+  });
+}
+
+export const ledger = ledgerOf(false);
+
+export async function started(
+  plugins: NonNullable<ClusterOptions['plugins']>,
+  options: Partial<ClusterOptions> = {},
+): Promise<SimulatedCluster> {
+  const c = cluster({ nodes: 3, plugins, ...options });
+  c.start();
+  await c.settled();
+  return c;
+}
+
+/** The state that all nodes have, once they are at rest. */
+export async function agreed<S>(c: SimulatedCluster, { engine }: EngineDefinition<S>): Promise<S> {
+  await c.settled();
+  await c.run(1000);
+  const [first, ...others] = c.nodes.map((node) => node.engine(engine).state);
+  for (const other of others) assert.deepEqual(other, first);
+  return first!;
+}
+
+export async function restart(c: SimulatedCluster, id: number): Promise<void> {
+  c.leave(id);
+  assert.ok(await c.runUntil(() => c.alive(id) === undefined));
+  c.start(id);
+  await c.settled();
+  await c.run(500);
+}
