@@ -5,7 +5,7 @@ import { Direction, HistoryRequest, Kind, Lines, LinesQuery, NEWEST, Nodes, SERV
 export type HistoryClientOptions = DaemonOptions;
 
 /**
- * `history`: what a node has noted about its membership, quorum and links. `log`: the last lines of its log. Each line is a
+ * `history`: what a node has recorded about its membership, quorum and links. `log`: the last lines of its log. Each line is a
  * JSON object with its time in `at`.
  */
 export type KeptKind = keyof typeof Kind;
@@ -24,7 +24,7 @@ export interface HistoryPage extends LinePage {
 
 const states = Object.keys(State) as (keyof typeof State)[];
 
-/** Reads what the nodes of the cluster have noted, through the local daemon. Every method throws the errors of `Connection.call`. */
+/** Reads what the nodes of the cluster have recorded, through the local daemon. Every method throws the errors of `Connection.call`. */
 export class HistoryClient implements AsyncDisposable {
   private constructor(
     private readonly connections: Connections,

@@ -33,7 +33,7 @@ import {
   SERVICE,
 } from './wire.js';
 
-/** Shows programs what all nodes have noted. The members have no common state, so they synchronise nothing. */
+/** Shows programs what all nodes have recorded. The members have no common state, so they synchronise nothing. */
 @ServiceEngine({ name: 'history', service: SERVICE })
 export class HistoryEngine implements Engine {
   private readonly roll: RollCall;

@@ -11,7 +11,7 @@ import type { Shelf } from './shelf.js';
 import { HistoryMessage, HistoryRequest, Lines, Question, type LinesQuery } from './wire.js';
 
 /** Milliseconds that a node has for a page. */
-const PATIENCE = 5000;
+const PAGE_TIMEOUT_MS = 5000;
 /** Bytes of a page for a program of this node. */
 const PAGE = 128 * 1024;
 
@@ -71,7 +71,7 @@ export class Questions {
       }
       this.current = asked;
       this.number++;
-      this.timer.start(PATIENCE);
+      this.timer.start(PAGE_TIMEOUT_MS);
       void this.send(asked.query, this.number);
     }
   }

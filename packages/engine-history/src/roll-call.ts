@@ -10,8 +10,8 @@ import {
 import { HistoryMessage, HistoryRequest, Nodes, Roll, State } from './wire.js';
 
 /** Milliseconds that the question may wait for a ring, and those that the other nodes then have to answer. */
-const RING = 10_000;
-const PATIENCE = 2000;
+const RING_TIMEOUT_MS = 10_000;
+const ANSWER_TIMEOUT_MS = 2000;
 
 /** Finds out which nodes run this engine: a ring may have corosync nodes, and nodes without this plugin. */
 export class RollCall {
@@ -36,14 +36,14 @@ export class RollCall {
     this.present.clear();
     this.present.add(this.cluster.nodeId);
     this.number++;
-    this.timer.start(RING);
+    this.timer.start(RING_TIMEOUT_MS);
     this.outbox.send(HistoryMessage.roll, Roll, { number: this.number });
     this.check();
   }
 
   /** The question has reached the members. */
   delivered(number: number): void {
-    if (this.timer.running && number === this.number) this.timer.start(PATIENCE);
+    if (this.timer.running && number === this.number) this.timer.start(ANSWER_TIMEOUT_MS);
   }
 
   heard(from: NodeId, number: number): void {

@@ -44,11 +44,11 @@ describe('The changes that the dashboard shows', () => {
     assert.deepEqual(
       list.map(({ at, title, text }) => [at / SECOND, title, text]),
       [
-        [902, 'c left the ring (ring 1.10: a, b)', 'c said that it leaves. Its own history says why.'],
+        [902, 'c left the ring (ring 1.10: a, b)', 'c left cleanly. Its own history shows why.'],
         [
           102,
           'b left the ring (ring 1.8: a, c)',
-          'The daemon of b did not run for 9.0 s, so the others went on without it.',
+          'The daemon of b stalled for 9.0 s, so the others formed a ring without it.',
         ],
         [1, 'a, b, c joined the ring (ring 1.4: a, b, c)', 'a started.'],
       ],

@@ -81,9 +81,9 @@ describe('The history of a node', function () {
   });
 
   it('says why the membership changed, if the history of the other node is there', async () => {
-    assert.match(await said('why'), /two\\x1b\[31m left the ring .*\ntwo\\x1b\[31m fell silent/);
+    assert.match(await said('why'), /two\\x1b\[31m left the ring .*\ntwo\\x1b\[31m stopped responding/);
     const explained = await said('why', 'two.jsonl');
-    assert.match(explained, /The daemon of two\\x1b\[31m did not run for 32\.0 s/);
+    assert.match(explained, /The daemon of two\\x1b\[31m stalled for 32\.0 s/);
     assert.ok(!explained.includes('\u001b'));
     const verdict = JSON.parse(await said('why', 'two.jsonl', '--json')) as {
       cause: string;

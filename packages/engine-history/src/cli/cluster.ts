@@ -10,7 +10,7 @@ export interface Missing {
   readonly state: 'absent' | 'silent' | 'none';
 }
 
-/** What the nodes have noted. */
+/** What the nodes have recorded. */
 export interface Histories {
   readonly own: NodeHistory;
   readonly others: readonly NodeHistory[];
@@ -18,7 +18,7 @@ export interface Histories {
 }
 
 /**
- * Asks all nodes what they have noted.
+ * Asks all nodes what they have recorded.
  * @param since finds out from this node's history how far back the others are needed, in milliseconds since 1970
  * @throws ServiceError if this node keeps no history
  */

@@ -61,7 +61,7 @@ async function daemonAt(runDir: string): Promise<HistoryClient | undefined> {
   }
 }
 
-const reasons = { absent: 'not in the ring', silent: 'no answer', none: 'keeps none' } as const;
+const reasons = { absent: 'not in the ring', silent: 'no response', none: 'not recorded' } as const;
 
 /** Says whose history, or whatever `what` names, is missing. Undefined: none is. */
 export function missingText(

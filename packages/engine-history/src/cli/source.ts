@@ -68,7 +68,7 @@ function read(file: string): string {
 function unreadable(path: string, cause: unknown): CoterieError {
   return new CoterieError(
     'COTERIE_E_USAGE',
-    `cannot read the history ${path}: ${(cause as Error).message}. Does the user of this command have the rights of the daemon?`,
+    `cannot read the history ${path}: ${(cause as Error).message}. Does the user of this command have the permissions of the daemon?`,
     { cause },
   );
 }

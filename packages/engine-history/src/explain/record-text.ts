@@ -15,11 +15,11 @@ export function recordText(
     case 'start':
       return 'the daemon started';
     case 'end':
-      return `the daemon ended: ${record.why}`;
+      return `the daemon shut down: ${record.why}`;
     case 'left':
       return `left ring ${record.ring}: ${record.why}`;
     case 'search':
-      return `has tried ${record.rounds} times to form a ring`;
+      return `no ring after ${record.rounds} attempts`;
     case 'ring': {
       const news = [
         ...(record.left.length > 0 ? [`left: ${list(record.left)}`] : []),
@@ -29,19 +29,21 @@ export function recordText(
     }
     case 'quorum':
       return `${record.quorate ? 'quorate' : 'not quorate'}${record.why === '' ? '' : `: ${record.why}`}`;
-    case 'link': {
-      const which = record.peer === 0 ? `link ${record.link}` : `link ${record.link} to ${name(record.peer)}`;
-      return record.down ? `${which} is down: ${record.why}` : `${which} is up`;
-    }
+    case 'link':
+      return linkText(record, name(record.peer));
     case 'stall':
-      return `the daemon did not run for ${record.time} ms`;
+      return `the daemon stalled for ${record.time} ms`;
     case 'disk':
       return `the ring waited ${record.time} ms for the disk`;
     case 'goodbye':
-      return `${name(record.from)} said that it leaves`;
+      return `${name(record.from)} sent a leave message`;
     case 'asked':
-      return `the ring is formed anew: ${record.why}`;
+      return `asked for a new ring: ${record.why}`;
     case 'gap':
-      return `${record.records} records are missing: ${record.why}`;
+      return `${record.records} records dropped: ${record.why}`;
   }
+}
+
+export function linkText({ link, peer, down, why }: HistoryRecord<'link'>, peerName: string): string {
+  return `link ${link}${peer === 0 ? '' : ` to ${peerName}`} is ${down ? `down: ${why}` : 'up'}`;
 }

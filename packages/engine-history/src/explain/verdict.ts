@@ -3,21 +3,21 @@ import type { Change } from './changes.js';
 
 /** Why a membership changed, and what to do about it. */
 export const causes = {
-  key: 'Give all nodes the same key, crypto_cipher and crypto_hash, then type there: coterie reload',
-  configuration: 'Copy corosync.conf from one node to the others, then type: coterie reload',
-  operator: 'Someone wanted this. The log of the node has the rest.',
-  goodbye: 'The daemon was stopped in order. The system log says by whom.',
-  failure: 'The log of the node says more, and "coterie doctor" there looks for the cause.',
-  crash: 'Look in the system log of the node for a power loss, a restart, or a process that was killed.',
+  key: 'Give all nodes the same key, crypto_cipher and crypto_hash, then run there: coterie reload',
+  configuration: 'Copy corosync.conf from one node to the others, then run: coterie reload',
+  operator: 'An operator or a program requested this. The log of the node has the details.',
+  goodbye: 'The daemon was shut down cleanly. The system log shows by whom.',
+  failure: 'Read the log of the node, and run "coterie doctor" there.',
+  crash: 'Check the system log of the node for a power loss, a reboot, or a kill, such as by the OOM killer.',
   pause:
-    'Look for what kept the machine from running the daemon: a backup, a migration of the virtual machine, swapping.',
-  disk: 'Check the disk of the state folder, and what else writes to it.',
+    'Look for what starved the daemon of CPU time: a backup, a live migration or snapshot of the VM, swapping.',
+  disk: 'Check the latency of the disk with the state folder, and other I/O on it.',
   cut: 'Check the interfaces, cables, switches and firewalls between these nodes.',
-  'one-way': 'Check the firewall of the node that hears nothing, and the routes to it.',
+  'one-way': 'Check the firewall of the node that receives nothing, and the routes to it.',
   loss: 'Check the interfaces, cables and switches for errors, and the load of the network.',
-  mtu: 'Compare the MTU of the interfaces and switches between the nodes, or write a smaller totem.netmtu.',
-  late: 'Look for what keeps the network or a node busy, or raise totem.token.',
-  merge: 'The nodes ran apart, and hear each other again.',
+  mtu: 'Compare the MTU of the interfaces and switches between the nodes, or lower totem.netmtu.',
+  late: 'Look for network latency or an overloaded node, or raise the token timeout, totem.token.',
+  merge: 'A partition has healed.',
   start: 'Nothing is wrong.',
   unknown: 'Ask again when all nodes are back, or give this command copies of their histories.',
 } as const;
@@ -48,4 +48,15 @@ export interface Verdict extends Finding {
   /** The first of them. */
   readonly first: Change;
   readonly advice: string;
+}
+
+/** A finding against one node. `text` says what happened there at that time. */
+export function blame(
+  cause: Cause,
+  { by, at }: { readonly by: NodeId; readonly at: number },
+  summary: string,
+  text: string,
+  ...more: readonly Evidence[]
+): Finding {
+  return { cause, nodes: [by], summary, evidence: [{ at, text }, ...more] };
 }

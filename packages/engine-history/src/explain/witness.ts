@@ -2,8 +2,18 @@ import type { NodeId } from '@coterie/sdk';
 import type { NodeHistory } from '../record/read.js';
 import type { HistoryRecord, RecordKind } from '../record/record.js';
 import type { Incident } from './changes.js';
+import type { Finding } from './verdict.js';
 
-/** What the nodes have noted about an incident. */
+/** A record with the node that has written it, by id and by name. */
+export type Testimony<K extends RecordKind> = HistoryRecord<K> & {
+  readonly by: NodeId;
+  readonly who: string;
+};
+
+/** Looks for one cause. */
+export type Rule = (witness: Witness) => Finding | undefined;
+
+/** What the nodes have recorded about an incident. */
 export class Witness {
   /** The nodes that were in a ring at that time, or looked for one, in order. */
   readonly nodes: readonly NodeId[];
@@ -21,8 +31,8 @@ export class Witness {
       ]),
     );
     const seen = new Set([...change.members, ...change.left]);
-    for (const { record } of this.all('ring'))
-      for (const node of [...record.members, ...record.left]) seen.add(node);
+    for (const { members, left } of this.all('ring'))
+      for (const node of [...members, ...left]) seen.add(node);
     for (const { by } of this.all('search')) seen.add(by);
     this.nodes = [...seen].sort((a, b) => a - b);
   }
@@ -42,7 +52,7 @@ export class Witness {
     return this.during.has(node);
   }
 
-  /** What a node has noted at that time. */
+  /** What a node has recorded at that time. */
   noted(node: NodeId): readonly HistoryRecord[] {
     return this.during.get(node) ?? [];
   }
@@ -51,9 +61,11 @@ export class Witness {
     return this.noted(node).filter((record) => record.kind === kind) as HistoryRecord<K>[];
   }
 
-  /** The records of this kind of all nodes, with the nodes that have noted them. */
-  all<K extends RecordKind>(kind: K): { readonly by: NodeId; readonly record: HistoryRecord<K> }[] {
-    return [...this.during.keys()].flatMap((by) => this.of(by, kind).map((record) => ({ by, record })));
+  /** The records of this kind of all nodes. */
+  all<K extends RecordKind>(kind: K): Testimony<K>[] {
+    return [...this.during.keys()].flatMap((by) =>
+      this.of(by, kind).map((record) => ({ ...record, by, who: this.name(by) })),
+    );
   }
 
   /** The settings that were in force on a node at the end of the incident. */
@@ -98,9 +110,9 @@ export class Witness {
   ): number | undefined {
     const step = records.findLast(({ kind }) => kind === 'ring' || kind === 'left');
     if (step?.kind !== 'ring') return undefined;
-    for (const { by, record } of this.all('left')) {
-      const next = this.of(by, 'ring').find(({ at }) => at >= record.at);
-      if (by === node || record.ring !== step.ring || next === undefined) continue;
+    for (const record of this.all('left')) {
+      const next = this.of(record.by, 'ring').find(({ at }) => at >= record.at);
+      if (record.by === node || record.ring !== step.ring || next === undefined) continue;
       if (restarted) return record.at;
       if (next.members.includes(node)) continue;
       // A node that notes something later is there.

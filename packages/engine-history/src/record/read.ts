@@ -5,7 +5,7 @@ import { parseRecord, type HistoryRecord } from './record.js';
 /** The smallest jump of a clock, in milliseconds, that counts as one. */
 const JUMP = 1000;
 
-/** What a node has noted, oldest first. */
+/** What a node has recorded, oldest first. */
 export interface NodeHistory {
   readonly node: NodeId;
   /** Names of the nodes, by id. */

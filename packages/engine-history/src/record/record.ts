@@ -81,7 +81,7 @@ type Fields<K extends RecordKind> = {
     : never;
 } & (K extends keyof Codes ? Codes[K] : unknown);
 
-/** Something that a node has noted in its history. */
+/** Something that a node has recorded in its history. */
 export type Noted<K extends RecordKind = RecordKind> = { [E in K]: { readonly kind: E } & Fields<E> }[K];
 
 /** `at`: milliseconds since the Unix epoch. `up`: of the machine's monotonic clock. */

@@ -217,8 +217,7 @@ export class HistoryRecorder {
       this.omitted++;
       return;
     }
-    if (this.omitted > 0)
-      this.add({ kind: 'gap', records: this.omitted, why: 'the same happened again and again' });
+    if (this.omitted > 0) this.add({ kind: 'gap', records: this.omitted, why: 'rate limit' });
     this.omitted = 0;
     this.add(noted);
   }

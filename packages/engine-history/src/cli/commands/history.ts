@@ -35,7 +35,7 @@ export default class History extends DaemonCommand {
   };
   static override flags = {
     all: Flags.boolean({
-      summary: 'Ask the daemon for the histories of all nodes, and list them in one order',
+      summary: 'Ask the daemon for the histories of all nodes, and list them in one timeline',
     }),
     since: timeFlag({ summary: 'Only what came later: "2026-12-24 02:00", or 90m, 12h, 3d ago' }),
     until: timeFlag({ summary: 'Only what came earlier' }),
@@ -79,7 +79,7 @@ export default class History extends DaemonCommand {
   }
 
   private tellDamage(lines: number): void {
-    if (lines > 0) this.log(paint.warn(`${lines} lines could not be read.`));
+    if (lines > 0) this.log(paint.warn(`${lines} lines could not be parsed.`));
   }
 }
 

@@ -14,7 +14,7 @@ const MANY = 5;
 export default class Why extends DaemonCommand {
   static override summary = 'Explain why the membership changed';
   static override description =
-    'Explains the last change that this node has seen, and asks all nodes what they have noted. If the daemon does not run, the command reads the state folder of this node. For nodes that cannot be asked, give copies of their state folders.';
+    'Explains the last change that this node has seen, and asks all nodes for their histories. If the daemon does not run, the command reads the state folder of this node. For nodes that cannot be asked, give copies of their state folders.';
   static override strict = false;
   static override enableJsonFlag = true;
   static override examples = ['<%= config.bin %> why', '<%= config.bin %> why ./node-2 ./node-3 --ring 1.2c'];
@@ -47,7 +47,7 @@ export default class Why extends DaemonCommand {
     if (verdict.changes >= MANY) {
       const { at, ring } = verdict.first;
       this.log(
-        `This is one of ${verdict.changes} changes in a row since ${localTime(at)}. About the first: coterie why --ring ${printable(ring)}`,
+        `The membership flaps: ${verdict.changes} changes in a row since ${localTime(at)}. About the first: coterie why --ring ${printable(ring)}`,
       );
     }
     const without = missingText('the history', missing, own.names);
