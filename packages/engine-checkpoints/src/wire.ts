@@ -6,6 +6,8 @@ import { bytes, list, padding, safeU64, struct, u32 } from '@coterie/sdk';
  */
 
 export const SERVICE = 81;
+/** The version of the messages that has the hybrid clock and durable tables. */
+export const SECOND_WIRE = 2;
 
 /** The ids of the requests. The comment names the request and its answer. */
 export const CheckpointsRequest = {

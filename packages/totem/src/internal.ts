@@ -1,4 +1,5 @@
 /** For the other packages of this project only: not part of the public interface. */
+export type { GatherReason } from '@coterie/sdk';
 export * from './groups/assemble.js';
 export * from './groups/cut-message.js';
 export * from './groups/groups.js';

@@ -10,7 +10,9 @@ export function custodianOf(engine: CheckpointsEngine): object {
 /** Bugs that the schedules have to find. Each changes a port of the engine, or the engine, on every node. */
 export const plants = {
   'an answer before all members have the change': (engine) => {
-    Reflect.set(engine, 'stability', { reached: (tell: (stable: boolean) => void) => tell(true) });
+    Reflect.set(Reflect.get(engine, 'answers') as object, 'stability', {
+      reached: (tell: (stable: boolean) => void) => tell(true),
+    });
   },
   'a merge that does not ask who was quorate last': (engine) => {
     Object.defineProperties(custodianOf(engine), { quorateIn: { value: 0 }, compare: { value: () => 0 } });

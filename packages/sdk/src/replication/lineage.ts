@@ -9,7 +9,6 @@ import {
   REPORT,
   Report,
   compareHoldings,
-  compareStamps,
   has,
   sameIdentity,
   type Holding,
@@ -56,7 +55,6 @@ export class Lineage implements Custodian {
   private flags = 0;
   /** The state has changed in a ring without a majority, and no majority has taken it over since. */
   private changedInMinority = false;
-  private readonly listeners: (() => void)[] = [];
 
   /** The synchronisation that is running, and the reports that have come. */
   private round: { readonly view: View; readonly reports: Map<NodeId, Report> } | undefined;
@@ -109,11 +107,6 @@ export class Lineage implements Custodian {
   /** Are these members a majority of the agreed voters? */
   isMajority(nodes: ReadonlySet<NodeId>): boolean {
     return this.succession?.isMajority(nodes) ?? false;
-  }
-
-  /** Calls `listener` when {@link holds} has changed, at its place in the order. */
-  onHolds(listener: () => void): void {
-    this.listeners.push(listener);
   }
 
   /** The state was loaded from a disk, before the first ring. `whole`: no part of it was in memory only. */
@@ -299,11 +292,8 @@ export class Lineage implements Custodian {
   }
 
   private hold(holding: Holding | undefined): void {
-    const before = this.holds;
     this.holding = holding;
     if (holding !== undefined) this.flags &= ~Flag.damaged;
-    if (holding !== undefined && (before === undefined || compareStamps(before, holding.stamp) !== 0))
-      for (const listener of this.listeners) listener();
   }
 
   /** Undefined: the state that wins has every write that this node's state has acknowledged. */

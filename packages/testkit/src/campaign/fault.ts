@@ -67,10 +67,6 @@ export type LinkFault =
   /** The node restarts with a key that no other node has. */
   | { readonly kind: 'wrongKey'; readonly node: NodeId };
 
-export type FaultKind = Fault['kind'];
-/** The {@link Fault} of one kind. */
-export type FaultOf<K extends FaultKind> = Extract<Fault, { kind: K }>;
-
 /** One line for people. */
 export function describeFault(fault: Fault): string {
   switch (fault.kind) {

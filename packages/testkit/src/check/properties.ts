@@ -33,18 +33,4 @@ export const properties = {
   Q4: 'at rest, quorum is about the ring of its node, and there when all nodes are',
   Q5: 'at rest, groups lie within what quorum counts and that within the ring: no ghosts',
 } as const;
-/** What schedules ask for besides; the last two hold for every trace. */
-export const scheduleProperties = {
-  L4: 'a crash is noticed within the token and consensus timeouts, a graceful leave and a start without any timeout',
-  L5: 'while one of several links fails and comes back, no member is lost and everything is heard',
-  L6: 'during a key rotation, no member is lost and everything is delivered',
-  T1: 'what comes out of a transport was given to one, whole and unchanged',
-  T2: 'while one of several links fails, nothing comes out of a transport twice',
-  F2: 'no message is sent in a packet longer than netmtu',
-  Q6: 'programs do not hear the same verdict twice',
-  Q7: 'with wait_for_all there is no quorum before all nodes were there at once',
-  Q8: 'a running node that is cut off tells its programs that quorum is lost before the others are told that they have it',
-  F1: 'a visit of the token sends at most max_messages messages, or the window without the share of another node',
-  alive: 'no daemon crashes, unless its storage fails',
-} as const;
 export type Property = keyof typeof properties;

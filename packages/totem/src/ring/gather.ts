@@ -1,7 +1,6 @@
 import type { GatherReason, NodeId } from '@coterie/sdk';
 import { MAX_NODES } from '../wire/header.js';
 import type { Join } from '../wire/join.js';
-import { encodeJoin, joinSize } from '../wire/join.js';
 import { createCommitToken, proposeRing } from './commit.js';
 import type { MembershipState, RingContext } from './context.js';
 import { describeReason } from './gather-reasons.js';
@@ -9,6 +8,7 @@ import type { NodeSet } from './node-set.js';
 import { isSubset, nodeSet, sameSet, union, without } from './node-set.js';
 import { isUnlisted } from './nodelists.js';
 import { abandonRecovery } from './recovery.js';
+import { sendJoin } from './send-join.js';
 import { chooseSide, isDoubtful } from './sides.js';
 
 /**
@@ -65,24 +65,6 @@ function ownJoin({ me, membership, ring, settings }: RingContext): Join {
     ringSequence: ring.sequence,
     unlisted: membership.failed.filter((id) => isUnlisted(settings, id)),
   };
-}
-
-/** Says goodbye: a LEAVE is a join from node 0 whose sender is the last of the failed nodes (totemsrp memb_leave_message_send). */
-export function broadcastLeave(r: RingContext): void {
-  const { proc, failed } = r.membership;
-  sendJoin(r, {
-    nodeId: 0,
-    systemFrom: r.me,
-    proc: [...without(proc, [r.me])],
-    failed: [...without(failed, [r.me]), r.me],
-    ringSequence: r.ring.sequence,
-  });
-}
-
-function sendJoin(r: RingContext, join: Join): void {
-  r.arena.reserve(joinSize(join.proc.length, join.failed.length, join.unlisted?.length));
-  r.broadcast(encodeJoin(join, r.arena.slab.view, r.arena.offset));
-  r.counters.memb_join_tx++;
 }
 
 /** Counts this node's own join like any other: a node that is alone forms its ring this way. */

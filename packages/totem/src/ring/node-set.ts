@@ -15,10 +15,6 @@ export function without(a: NodeSet, b: NodeSet): NodeSet {
   return a.filter((id) => !b.includes(id));
 }
 
-export function intersection(a: NodeSet, b: NodeSet): NodeSet {
-  return a.filter((id) => b.includes(id));
-}
-
 export function isSubset(part: NodeSet, whole: NodeSet): boolean {
   return part.every((id) => whole.includes(id));
 }

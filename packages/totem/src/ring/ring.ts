@@ -9,19 +9,13 @@ import { checkHeader, headerNodeId, PacketType } from '../wire/header.js';
 import { decodeHoldCancel } from '../wire/hold-cancel.js';
 import { enterCommit } from './commit.js';
 import { RingContext } from './context.js';
-import {
-  broadcastJoin,
-  broadcastLeave,
-  consensusTimedOut,
-  enterGather,
-  hearOwnJoin,
-  scheduleJoin,
-} from './gather.js';
+import { broadcastJoin, consensusTimedOut, enterGather, hearOwnJoin, scheduleJoin } from './gather.js';
 import { brokenInvariant } from './invariants.js';
 import { receiveCommitToken, receiveJoin } from './membership.js';
 import { announceRing, endContradiction, receiveMcast, receiveMergeDetect } from './messages.js';
 import { enterOperational } from './operational.js';
 import { PauseDetector } from './pause.js';
+import { broadcastLeave } from './send-join.js';
 import { enterRecovery } from './recovery.js';
 import { ignoresTokens, receiveToken } from './token.js';
 import { cancelHold, releaseHeldToken, resendToken } from './token-hold.js';

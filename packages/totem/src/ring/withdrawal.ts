@@ -1,7 +1,7 @@
 import type { Timer } from '@coterie/sdk';
 import type { RingContext } from './context.js';
-import { broadcastLeave } from './gather.js';
 import { union, without, type NodeSet } from './node-set.js';
+import { broadcastLeave } from './send-join.js';
 
 /** Token timeouts that a node stays away: at first, and at most. Each return can stall the others again. */
 const FIRST_ABSENCE = 8;

@@ -1,0 +1,21 @@
+import { encodeJoin, joinSize, type Join } from '../wire/join.js';
+import type { RingContext } from './context.js';
+import { without } from './node-set.js';
+
+/** Says goodbye: a LEAVE is a join from node 0 whose sender is the last of the failed nodes (totemsrp memb_leave_message_send). */
+export function broadcastLeave(r: RingContext): void {
+  const { proc, failed } = r.membership;
+  sendJoin(r, {
+    nodeId: 0,
+    systemFrom: r.me,
+    proc: [...without(proc, [r.me])],
+    failed: [...without(failed, [r.me]), r.me],
+    ringSequence: r.ring.sequence,
+  });
+}
+
+export function sendJoin(r: RingContext, join: Join): void {
+  r.arena.reserve(joinSize(join.proc.length, join.failed.length, join.unlisted?.length));
+  r.broadcast(encodeJoin(join, r.arena.slab.view, r.arena.offset));
+  r.counters.memb_join_tx++;
+}
