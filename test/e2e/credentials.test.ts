@@ -85,7 +85,7 @@ describeWith([root, program('setpriv')], 'a program of another user', function (
     });
   });
 
-  it('that may only read can look at everything and change nothing, also with the command line', async () => {
+  it('that has read-only access can look at everything and change nothing, also with the command line', async () => {
     const sections = `readers {\n  uid: ${USER}\n  gid: ${OTHER}\n}`;
     await withRing({ nodes: 1, sections }, async (cluster) => {
       const runDir = opened(cluster);
@@ -108,10 +108,10 @@ describeWith([root, program('setpriv')], 'a program of another user', function (
         ['reload'],
       ];
       for (const command of refusals)
-        assert.match(await say(USER, USER, ...command), /may only read.*readers/s, command.join(' '));
+        assert.match(await say(USER, USER, ...command), /has read-only access.*readers/s, command.join(' '));
       // The group of a program counts, too.
       assert.equal(await say(OTHER, OTHER, 'db', 'get', 'totem.transport'), 'udpu');
-      assert.match(await say(OTHER, OTHER, 'shutdown', '--force'), /may only read/);
+      assert.match(await say(OTHER, OTHER, 'shutdown', '--force'), /has read-only access/);
       assert.match(await say(OTHER, USER, 'status'), /CS_ERR_ACCESS/);
       assert.equal(cluster.node(1).running, true);
     });

@@ -69,7 +69,7 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
       .waitFor();
     await page
       .getByRole('figure')
-      .filter({ hasText: /Messages a second [1-9]/ })
+      .filter({ hasText: /Messages per second [1-9]/ })
       .waitFor();
     await cluster.quiet();
   });
@@ -109,7 +109,7 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
     await page.getByText('Without the history of node3').waitFor();
     await cluster.node(1).kill();
     const alert = page.getByRole('alert');
-    await alert.filter({ hasText: 'The daemon does not answer' }).waitFor();
+    await alert.filter({ hasText: 'The daemon is not responding' }).waitFor();
     await cluster.start(1, 3);
     await alert.waitFor({ state: 'hidden' });
     await page.getByText('3 of 3 votes').waitFor();

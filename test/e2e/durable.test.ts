@@ -189,7 +189,7 @@ describe('durable state in real processes', function () {
     const version = await at(1).call('set', 'a');
     const backup = join(folder, 'backup');
     const take = () => coterie('backup', backup, '--run-dir', join(folder, 'run2'));
-    assert.match((await take()).stdout, /^A backup of \d{7} bytes/);
+    assert.match((await take()).stdout, /^Wrote a backup of \d{7} bytes/);
     await assert.rejects(take(), /exists already/);
     await at(1).call('set', 'later');
     await killAll();

@@ -113,7 +113,7 @@ describe('Programs with members on one host', function () {
     const first = app.start(joining({ members, node: 1 }) + metrics + RINGS);
     const second = app.start(joining({ members, node: 2 }) + LEAD);
     await second.says(/^leads$/m);
-    assert.match((await app.coterie('status')).said, /Several members run here.*--run-dir /);
+    assert.match((await app.coterie('status')).said, /Several members are running here.*--run-dir /);
     first.child.kill('SIGUSR2');
     await first.says(/^coterie_\w*quorate\S* 1$[^]*ready: true/m);
 

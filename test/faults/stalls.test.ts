@@ -64,7 +64,7 @@ describeScenarios('Stalls', [
       await statusSays(site, 1, /^All is well/);
       await dropLongPackets(site, 2, 'INPUT');
       site.node(1).client.send(1000, 0, 1);
-      await statusSays(site, 1, /^The ring makes no progress: it waits for node 2 to receive/);
+      await statusSays(site, 1, /^The ring is stalled: it waits for node 2 to receive/);
       assert.match(await readiness(site, 1), /^503 not ready: the ring is stalled: it waits for node 2/);
       await site.hosts.heal();
       await site.delivers();
@@ -85,8 +85,8 @@ describeScenarios('Stalls', [
         .machine.must('iptables', '-w', '-A', 'INPUT', '-i', 'eth0', ...messages, '-j', 'DROP');
       site.node(2).start();
       await site.logs(1, /no progress for \d+ ms: it waits for node 2/);
-      await statusSays(site, 1, /no progress: it waits for node 2/);
-      await statusSays(site, 2, /no progress: it waits for node 2/);
+      await statusSays(site, 1, /is stalled: it waits for node 2/);
+      await statusSays(site, 2, /is stalled: it waits for node 2/);
     },
   },
   {

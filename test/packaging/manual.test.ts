@@ -44,7 +44,7 @@ describeWith([program('mandoc'), program('groff')], 'The manual', function () {
     const text = shown(readFileSync(join(folder, 'usr/share/man/man1/coterie.1'), 'utf8'));
     for (const expected of [
       'coterie quorum explain',
-      'Say why this node is quorate or not, and what would change that.',
+      'Explain why this node is quorate or not, and what would change that.',
       '--nodes=<value>',
       'Number of nodes',
       'coterie db set cluster.app.limit 250 --type u8',

@@ -58,8 +58,8 @@ describe('coterie sim with a planted bug', function () {
     assert.ok(seed !== undefined, campaign.out);
     assert.match(campaign.out, /^ *[0-9]+\.[0-9]{3} \d\.\d +deliver +\S/m);
     const property = violated(campaign.out);
-    const again = `To repeat it: coterie sim --schedule ${join(folder, `coterie-sim-${seed}.json`)}`;
-    assert.ok(campaign.out.includes(`\nTo repeat it: coterie sim --replay ${seed}\n`));
+    const again = `To reproduce it: coterie sim --schedule ${join(folder, `coterie-sim-${seed}.json`)}`;
+    assert.ok(campaign.out.includes(`\nTo reproduce it: coterie sim --replay ${seed}\n`));
     assert.ok(campaign.out.includes(`\n${again}\n`));
 
     const replayed = await sim(bug, '--replay', seed);

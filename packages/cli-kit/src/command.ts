@@ -27,7 +27,7 @@ export abstract class DaemonCommand extends Command {
       helpValue: 'FOLDER',
     }),
     node: Flags.integer({
-      summary: 'Node of the development cluster of this project; default: the first node that runs',
+      summary: 'Node of the development cluster of this project; default: the first running node',
       min: 1,
       helpGroup: 'DAEMON',
       helpValue: 'ID',
@@ -47,8 +47,8 @@ export abstract class DaemonCommand extends Command {
 }
 
 function reportSkipped(nodes: readonly number[], instead: number): void {
-  const stopped = nodes.length > 1 ? `nodes ${nodes.join(', ')} do` : `node ${nodes.join()} does`;
-  process.stderr.write(`${paint.quiet(`${stopped} not run: node ${instead} answers instead`)}\n`);
+  const stopped = nodes.length > 1 ? `nodes ${nodes.join(', ')} are` : `node ${nodes.join()} is`;
+  process.stderr.write(`${paint.quiet(`${stopped} not running: using node ${instead} instead`)}\n`);
 }
 
 /** @throws CoterieError COTERIE_E_USAGE if the text is too long for a message to the daemon */

@@ -31,7 +31,7 @@ export function runDirOf({ runDir, node }: DaemonChoice, from: string, skipped?:
     'COTERIE_E_USAGE',
     cluster
       ? `the development cluster has no node ${node}, only ${cluster.nodes.map(({ nodeId }) => nodeId).join(', ')}`
-      : `--node chooses a node of a development cluster, but ${from} has none that runs: start one with "coterie dev"`,
+      : `--node chooses a node of a development cluster, but ${from} has none running: start one with "coterie dev"`,
   );
 }
 
@@ -48,7 +48,7 @@ function daemonOrMember(): string {
   if (others.length > 0) {
     const choices = others.map((runDir) => `--run-dir ${runDir}`).join(', ');
     process.stderr.write(
-      `${paint.quiet(`Several members run here, and one answers. The others: ${choices}`)}\n`,
+      `${paint.quiet(`Several members are running here; using the newest. The others: ${choices}`)}\n`,
     );
   }
   return first ?? (system ? SYSTEM_RUN_DIR : daemon);

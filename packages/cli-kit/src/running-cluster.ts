@@ -47,7 +47,7 @@ export function claim(project: string, cluster: RunningCluster): () => void {
   if (left && isRunning(left)) {
     throw new CoterieError(
       'COTERIE_E_DEV_RUNNING',
-      `a development cluster already runs for ${project} (process ${left.pid}): use it, or stop it first. If that process is something else, delete ${path}`,
+      `a development cluster is already running for ${project} (process ${left.pid}): use it, or stop it first. If that process is something else, delete ${path}`,
     );
   }
   if (left) rmSync(left.runs, { recursive: true, force: true });

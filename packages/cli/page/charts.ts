@@ -23,12 +23,12 @@ const charts: readonly Chart[] = [
     text: ({ token }) => (token === undefined ? 'no token' : `${milliseconds(token)} ms`),
   },
   {
-    name: 'Messages a second',
+    name: 'Messages per second',
     value: ({ messages }) => messages,
     text: ({ messages, bytes }) => `${rate(messages)}, ${megabytes(bytes)} MB`,
   },
-  { name: 'Sent again a second', value: ({ resent }) => resent, text: ({ resent }) => rate(resent) },
-  { name: 'Packets that wait for the token', value: ({ queue }) => queue, text: ({ queue }) => rate(queue) },
+  { name: 'Retransmissions per second', value: ({ resent }) => resent, text: ({ resent }) => rate(resent) },
+  { name: 'Send queue (packets)', value: ({ queue }) => queue, text: ({ queue }) => rate(queue) },
 ];
 
 /** Line charts over the same time. The pointer shows the values of a moment in all of them. */

@@ -32,7 +32,7 @@ export class DatabaseView {
       this.listing = (await response.json()) as Listing;
       this.search();
     } catch (error) {
-      setText(this.note, `The database cannot be read: ${(error as Error).message}`);
+      setText(this.note, `Cannot read the database: ${(error as Error).message}`);
     }
   }
 
@@ -50,7 +50,7 @@ export class DatabaseView {
       found.slice(0, MOST).map(({ key, type, value }) => [key, { text: type, tone: 'quiet' }, value]),
     );
     const count = `${found.length} of ${keys.length}${more ? ' or more' : ''} keys`;
-    const shown = found.length > MOST ? `, the first ${MOST} are here` : '';
-    setText(this.note, `${count}${shown}. They were read at ${moment(at)}.`);
+    const shown = found.length > MOST ? `, showing the first ${MOST}` : '';
+    setText(this.note, `${count}${shown}. Read at ${moment(at)}.`);
   }
 }

@@ -37,9 +37,9 @@ function draw(): void {
   byId('waiting').hidden = state !== undefined;
   for (const each of views) each.hidden = state === undefined || each.dataset['view'] !== view;
   if (state === undefined) return;
-  setText(byId('cluster'), state.cluster || 'Cluster without a name');
+  setText(byId('cluster'), state.cluster || 'Unnamed cluster');
   document.title = `${state.quorate ? '' : '(!) '}${state.cluster || 'Cluster'} – Coterie`;
-  setText(byId('source'), `Seen from ${here(state)} at ${heardAt}. This page only shows.`);
+  setText(byId('source'), `Seen from ${here(state)} at ${heardAt}. This page is read-only.`);
   if (view === 'ring') showRing(state);
   else if (view === 'engines') showEngines(state);
   else database.open();
@@ -48,10 +48,10 @@ function draw(): void {
 /** Says above the last state that it is old, and why. */
 function warn(): void {
   const silent = performance.now() - heard > PATIENCE;
-  const reason = trouble ?? (silent ? 'The daemon does not answer.' : undefined);
+  const reason = trouble ?? (silent ? 'The daemon is not responding.' : undefined);
   const target = byId('trouble');
-  const old = state === undefined ? '' : ` What you see is from ${heardAt}.`;
-  setText(target, reason === undefined ? '' : `${reason}${old} The page goes on by itself.`);
+  const old = state === undefined ? '' : ` Last update at ${heardAt}.`;
+  setText(target, reason === undefined ? '' : `${reason}${old} The page reconnects automatically.`);
   target.hidden = reason === undefined;
   document.body.classList.toggle('old', reason !== undefined);
 }
@@ -61,7 +61,7 @@ function listen(): void {
   updates = source;
   source.addEventListener('message', ({ data }: MessageEvent<string>) => take(JSON.parse(data) as Update));
   source.addEventListener('error', () => {
-    trouble = 'The command "coterie dashboard" does not answer.';
+    trouble = 'The command "coterie dashboard" is not responding.';
     draw();
     warn();
     // The browser only tries again by itself if the connection broke, and not after a refusal.
@@ -70,7 +70,7 @@ function listen(): void {
 }
 
 function take(update: Update): void {
-  trouble = update.trouble && `The daemon does not answer: ${update.trouble}.`;
+  trouble = update.trouble && `The daemon is not responding: ${update.trouble}.`;
   if (trouble === undefined && update.state !== undefined) {
     state = update.state;
     heard = performance.now() - (update.now - state.at);

@@ -43,7 +43,7 @@ export function drawRing(svg: SVGSVGElement, state: State): void {
   svg.setAttribute('viewBox', `${-width} ${-height} ${2 * width} ${2 * height}`);
   svg.setAttribute(
     'aria-label',
-    `${members} of ${nodes.length} nodes are in the ring. The table of the nodes has the rest.`,
+    `${members} of ${nodes.length} nodes are in the ring. The node table has the details.`,
   );
   svg.replaceChildren(
     make('circle', { class: 'way', r: RADIUS }),

@@ -20,10 +20,10 @@ export function showRing(state: State): void {
     byId('legend'),
     nodes.length === 1
       ? 'The node is alone in its ring.'
-      : `The token goes round in the direction of the arrows.${linked ? ` The lines are the links of ${from}.` : ''}`,
+      : `The token circulates in the direction of the arrows.${linked ? ` The lines are the links of ${from}.` : ''}`,
   );
   showNodes(state);
-  setText(byId('nodes-note'), `Messages are those that ${from} hears from a node in a second.`);
+  setText(byId('nodes-note'), `Rates count the messages that ${from} receives from each node.`);
   showChanges(state.changes);
 }
 
@@ -75,7 +75,7 @@ function showSummary(state: State): void {
     ['Nodes', `${members} of ${nodes.length}`, 'in the ring', members === nodes.length ? 'good' : 'warn'],
     ['Ring', ring, ringAge === undefined ? '' : `for ${ringAge}`],
     ['Network', transport, encryption === 'none' ? 'not encrypted' : encryption],
-    ...(uptime === undefined ? [] : ([['Daemon', uptime, 'since its start']] as [string, string, string][])),
+    ...(uptime === undefined ? [] : ([['Uptime', uptime, 'of the daemon']] as [string, string, string][])),
   ];
   replace(
     byId('summary'),
@@ -156,13 +156,13 @@ export function showEngines(state: State): void {
       name,
       rate(sent),
       rate(received),
-      slow ? { text: rate(slow), tone: 'bad', title: 'Handlers that hold up the token' } : rate(slow),
+      slow ? { text: rate(slow), tone: 'bad', title: 'Handlers that delay the token' } : rate(slow),
       `${connected}`,
     ]),
   );
   show(
     byId('programs'),
-    [{ name: 'Program' }, { name: 'Process', number: true }, { name: 'Engines' }],
+    [{ name: 'Program' }, { name: 'PID', number: true }, { name: 'Engines' }],
     programs.first.map(({ name, process, engines: used }) => [name, `${process}`, used.join(', ')]),
   );
   setText(byId('programs-note'), listed(programs, `No program is connected to ${here(state)}.`, 'programs'));
@@ -178,7 +178,7 @@ export function showEngines(state: State): void {
     byId('groups-note'),
     groups === undefined
       ? `There is no engine for process groups on ${here(state)}.`
-      : listed(groups, 'There are no process groups.', 'groups') || 'A member is shown as node:process.',
+      : listed(groups, 'There are no process groups.', 'groups') || 'A member is shown as node:PID.',
   );
 }
 
@@ -188,5 +188,5 @@ function listed(
   what: string,
 ): string {
   if (count === 0) return none;
-  return count > first.length ? `These are the first ${first.length} of ${count} ${what}.` : '';
+  return count > first.length ? `Showing the first ${first.length} of ${count} ${what}.` : '';
 }

@@ -40,7 +40,7 @@ function hintFor(error: Error): string | undefined {
   if (error instanceof CoterieError && error.code === 'COTERIE_E_CLIENT_ABSENT') return hintForNoDaemon();
   const refused = error instanceof ServiceError && error.code === 'COTERIE_E_CLIENT_REQUEST';
   return refused && error.csError === CsError.ACCESS
-    ? 'This user may only read: the section readers of corosync.conf names it.'
+    ? 'This user has read-only access: see the readers section of corosync.conf.'
     : undefined;
 }
 
@@ -48,5 +48,5 @@ function hintFor(error: Error): string | undefined {
 function hintForNoDaemon(): string {
   return runningCluster(process.cwd()) === undefined
     ? 'To try Coterie, run a cluster on this machine with "coterie dev".'
-    : 'A development cluster runs for this folder. A node that has just started or ended needs some seconds: try again.';
+    : 'A development cluster is running for this folder. A node that has just started or exited needs a few seconds: try again.';
 }

@@ -50,7 +50,7 @@ describe('The checks of doctor', () => {
       '/built/native/build/Release/a.node': '',
     };
     const [found, ...others] = checkAddons(plugins, machine(files));
-    assert.match(found!.what, /^arm has no native part for linux-x64/);
+    assert.match(found!.what, /^arm has no native addon for linux-x64/);
     assert.deepEqual(others, []);
   });
 

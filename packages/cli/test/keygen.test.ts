@@ -21,7 +21,7 @@ describe('coterie keygen', function () {
     );
     const second = new Coterie(['keygen', 'keys/authkey'], folder);
     assert.equal(await second.code(), 1);
-    assert.match(second.err, /^COTERIE_E_KEY_EXISTS: .*authkey is there already/);
+    assert.match(second.err, /^COTERIE_E_KEY_EXISTS: .*authkey already exists/);
   });
 
   it('prints JSON, and refuses a size that daemons do not accept', async () => {

@@ -34,13 +34,13 @@ describe('A development cluster whose first node does not run', function () {
   it('answers through its next node, and the command says so', async () => {
     const { out, err, exit } = await coterie('db', 'get', 'runtime.votequorum.this_node_id');
     assert.deepEqual([out, exit], ['2\n', 0], err);
-    assert.equal(err, 'node 1 does not run: node 2 answers instead\n');
+    assert.equal(err, 'node 1 is not running: using node 2 instead\n');
   });
 
   it('reports that a node does not run if the user names it', async () => {
     const named = await coterie('quorum', 'status', '--node', '1');
     assert.equal(named.exit, 1);
-    assert.match(named.err, /^COTERIE_E_CLIENT_ABSENT: .*\nA development cluster runs for this folder/);
+    assert.match(named.err, /^COTERIE_E_CLIENT_ABSENT: .*\nA development cluster is running for this folder/);
   });
 
   it('does not shut down another node instead', async () => {

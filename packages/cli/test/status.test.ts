@@ -132,7 +132,7 @@ describe('The findings of status', () => {
       found.map(({ severity, what }) => `${severity} ${what}`),
       [
         'warning The ring is slow: it waits for node 2.',
-        'error The ring makes no progress: it waits for node 2.',
+        'error The ring is stalled: it waits for node 2.',
       ],
     );
   });
@@ -160,8 +160,8 @@ describe('The findings of status', () => {
     assert.deepEqual(
       found.map(({ what, hint }) => `${what} ${hint.slice(0, 28)}`),
       [
-        'The program web does not stay up: it exited with code 127. The daemon restarts it after',
-        'The program mail does not stay up: it exited with code 127. The daemon does not restart ',
+        'The program web keeps failing: it exited with code 127. The daemon restarts it after',
+        'The program mail keeps failing: it exited with code 127. The daemon no longer restarts it',
       ],
     );
   });
@@ -188,10 +188,10 @@ describe('The findings of status', () => {
         ({ what, hint }) => `${what} ${hint.split('.')[0]}`,
       ),
       [
-        'The program program-2 does not stay up: it crashed (2 failures in a row). Its supervisor, process 2, restarts it and has its output',
-        'The program program-3 does not stay up: it crashed. Its supervisor, process 3, restarts it and has its output',
-        'The program program-4 does not stay up: it has failed. Its supervisor, process 4, does not restart it any more',
-        'The program program-web does not stay up: it crashed (5 failures in a row). The daemon has restarted it',
+        'The program program-2 keeps failing: it crashed (2 consecutive failures). Its supervisor, process 2, restarts it and has its output',
+        'The program program-3 keeps failing: it crashed. Its supervisor, process 3, restarts it and has its output',
+        'The program program-4 keeps failing: it has failed. Its supervisor, process 4, no longer restarts it',
+        'The program program-web keeps failing: it crashed (5 consecutive failures). The daemon has restarted it',
       ],
     );
   });
@@ -204,13 +204,13 @@ describe('The findings of status', () => {
   });
 
   const broken: [unheard: Record<number, string>, members: number[], what: string][] = [
-    [{ 2: '1' }, [1, 2, 3], 'Node 2 does not hear node 1: the messages take the way over other nodes.'],
+    [{ 2: '1' }, [1, 2, 3], 'Node 2 receives nothing from node 1: the messages are relayed by other nodes.'],
     [
       { 2: '3', 3: '2' },
       [1, 2, 3],
-      'Nodes 2 and 3 do not reach each other: their messages take the way over other nodes.',
+      'Nodes 2 and 3 cannot reach each other: their messages are relayed by other nodes.',
     ],
-    [{ 1: '2' }, [1, 3], 'Nodes 1 and 2 do not reach each other, so node 2 is not in the ring.'],
+    [{ 1: '2' }, [1, 3], 'Nodes 1 and 2 cannot reach each other, so node 2 is not in the ring.'],
   ];
   for (const [unheard, members, what] of broken) {
     it(`name a broken connection: ${what}`, () => {
@@ -304,9 +304,9 @@ describe('The live screen of status', () => {
     const text = lines.join('\n');
     assert.match(text, /1 {2}node-1 {2}192\.0\.2\.1 {2}member for 2 h 1 min +1 vote/);
     assert.match(text, /2 {2}node-2 {2}192\.0\.2\.2 {2}absent for 4 min 25 s +1 vote/);
-    assert.match(text, /The ring is 4 min 25 s old, and the daemon runs for 2 h 1 min\./);
+    assert.match(text, /Ring age 4 min 25 s, daemon uptime 2 h 1 min\n/);
     assert.match(lines.at(-2)!, /ring 1\.2c of 2 nodes; left: 2; the token was lost$/);
-    assert.match(lines.at(-1)!, /ring 1\.28 of 3 nodes; joined: 3; another ring was there$/);
+    assert.match(lines.at(-1)!, /ring 1\.28 of 3 nodes; joined: 3; another ring was detected$/);
   });
 
   it('shows advice as a whole in 80 columns', () => {

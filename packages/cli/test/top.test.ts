@@ -62,7 +62,7 @@ describe('coterie top', () => {
     const lines = topScreen(ratesBetween(before, after), 'busiest first');
     assert.deepEqual(lines, [
       'Ring 1.2c of cluster shop: 2 of 3 nodes, quorate, seen from node 1',
-      'Token every 0.50 ms, 10,005 messages/s, 22.0 MB/s, 3 sent again/s, 12 waiting',
+      'Token every 0.50 ms, 10,005 messages/s, 22.0 MB/s, 3 retransmissions/s, 12 queued',
       '',
       'NODE  NAME         STATE    MSG/s  MB/s',
       '2     节点\\x1b[2J  member  10,000  20.0',

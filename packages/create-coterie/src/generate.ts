@@ -36,7 +36,7 @@ export function generate(choices: Choices, from: string): Generated {
   if (there.length > 0) {
     throw new CoterieError(
       'COTERIE_E_GENERATE_EXISTS',
-      `${directory} has ${there.join(', ')} already: nothing was written`,
+      `${directory} already contains ${there.join(', ')}: nothing was written`,
     );
   }
   if (!choices.dryRun) {

@@ -37,11 +37,11 @@ function create(file: string): number {
     return openSync(file, 'wx', 0o400);
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'EEXIST') throw refused(file, cause);
-    throw new CoterieError('COTERIE_E_KEY_EXISTS', `${file} is there already`, { cause });
+    throw new CoterieError('COTERIE_E_KEY_EXISTS', `${file} already exists`, { cause });
   }
 }
 
 function refused(file: string, cause: unknown): CoterieError {
   const { message } = cause as Error;
-  return new CoterieError('COTERIE_E_KEY_WRITE', `no key can be written into ${file}: ${message}`, { cause });
+  return new CoterieError('COTERIE_E_KEY_WRITE', `cannot write the key to ${file}: ${message}`, { cause });
 }

@@ -7,7 +7,7 @@ import { testkit } from '../testkit.js';
 export default class Check extends Command {
   static override summary = 'Check traces that coteried --trace has recorded';
   static override description =
-    'Merges the traces of the nodes of a cluster, and checks that the nodes agreed on each ring and delivered packets as extended virtual synchrony demands. For nodes without a trace, the traces of the others have to do. Exit code 1: there are violations.';
+    'Merges the traces of the nodes of a cluster, and checks that the nodes agreed on each ring and delivered packets as extended virtual synchrony demands. Nodes without a trace are checked only through the traces of the others. Exit code 1: there are violations.';
   static override examples = ['<%= config.bin %> check node1.trace node2.trace node3.trace'];
   static override strict = false;
   static override enableJsonFlag = true;

@@ -13,17 +13,17 @@ const LOOPBACK = '127.0.0.1';
 export default class Dashboard extends DaemonCommand {
   static override summary = 'Show the cluster in a web browser, until Ctrl-C';
   static override description =
-    'The page shows the ring with its links, its changes, charts of the traffic, the engines with their programs, and the database. It cannot change anything, and refuses the users of this machine whom the daemon would refuse. To see it from another machine, type there: ssh -L 8405:127.0.0.1:8405 NODE';
+    'The page shows the ring with its links, membership changes, traffic charts, the engines with their programs, and the database. It is read-only, and refuses the local users whom the daemon would refuse. To see it from another machine, run there: ssh -L 8405:127.0.0.1:8405 NODE';
   static override flags = {
     port: Flags.integer({
-      summary: 'TCP port of the page; 0: any that is free',
+      summary: 'TCP port to listen on; 0: any free port',
       default: 8405,
       min: 0,
       max: 65_535,
     }),
     host: Flags.string({
       summary:
-        'Address at which the page is. Everybody who reaches it from another machine can read the database',
+        'Address to listen on. Anyone who can reach it from another machine can read the database',
       default: LOOPBACK,
       helpValue: 'ADDRESS',
     }),

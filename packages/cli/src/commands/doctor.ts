@@ -21,7 +21,7 @@ import { readKeys, readRing } from '../status/read.js';
 import { snapshot } from '../status/snapshot.js';
 
 export default class Doctor extends DaemonCommand {
-  static override summary = 'Find what keeps a daemon of this project from working well, and say what to do';
+  static override summary = 'Diagnose the plugins, configuration, machine and daemon, and suggest fixes';
   static override description =
     'Checks the installed plugins, corosync.conf, this machine (MTU, multicast, socket buffers, clock, firewall) and the daemon, and runs the checks that plugins bring. Exit code 1: there are errors.';
   static override enableJsonFlag = true;
@@ -29,7 +29,7 @@ export default class Doctor extends DaemonCommand {
     config: Flags.string({
       char: 'c',
       summary:
-        'File with the configuration; default: that of the project, else of its development cluster, else of this machine',
+        'Configuration file; default: that of the project, of its development cluster, or of this machine',
       helpValue: 'FILE',
     }),
     name: Flags.string({
@@ -37,7 +37,7 @@ export default class Doctor extends DaemonCommand {
       helpValue: 'NODE',
     }),
     project: Flags.string({
-      summary: 'Folder of the package.json that names the plugins',
+      summary: 'Folder of the package.json that lists the plugins',
       helpValue: 'FOLDER',
     }),
   };

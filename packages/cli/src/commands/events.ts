@@ -15,7 +15,7 @@ export default class Events extends DaemonCommand {
   static override description = `Each object has "at" (time) and "type":
 quorum    the members or the quorum changed: quorate, ring, members, joined, left
 database  a key changed that is not a statistic: kind (add, modify, delete), key, old, new
-shutdown  the daemon is asked to shut down: how. This command does not object`;
+shutdown  the daemon is asked to shut down: how. This command does not veto it`;
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Events);

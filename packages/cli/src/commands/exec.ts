@@ -19,7 +19,7 @@ export default class Exec extends DaemonCommand {
     const { argv, flags } = await this.parse(Exec, line.own);
     const [program, ...args] = [...(argv as string[]), ...line.program];
     if (program === undefined)
-      throw new CoterieError('COTERIE_E_USAGE', 'there is no program to run: write exec -- PROGRAM');
+      throw new CoterieError('COTERIE_E_USAGE', 'missing program; usage: exec -- PROGRAM');
     const child = spawn(program, args, {
       stdio: 'inherit',
       env: { ...process.env, COTERIE_RUN_DIR: this.runDir(flags) },

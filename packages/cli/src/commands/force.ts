@@ -13,7 +13,7 @@ const PATIENCE = 10_000;
 const LOOK = 50;
 
 export default class Force extends DaemonCommand {
-  static override summary = 'Let replicated state go on without nodes that are lost for good';
+  static override summary = 'Make replicated state writable again without nodes that are permanently lost';
   static override description =
     'The ring of this node accepts writes again, with the best state that its members have. Writes that only the absent nodes have are lost. Make sure that these nodes are down. Exit code 2: the ring has no quorum, or still waits.';
 
@@ -22,7 +22,7 @@ export default class Force extends DaemonCommand {
     const runDir = this.runDir(flags);
     const { quorate, votes } = await readRing(runDir);
     if (!quorate) {
-      const lower = votes ? `, or type: coterie quorum expected ${votes.total}` : '';
+      const lower = votes ? `, or run: coterie quorum expected ${votes.total}` : '';
       return this.refuse(
         `This ring has no quorum. Remove the lost nodes from the nodelist and restart${lower}`,
       );
@@ -31,7 +31,7 @@ export default class Force extends DaemonCommand {
     const waiting = async (): Promise<string> =>
       printable(String((await database.get(WAITING))?.value ?? ''));
     const before = await waiting();
-    if (before === '') return this.log('No state waits on this node: nothing was changed.');
+    if (before === '') return this.log('No replicated state is blocked on this node: nothing was changed.');
     await explainRefusal(FORCE, database.set(FORCE, value.string('yes')));
     const deadline = performance.now() + PATIENCE;
     for (let now = before; now !== ''; now = await waiting()) {

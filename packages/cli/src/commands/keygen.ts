@@ -10,7 +10,7 @@ const DEFAULT_FILE = '/etc/corosync/authkey';
 const [SHORTEST, LONGEST] = [128, 4096];
 
 export default class Keygen extends Command {
-  static override summary = 'Make the key with which the nodes of a cluster encrypt their packets';
+  static override summary = 'Generate the key that encrypts the packets of a cluster';
   static override description =
     'Only the owner can read the file. The command never overwrites a file. Keys of corosync-keygen work as well.';
   static override enableJsonFlag = true;
@@ -20,7 +20,7 @@ export default class Keygen extends Command {
   };
   static override flags = {
     size: Flags.integer({
-      summary: 'Bytes of random data',
+      summary: 'Key size in bytes',
       default: KEY_SIZE,
       min: SHORTEST,
       max: LONGEST,
@@ -33,13 +33,13 @@ export default class Keygen extends Command {
     writeKey(file, flags.size);
     const keyfile = file === DEFAULT_FILE ? [] : [`    keyfile: ${printable(file)}`];
     for (const line of [
-      `A key of ${flags.size} bytes is in ${printable(file)}. Keep it secret: it lets its owner read and forge the packets of the cluster.`,
+      `Wrote a key of ${flags.size} bytes to ${printable(file)}. Keep it secret: it lets its owner read and forge the packets of the cluster.`,
       '',
       'Next:',
       '  copy the key to the same place on every node, for example with scp -p',
-      '  write this into the section totem of corosync.conf on every node:',
+      '  add this to the totem section of corosync.conf on every node:',
       ...['    transport: knet', '    crypto_cipher: aes256', '    crypto_hash: sha256', ...keyfile],
-      '  start the daemons; if they already run over knet, type "coterie reload" on one node',
+      '  start the daemons; if they already run over knet, run "coterie reload" on one node',
     ])
       this.log(line);
     return { file, bytes: flags.size };

@@ -26,7 +26,7 @@ const colours: Partial<Record<Severity, (text: string) => string>> = {
 };
 
 export default class Logs extends Command {
-  static override summary = 'Show the last lines of the logs of all nodes, in one order';
+  static override summary = 'Show the recent log lines of all nodes, merged by time';
   static override description =
     'The daemons keep their last lines in memory, whatever "logging" in corosync.conf does with them. So lines from before the start of a daemon are missing.';
   static override enableJsonFlag = true;
@@ -36,14 +36,14 @@ export default class Logs extends Command {
   ];
   static override flags = {
     'run-dir': DaemonCommand.baseFlags['run-dir'],
-    follow: Flags.boolean({ char: 'f', summary: 'Go on with new lines until Ctrl-C' }),
+    follow: Flags.boolean({ char: 'f', summary: 'Follow new lines until Ctrl-C' }),
     node: Flags.string({
-      summary: 'Only the lines of this node; may be given several times',
+      summary: 'Only the lines of this node; can be repeated',
       helpValue: 'ID|NAME',
       multiple: true,
     }),
     severity: Flags.option({ options: severities })({
-      summary: 'Only lines that are at least so severe',
+      summary: 'Minimum severity',
     }),
   };
 
@@ -123,7 +123,7 @@ export default class Logs extends Command {
   private report(missing: readonly Missing[]): void {
     const text = missingText('the log', missing, this.names);
     if (text !== this.reported)
-      process.stderr.write(`${paint.quiet(printable(text ?? 'All nodes answer again.'))}\n`);
+      process.stderr.write(`${paint.quiet(printable(text ?? 'All nodes are responding again.'))}\n`);
     this.reported = text;
   }
 

@@ -8,7 +8,7 @@ import { readKeys } from '../status/read.js';
 import { plugins, type PluginStatus } from '../status/snapshot.js';
 
 const HEAD = [
-  ...['name', 'kind', 'version', 'package', 'provides', 'requires', 'speaks', 'section', 'import', 'folder'],
+  ...['name', 'kind', 'version', 'package', 'provides', 'requires', 'protocol', 'section', 'import', 'folder'],
 ];
 
 interface Shown {
@@ -21,7 +21,7 @@ interface Shown {
 export default class Plugins extends DaemonCommand {
   static override summary = 'Show the plugins that the daemon runs, or those that are installed';
   static override description =
-    'With --installed, the command shows the plugins of the project at or above the current folder in the order of their start, with their problems and what to do. It does not run them. Exit code 1: a daemon would not start.';
+    'With --installed, the command shows the plugins of the project at or above the current folder in start order, with their problems and what to do. It does not run them. Exit code 1: a daemon would not start.';
   static override usage = [
     'plugins [--node ID | --run-dir FOLDER] [--json]',
     'plugins --installed [--project FOLDER] [--json]',
@@ -30,7 +30,7 @@ export default class Plugins extends DaemonCommand {
   static override flags = {
     installed: Flags.boolean({ summary: 'Show the plugins of the project, not those of a daemon' }),
     project: Flags.string({
-      summary: 'Folder of the package.json that names the plugins',
+      summary: 'Folder of the package.json that lists the plugins',
       helpValue: 'FOLDER',
       dependsOn: ['installed'],
     }),

@@ -33,9 +33,9 @@ const RECENT = '7d';
 const FOLDER = 'coterie-report';
 
 export default class Report extends DaemonCommand {
-  static override summary = 'Pack what a bug report needs into one file, without keys and secrets';
+  static override summary = 'Collect diagnostics for a bug report into one archive, without keys and secrets';
   static override description =
-    'The file has the history of this node, those of the others and the logs as far as the nodes answer, the configuration without secrets, the versions, and what "coterie doctor" and "coterie status" say. Look into it before you publish it: it has the names and addresses of your nodes.';
+    'The file has the history of this node, those of the others and the logs of the nodes that respond, the configuration without secrets, the versions, and what "coterie doctor" and "coterie status" say. Review it before you share it: it has the names and addresses of your nodes.';
   static override enableJsonFlag = true;
   static override examples = ['<%= config.bin %> report report.tar.gz'];
   static override args = {
@@ -44,7 +44,7 @@ export default class Report extends DaemonCommand {
   static override flags = {
     config: Flags.string({
       char: 'c',
-      summary: 'File with the configuration; default: as for coterie doctor',
+      summary: 'Configuration file; default: as for coterie doctor',
       helpValue: 'FILE',
     }),
     'state-dir': stateDir,
@@ -53,7 +53,7 @@ export default class Report extends DaemonCommand {
   async run(): Promise<{ file: string; parts: string[] }> {
     const { args, flags } = await this.parse(Report);
     const file = resolve(args.file);
-    if (existsSync(file)) throw new CoterieError('COTERIE_E_USAGE', `${file} is there already`);
+    if (existsSync(file)) throw new CoterieError('COTERIE_E_USAGE', `${file} already exists`);
     const found = configurationOf(await pluginProject(), flags.node);
     const config = flags.config ?? found.file;
     const name = flags.config === undefined && found.node !== undefined ? ['--name', found.node] : [];
@@ -73,7 +73,7 @@ export default class Report extends DaemonCommand {
     for (const name of Object.keys(parts)) parts[name] = cleaned(parts[name]!, secrets);
     await pack(file, parts);
     this.log(
-      `${printable(file)} has ${Object.keys(parts).length} parts. Look into it before you publish it.`,
+      `${printable(file)} has ${Object.keys(parts).length} parts. Review it before you share it.`,
     );
     return { file, parts: Object.keys(parts) };
   }

@@ -8,9 +8,9 @@ import { testkit } from '../testkit.js';
 const transports = ['udpu', 'knet'] as const;
 
 export default class Sim extends Command {
-  static override summary = 'Run schedules of faults on a simulated cluster, and look for violations';
+  static override summary = 'Run fault schedules on a simulated cluster, and look for violations';
   static override description =
-    'A random schedule (--seeds, or --from and --count) takes the cluster and its faults from a seed. The systematic schedules (--exhaustive) put a fault at each event of small scenarios. Exit code 1: a schedule failed, or the campaign was interrupted.';
+    'A random schedule (--seeds, or --from and --count) takes the cluster and its faults from a seed. The systematic schedules (--exhaustive) inject a fault at each event of small scenarios. Exit code 1: a schedule failed, or the campaign was interrupted.';
   static override usage = [
     'sim [--seeds FROM..TO | [--from SEED] [--count N]] [--exhaustive] [--results FILE] [--workers N] [--json]',
     'sim --replay SEED|NAME [--json]',
@@ -41,7 +41,7 @@ export default class Sim extends Command {
       max: 256,
     }),
     results: Flags.string({
-      summary: 'File for the figures, from which the same command continues an interrupted campaign',
+      summary: 'Results file, from which the same command resumes an interrupted campaign',
       helpValue: 'FILE',
     }),
     replay: Flags.string({
@@ -68,7 +68,7 @@ export default class Sim extends Command {
     if (results !== undefined && random && seeds === undefined && from === undefined)
       throw new CoterieError(
         'COTERIE_E_USAGE',
-        '--results needs --seeds or --from: a campaign with random seeds cannot continue',
+        '--results needs --seeds or --from: a campaign with random seeds cannot be resumed',
       );
     return simulations.campaign(random ? seedsOf(seeds, from, count) : undefined, exhaustive, flags);
   }

@@ -16,7 +16,7 @@ export default class Status extends DaemonCommand {
     watch: Flags.boolean({
       char: 'w',
       summary:
-        'Show the state until Ctrl-C, with the last changes of the ring; with --json a line at each change',
+        'Show the state until Ctrl-C, with the latest membership changes; with --json a line at each change',
     }),
   };
 

@@ -4,19 +4,19 @@ import { runningCluster } from '../dev/running-cluster.js';
 import { Top } from '../top/top.js';
 
 export default class TopCommand extends DaemonCommand {
-  static override summary = 'Show what the nodes and engines send each second, until q or Ctrl-C';
+  static override summary = 'Show the throughput of nodes and engines, until q or Ctrl-C';
   static override description =
-    'Keys: s sorts by name or puts the busiest first, p pauses, n shows the next node of a development cluster, q ends. MS is the round trip, SLOW/s counts handlers that hold up the token.';
+    'Keys: s sorts by name or puts the busiest first, p pauses, n shows the next node of a development cluster, q quits. RTT is the round-trip time; SLOW/s counts handlers that delay the token.';
   static override enableJsonFlag = true;
   static override flags = {
     interval: Flags.integer({
       char: 'i',
-      summary: 'Seconds between two refreshes',
+      summary: 'Refresh interval in seconds',
       default: 1,
       min: 1,
       max: 3600,
     }),
-    once: Flags.boolean({ summary: 'Show one interval and end' }),
+    once: Flags.boolean({ summary: 'Show one interval and exit' }),
   };
 
   async run(): Promise<void> {

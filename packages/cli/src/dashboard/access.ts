@@ -26,7 +26,7 @@ export class Access {
   async refusal(socket: Socket): Promise<string | undefined> {
     if (!this.owners.has(socket)) this.owners.set(socket, ownerOfPeer(socket));
     const uid = await this.owners.get(socket)!;
-    if (uid === 'unknown') return 'The dashboard cannot find out which user this connection belongs to.';
+    if (uid === 'unknown') return 'The dashboard cannot determine which user this connection belongs to.';
     // Other machines reach the page only after --host.
     if (uid === 'remote' || isOwner(uid)) return undefined;
     if (!this.verdicts.has(uid)) {
@@ -39,9 +39,9 @@ export class Access {
   private async judge(uid: number): Promise<string | undefined> {
     try {
       if (await this.daemonAdmits(uid)) return undefined;
-      return `User ${uid} may not connect to the daemon. The section readers of corosync.conf admits users.`;
+      return `User ${uid} may not connect to the daemon. The readers section of corosync.conf grants access.`;
     } catch {
-      return `The daemon does not answer, so the dashboard cannot find out whether user ${uid} may connect.`;
+      return `The daemon is not responding, so the dashboard cannot determine whether user ${uid} may connect.`;
     }
   }
 

@@ -81,7 +81,7 @@ export function explainAll({ own, others, missing }: Histories): Changes {
     records = recordsBefore(records, first.at);
   }
   const without = missingText('the history', missing, own.names);
-  return { list, note: `From what the nodes have noted. ${without ?? ''}`.trim() };
+  return { list, note: `From the history of the nodes. ${without ?? ''}`.trim() };
 }
 
 /** Without what belongs to the change at that time: the node left its old ring shortly before. */
@@ -97,7 +97,7 @@ export function changeText(
   { ring, members, left, joined }: Pick<RingChange, 'ring' | 'members' | 'left' | 'joined'>,
   names: Readonly<Record<string, string | undefined>>,
 ): string {
-  if (ring === NONE) return 'the ring fell apart';
+  if (ring === NONE) return 'the ring broke up';
   const list = (nodes: readonly number[]) => nodes.map((node) => names[node] ?? `node ${node}`).join(', ');
   const news = [
     ...(left.length > 0 ? [`${list(left)} left`] : []),

@@ -109,18 +109,18 @@ export class DashboardServer implements AsyncDisposable {
       this.refuse(
         response,
         403,
-        'Use the IP address of this machine, or localhost, in the address of the page.',
+        'Use the IP address of this machine, or localhost, in the URL.',
       );
     } else if (request.method !== 'GET' && request.method !== 'HEAD') {
       response.setHeader('Allow', 'GET, HEAD');
-      this.refuse(response, 405, 'The dashboard only shows. Only GET and HEAD work here.');
+      this.refuse(response, 405, 'The dashboard is read-only: only GET and HEAD are allowed.');
     } else if (file === undefined ? isForeign(request) : isForeignScript(request)) {
-      this.refuse(response, 403, 'Only the page of the dashboard gets this.');
+      this.refuse(response, 403, 'Cross-site requests are not allowed.');
     } else if (file !== undefined) {
       this.send(response, 200, file.type, file.body);
     } else if (path === '/updates') this.tell(request, response);
     else if (path === '/database') void this.list(response);
-    else this.refuse(response, 404, 'There is no such page.');
+    else this.refuse(response, 404, 'Page not found.');
   }
 
   /** A page from elsewhere can give its own name the address of this machine. An address in numbers is nobody's name. */
@@ -135,7 +135,7 @@ export class DashboardServer implements AsyncDisposable {
   /** Sends news while the browser reads it. What it misses in between comes with the next news. */
   private tell({ method }: IncomingMessage, response: ServerResponse): void {
     if (this.readers >= MAX_READERS)
-      return this.refuse(response, 503, `${this.readers} pages are open already.`);
+      return this.refuse(response, 503, `${this.readers} pages are already open: that is the limit.`);
     response.writeHead(200, { 'Content-Type': 'text/event-stream' });
     if (method === 'HEAD') return void response.end();
     this.readers++;

@@ -56,7 +56,7 @@ export class Demo {
     received.forEach((all, i) => this.print(`  node ${this.members[i]?.nodeId} received  ${all.join(' ')}`));
     const same = received.every((all) => all.join() === received[0]?.join());
     this.print(
-      same ? paint.good('  the same order everywhere') : paint.bad('  the orders differ: this is a defect'),
+      same ? paint.good('  the same order everywhere') : paint.bad('  the orders differ: this is a bug'),
     );
     if (!same) process.exitCode = 1;
   }
@@ -88,7 +88,7 @@ export class Demo {
     this.watches.forEach(({ nodeId, view }, i) => {
       view.onChange((seen) => {
         if (this.watches.slice(0, i).some((before) => before.view.value !== undefined)) return;
-        this.print(`  node ${nodeId} ${seen ? `sees ${show(seen)}` : 'does not answer'}`);
+        this.print(`  node ${nodeId} ${seen ? `sees ${show(seen)}` : 'is not responding'}`);
       });
     });
   }

@@ -34,7 +34,7 @@ export async function reservePorts(address: string, count: number, base?: number
   throw new CoterieError(
     'COTERIE_E_DEV_PORTS',
     base === undefined
-      ? `no ${count} UDP ports in a row are free on ${address} between ${first} and ${last}: choose others with --base-port`
+      ? `no ${count} consecutive UDP ports are free on ${address} between ${first} and ${last}: choose others with --base-port`
       : `the UDP ports ${first} to ${last} on ${address} are not all free: choose others with --base-port, or leave it out`,
   );
 }

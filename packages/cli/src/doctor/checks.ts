@@ -22,8 +22,8 @@ export function checkAddons(plugins: readonly PluginStatus[], machine: Machine):
     })
     .map(({ packageName, directory }) => ({
       severity: 'warning',
-      what: `${packageName} has no native part for ${machine.platform} in ${directory}.`,
-      hint: `Its README says what is missing without it. To build it, type: npm --prefix ${directory} run build:native`,
+      what: `${packageName} has no native addon for ${machine.platform} in ${directory}.`,
+      hint: `Its README says what is missing without it. To build it, run: npm --prefix ${directory} run build:native`,
     }));
 }
 
@@ -37,8 +37,8 @@ export function checkMtu({ local, transportSettings }: NetworkSettings, machine:
   return [
     {
       severity: 'warning',
-      what: `totem.netmtu is ${netmtu}, but ${device} carries only ${mtu} bytes: longer packets are sent in pieces, and are lost with any piece.`,
-      hint: `Write "netmtu: ${mtu}" into the section totem on every node, or type: ip link set ${device} mtu ${netmtu}`,
+      what: `totem.netmtu is ${netmtu}, but ${device} carries only ${mtu} bytes: larger packets are fragmented, and one lost fragment loses the packet.`,
+      hint: `Set "netmtu: ${mtu}" in the totem section on every node, or run: ip link set ${device} mtu ${netmtu}`,
     },
   ];
 }
@@ -55,7 +55,7 @@ export async function checkMulticast(
     {
       severity: 'error',
       what: `Multicast does not work on the interface of ${local.address}: a packet to a multicast group did not come back.`,
-      hint: 'Check the interface with "ip -d link" and "ip maddr", or write "transport: udpu", which needs no multicast.',
+      hint: 'Check the interface with "ip -d link" and "ip maddr", or set "transport: udpu", which needs no multicast.',
     },
   ];
 }
@@ -67,8 +67,8 @@ export function checkBuffers(machine: Machine): Finding[] {
     return [
       {
         severity: 'warning' as const,
-        what: `net.core.${name} limits the buffers of sockets to ${limit} bytes, so packets are lost under load.`,
-        hint: `sysctl -w net.core.${name}=${SOCKET_BUFFER} raises the limit until the next boot, a line in /etc/sysctl.d for good. A daemon with CAP_NET_ADMIN does not need that.`,
+        what: `net.core.${name} limits socket buffers to ${limit} bytes, so packets are lost under load.`,
+        hint: `sysctl -w net.core.${name}=${SOCKET_BUFFER} raises the limit until the next boot, a line in /etc/sysctl.d permanently. A daemon with CAP_NET_ADMIN does not need that.`,
       },
     ];
   });
@@ -80,8 +80,8 @@ export function checkClock(machine: Machine): Finding[] {
   return [
     {
       severity: 'warning',
-      what: "This machine's clock is not synchronised: the times in its log do not match those of other nodes.",
-      hint: 'Type "timedatectl set-ntp true", or install chrony.',
+      what: "This machine's clock is not synchronised: its log timestamps do not match those of other nodes.",
+      hint: 'Run "timedatectl set-ntp true", or install chrony.',
     },
   ];
 }

@@ -14,7 +14,7 @@ export function checkLinks({ local, transportSettings }: NetworkSettings, machin
     .map(({ link, address }): Finding => ({
       severity: links.length > 1 ? 'warning' : 'error',
       what: `No interface of this machine has ${address}, the address of link ${link}.`,
-      hint: `Give the address to an interface (see "ip addr"), or correct ring${link}_addr of this node in corosync.conf on every node.`,
+      hint: `Assign the address to an interface (see "ip addr"), or correct ring${link}_addr of this node in corosync.conf on every node.`,
     }));
   const devices = new Set(links.flatMap(({ device }) => device ?? []));
   const found = [...devices].flatMap((device) => {
@@ -42,8 +42,8 @@ function tooLong(device: string, links: readonly number[], wanted: number, machi
   return [
     {
       severity: 'error',
-      what: `totem.knet_mtu is ${wanted}, but ${device} with link ${links.join(', ')} carries only ${mtu} bytes: longer packets are lost.`,
-      hint: `Remove knet_mtu, and the daemon measures the MTU of each link; or type: ip link set ${device} mtu ${wanted}`,
+      what: `totem.knet_mtu is ${wanted}, but ${device} with link ${links.join(', ')} carries only ${mtu} bytes: larger packets are dropped.`,
+      hint: `Remove knet_mtu, and the daemon discovers the path MTU of each link; or run: ip link set ${device} mtu ${wanted}`,
     },
   ];
 }

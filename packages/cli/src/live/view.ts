@@ -33,7 +33,7 @@ export class LiveView implements Disposable {
   lost({ message }: Error): void {
     const trouble: Render = (columns) => [
       ...wrap(printable(message), columns).map(paint.bad),
-      '  The command connects again when the daemon is back.',
+      '  The command reconnects when the daemon is back.',
     ];
     if (this.screen === undefined) process.stderr.write(`${trouble(Infinity).join('\n')}\n`);
     else this.screen.draw((columns) => [...trouble(columns), '', ...this.render(columns)]);

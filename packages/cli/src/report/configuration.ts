@@ -52,7 +52,7 @@ export function withoutSecrets(source: string, root: Section): Cleaned {
       const open = names.includes(key) || (known && section.name === 'node' && NODE_ADDRESS.test(key));
       if (open && PLAIN.test(value)) lines.push(`${indent}${key}: ${value}`);
       else {
-        lines.push(`${indent}(line ${line} is left out)`);
+        lines.push(`${indent}(line ${line} is redacted)`);
         hidden.push(value);
       }
     }
@@ -74,6 +74,6 @@ export function withoutSecrets(source: string, root: Section): Cleaned {
 export function cleaned(text: string, secrets: readonly string[]): string {
   return secrets.reduce((rest, secret) => {
     const quoted = JSON.stringify(secret).slice(1, -1);
-    return rest.replaceAll(secret, '(left out)').replaceAll(quoted, '(left out)');
+    return rest.replaceAll(secret, '(redacted)').replaceAll(quoted, '(redacted)');
   }, text);
 }

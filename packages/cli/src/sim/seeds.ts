@@ -20,7 +20,7 @@ export function seedsOf(seeds: string | undefined, from: number | undefined, cou
   if (first === undefined || last === undefined)
     throw new CoterieError(
       'COTERIE_E_USAGE',
-      `--seeds ${seeds}: write the first and the last seed, as in 1..1000`,
+      `--seeds ${seeds}: give the first and the last seed, as in 1..1000`,
     );
   return checked(Number(first), Number(last), seeds);
 }

@@ -53,7 +53,7 @@ export class Simulations {
     const total = exhaustive.length + (seeds === undefined ? 0 : seeds[1] - seeds[0] + 1);
     const done = () =>
       results.exhaustive.count(places) + (seeds === undefined ? 0 : results.seeds.count(seeds));
-    if (done() > 0) this.print(`Continuing ${file}: ${done()} of ${total} schedules are done.`);
+    if (done() > 0) this.print(`Resuming ${file}: ${done()} of ${total} schedules are done.`);
     const progress = new Progress(results, total, done);
     let saved = performance.now();
     try {
@@ -93,12 +93,12 @@ export class Simulations {
     folder: string,
   ): void {
     this.print(`${paint.bad(`Schedule ${name}: ${kind}`)}\n${account ?? what}`);
-    this.print(`To repeat it: coterie sim --replay ${name}`);
+    this.print(`To reproduce it: coterie sim --replay ${name}`);
     if (script === undefined) return;
     const file = join(folder, `coterie-sim-${name}.json`);
     writeFileSync(file, `${JSON.stringify(script, undefined, 1)}\n`);
     this.print(
-      `The shortest schedule found:\n${describeScript(script)}\nTo repeat it: coterie sim --schedule ${file}\n`,
+      `The shortest schedule found:\n${describeScript(script)}\nTo reproduce it: coterie sim --schedule ${file}\n`,
     );
   }
 
@@ -106,14 +106,14 @@ export class Simulations {
     const { random, exhaustive, events, packets, simulated, seconds } = figures;
     this.print(
       `${random} random and ${exhaustive} systematic schedules in ${duration(seconds)}, ` +
-        `${((random + exhaustive) / seconds).toFixed(1)} a second: ${events} events, ${packets} packets, ` +
-        `${duration(simulated / 1000)} simulated; ${pairs} pairs of state and event occurred.`,
+        `${((random + exhaustive) / seconds).toFixed(1)} per second: ${events} events, ${packets} packets, ` +
+        `${duration(simulated / 1000)} simulated; ${pairs} state/event pairs covered.`,
     );
     if (failures.length === 0) this.print(paint.good(left > 0 ? 'No failures so far.' : 'No failures.'));
     else this.print(paint.bad(`Failed: ${failures.map(({ name }) => name).join(' ')}`));
     if (left > 0)
       this.print(
-        `Interrupted, ${left} schedules are left${file === undefined ? '' : '; the same command continues'}.`,
+        `Interrupted, ${left} schedules are left${file === undefined ? '' : '; the same command resumes'}.`,
       );
   }
 

@@ -26,13 +26,13 @@ export function nodesApart(now: Snapshot): number[] {
 
 function whoHearsWhom({ broken }: Snapshot, one: number, other: number, outside: number | undefined): string {
   if (outside !== undefined)
-    return `Nodes ${one} and ${other} do not reach each other, so node ${outside} is not in the ring`;
-  const detour = 'messages take the way over other nodes';
+    return `Nodes ${one} and ${other} cannot reach each other, so node ${outside} is not in the ring`;
+  const detour = 'messages are relayed by other nodes';
   const found = broken.filter(({ from, to }) => [from, to].every((id) => id === one || id === other));
   const [{ from, to }] = found as [(typeof found)[number]];
   return found.length > 1
-    ? `Nodes ${one} and ${other} do not reach each other: their ${detour}`
-    : `Node ${to} does not hear node ${from}: the ${detour}`;
+    ? `Nodes ${one} and ${other} cannot reach each other: their ${detour}`
+    : `Node ${to} receives nothing from node ${from}: the ${detour}`;
 }
 
 /** Does a finding about this node's links name the pair, with the reason? */

@@ -58,8 +58,8 @@ function closed({ link, address, reason = 'no reason given' }: LinkStatus, { lin
     severity: alone ? 'error' : 'warning',
     what: `${which} at ${address} is down: ${reason}.`,
     hint: alone
-      ? 'This node reaches no other node. Check the interface, cable and switch. The daemon keeps trying.'
-      : 'The other links still work. Check the interface, cable and switch of this one. The daemon keeps trying.',
+      ? 'This node is isolated. Check the interface, cable and switch. The daemon keeps retrying.'
+      : 'The other links still work. Check the interface, cable and switch of this one. The daemon keeps retrying.',
   };
 }
 
@@ -70,7 +70,7 @@ function lostPaths(now: Snapshot): Finding[] {
     .map(({ address, reason = 'no reason given', peer }) => ({
       severity: 'warning',
       what: `There is no path to node ${peer} (${address}): ${reason}.`,
-      hint: 'Check the firewalls and switches between the nodes, and the log of that node. The daemon keeps trying.',
+      hint: 'Check the firewalls and switches between the nodes, and the log of that node. The daemon keeps retrying.',
     }));
 }
 
@@ -82,7 +82,7 @@ function otherKeys(others: readonly number[], { nodes, node }: Snapshot): Findin
     what: thisNodeDiffers
       ? `The key of this node differs from that of ${list(others)}: they cannot decrypt each other's packets.`
       : `The key of ${list(others)} differs from that of this node: they cannot decrypt each other's packets.`,
-    hint: `Give all nodes the same key file, crypto_cipher and crypto_hash, then type on ${thisNodeDiffers ? 'this node' : list(others)}: coterie reload`,
+    hint: `Give all nodes the same key file, crypto_cipher and crypto_hash, then run on ${thisNodeDiffers ? 'this node' : list(others)}: coterie reload`,
   };
 }
 
@@ -90,7 +90,7 @@ function missingAddress(link: number, paths: readonly Path[]): Finding {
   return {
     severity: 'warning',
     what: `${capital(list(peers(paths)))} ${paths.length === 1 ? 'has' : 'have'} no address for link ${link}.`,
-    hint: `Write ring${link}_addr into the nodelist on every node, then type: coterie reload`,
+    hint: `Add ring${link}_addr to the nodelist on every node, then run: coterie reload`,
   };
 }
 
@@ -121,7 +121,7 @@ function narrow(link: number, paths: readonly Path[]): Finding[] {
     {
       severity: 'warning',
       what: `${subject} to ${list(peers(thin))} over link ${link} ${thin.length === 1 ? 'carries' : 'carry'} only ${least.toLocaleString('en')} bytes.`,
-      hint: 'Packets to all nodes are divided to fit that size. Compare the MTU of the interfaces and switches on the path.',
+      hint: 'Packets to all nodes are fragmented to fit that path MTU. Compare the MTU of the interfaces and switches on the path.',
     },
   ];
 }

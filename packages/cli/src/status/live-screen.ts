@@ -11,21 +11,21 @@ import type { RingChange, Snapshot } from './snapshot.js';
 const meanings = new Map<GatherReason | undefined, string>([
   ['tokenLost', 'the token was lost'],
   ['join', 'a node asked for a new ring'],
-  ['foreignRing', 'another ring was there'],
-  ['joinWithNews', 'another ring was there'],
-  ['foreignMessage', 'another ring was there'],
-  ['interfaceChanged', 'this node looked for others'],
+  ['foreignRing', 'another ring was detected'],
+  ['joinWithNews', 'another ring was detected'],
+  ['foreignMessage', 'another ring was detected'],
+  ['interfaceChanged', 'this node searched for other nodes'],
 ]);
 
 /** The output of `coterie status --watch`. It also says how old everything is, and what has changed last. */
 export function liveScreen(now: Snapshot, at: number, width = Infinity): string[] {
   const [last] = now.changes;
   const ages = [
-    ...(last === undefined ? [] : [`The ring is ${duration(at - Date.parse(last.at))} old`]),
-    ...(now.started === undefined ? [] : [`the daemon runs for ${duration(at - Date.parse(now.started))}`]),
+    ...(last === undefined ? [] : [`Ring age ${duration(at - Date.parse(last.at))}`]),
+    ...(now.started === undefined ? [] : [`daemon uptime ${duration(at - Date.parse(now.started))}`]),
   ];
   const lines = [...problems(now, width), '', ...title(now, width), ...nodeTable(now, at)];
-  if (ages.length > 0) lines.push(`  ${ages.join(', and ')}.`);
+  if (ages.length > 0) lines.push(`  ${ages.join(', ')}`);
   if (now.votes) lines.push('', quorum(now.votes));
   if (last !== undefined)
     lines.push('', paint.title('Changes'), ...now.changes.flatMap((change) => wrap(describe(change), width)));

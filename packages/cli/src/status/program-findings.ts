@@ -5,10 +5,10 @@ import type { FailingProgram } from './snapshot.js';
 export function programFindings(failing: readonly FailingProgram[]): Finding[] {
   return failing.map((program) => {
     const { name, reason, failures = 0 } = program;
-    const count = failures > 1 ? ` (${failures} failures in a row)` : '';
+    const count = failures > 1 ? ` (${failures} consecutive failures)` : '';
     return {
       severity: 'warning',
-      what: `The program ${name} does not stay up: ${reason}${count}.`,
+      what: `The program ${name} keeps failing: ${reason}${count}.`,
       hint: hint(program),
     };
   });
@@ -18,11 +18,11 @@ function hint({ name, pause, failures, supervisor }: FailingProgram): string {
   const restarted = pause !== undefined || failures !== undefined;
   if (supervisor !== undefined) {
     return restarted
-      ? `Its supervisor, process ${supervisor}, restarts it and has its output. To end both, type: coterie sam stop ${supervisor}`
-      : `Its supervisor, process ${supervisor}, does not restart it any more. To remove this record, type: coterie sam stop ${supervisor}`;
+      ? `Its supervisor, process ${supervisor}, restarts it and has its output. To stop both, run: coterie sam stop ${supervisor}`
+      : `Its supervisor, process ${supervisor}, no longer restarts it. To remove this record, run: coterie sam stop ${supervisor}`;
   }
   if (!restarted)
-    return `The daemon does not restart it any more. Check the log, then type: coterie sam start ${name}`;
+    return `The daemon no longer restarts it. Check the log, then run: coterie sam start ${name}`;
   return pause === undefined
     ? 'The daemon has restarted it. The log has its output.'
     : `The daemon restarts it after ${pause / 1000} s. The log has its output.`;

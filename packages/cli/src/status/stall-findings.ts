@@ -1,12 +1,12 @@
 import type { Finding } from './findings.js';
 import type { Snapshot } from './snapshot.js';
 
-const LARGE_PACKETS = 'Small packets pass and others do not: compare the MTU of the interfaces and switches';
+const LARGE_PACKETS = 'Small packets arrive but large ones are dropped: compare the MTU of the interfaces and switches';
 
 const hints: Readonly<Record<string, string>> = {
   receive: `${LARGE_PACKETS}, and with transport udp check multicast.`,
   send: `${LARGE_PACKETS}, and check the offloads of that node's interface.`,
-  synchronisation: 'Programs wait until it has finished. Check the log of that node.',
+  synchronisation: 'Clients are blocked until it has finished. Check the log of that node.',
   'flow-control': 'Check that window_size and max_messages are the same on all nodes.',
 };
 
@@ -16,16 +16,16 @@ export function stallFindings({ stall, withdrawn }: Snapshot): Finding[] {
   if (withdrawn !== undefined) {
     found.push({
       severity: 'error',
-      what: `This node has left the ring, because the ring made no progress with it: ${withdrawn}.`,
-      hint: 'It rejoins by itself; the log says when. Restart the daemon to rejoin at once.',
+      what: `This node has left the ring, because the ring stalled with it: ${withdrawn}.`,
+      hint: 'It rejoins automatically; the log says when. Restart the daemon to rejoin at once.',
     });
   }
   if (stall !== undefined) {
     found.push({
       severity: stall.overdue ? 'error' : 'warning',
-      what: `The ring ${stall.overdue ? 'makes no progress' : 'is slow'}: ${stall.reason}.`,
+      what: `The ring ${stall.overdue ? 'is stalled' : 'is slow'}: ${stall.reason}.`,
       hint:
-        hints[stall.cause] ?? 'If a node is dead or cut off, the others go on after the consensus timeout.',
+        hints[stall.cause] ?? 'If a node is down or partitioned, the others continue after the consensus timeout.',
     });
   }
   return found;

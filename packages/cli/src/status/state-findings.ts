@@ -10,7 +10,7 @@ export function stateFindings({ quorate, waiting, discarded, stall }: Snapshot):
       severity: forNodes ? 'error' : 'warning',
       what: `Not ready: ${waiting}.`,
       hint: forNodes
-        ? 'Writes are refused until these nodes are back. If they are lost for good, type: coterie force'
+        ? 'Writes are refused until these nodes are back. If they are permanently lost, run: coterie force'
         : 'Wait until this node is ready before you stop another one.',
     });
   }
@@ -18,7 +18,7 @@ export function stateFindings({ quorate, waiting, discarded, stall }: Snapshot):
     found.push({
       severity: 'warning',
       what: `Replicated state was lost: ${discarded}.`,
-      hint: 'Check what the programs miss, and write it again. This warning stays until the daemon restarts.',
+      hint: 'Check which data your applications are missing, and write it again. This warning stays until the daemon restarts.',
     });
   }
   return found;

@@ -26,11 +26,11 @@ export function topScreen(now: Rates, order: Order): string[] {
     count(each.slow),
     `${each.programs}`,
   ]);
-  const nodeHead = ['NODE', 'NAME', 'STATE', 'MSG/s', 'MB/s', ...(measured ? ['MS'] : [])];
+  const nodeHead = ['NODE', 'NAME', 'STATE', 'MSG/s', 'MB/s', ...(measured ? ['RTT ms'] : [])];
   const engineHead = ['ENGINE', 'SENT/s', 'RECEIVED/s', 'SLOW/s', 'PROGRAMS'];
   return [
     `${paint.title('Ring')} ${printable(where)}, ${quorate}, seen from ${node === undefined ? 'this node' : `node ${node}`}`,
-    `${pace}, ${count(messages)} messages/s, ${megabytes(bytes)} MB/s, ${count(resent)} sent again/s, ${queue} waiting`,
+    `${pace}, ${count(messages)} messages/s, ${megabytes(bytes)} MB/s, ${count(resent)} retransmissions/s, ${queue} queued`,
     '',
     ...table(nodeHead, nodeRows, 3),
     '',

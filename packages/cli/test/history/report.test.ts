@@ -56,7 +56,7 @@ describe('A report', function () {
       failed: 'a "quoted" secret',
       command: '/bin/run --password=hunter2hunter2',
     });
-    assert.equal(cleaned(quoted, found), '{"failed":"(left out)","command":"(left out)"}');
+    assert.equal(cleaned(quoted, found), '{"failed":"(redacted)","command":"(redacted)"}');
   });
 
   describe('of a node', () => {
@@ -105,7 +105,7 @@ describe('A report', function () {
       writeFileSync(file(), 'mine');
       const command = report();
       assert.equal(await command.code(), 1);
-      assert.match(command.err, /is there already/);
+      assert.match(command.err, /already exists/);
       assert.equal(readFileSync(file(), 'utf8'), 'mine');
     });
   });

@@ -65,7 +65,7 @@ describe('coterie dev', function () {
     const [first = 0] = project.daemons();
     process.kill(first, 'SIGKILL');
     await dev.says(/node 2 sees ring 2\.[0-9a-f]+ of 2, not quorate/);
-    assert.equal(dev.out.match(/node 1 does not answer/g)?.length, 1, dev.out);
+    assert.equal(dev.out.match(/node 1 is not responding/g)?.length, 1, dev.out);
     dev.child.kill('SIGTERM');
     assert.equal(await dev.code(), 0, dev.err);
   });
@@ -299,7 +299,7 @@ describe('The commands on a development cluster', function () {
     await run.code();
     assert.equal(isAlive(pid), false);
     const nothing = await coterie('sam', 'run');
-    assert.match(nothing.err, /^COTERIE_E_USAGE: there is no program to run/);
+    assert.match(nothing.err, /^COTERIE_E_USAGE: missing program/);
   });
 
   it('db: another node has the keys below cluster., and db watch reports their changes', async () => {
@@ -474,7 +474,7 @@ describe('The commands on a development cluster', function () {
     await run.says(/tracking/);
     const refused = await coterie('shutdown', '--node', '1');
     assert.equal(refused.exit, 1);
-    assert.match(refused.err, /^COTERIE_E_CLIENT_REQUEST: a program on this node objects.*\(CS_ERR_BUSY\)$/m);
+    assert.match(refused.err, /^COTERIE_E_CLIENT_REQUEST: a client on this node vetoed.*\(CS_ERR_BUSY\)$/m);
     run.child.kill('SIGTERM');
     await run.code();
   });

@@ -51,7 +51,7 @@ function findingsOf(ports: readonly Port[], address: string, netmtu: number): Fi
   if (own === undefined && ports.every(({ linkLayer }) => linkLayer === 'Ethernet')) {
     return error(
       `No RDMA device has a GID for ${address}, the address of this node.`,
-      'Give the address to the interface of a device (see "rdma link"), or write another ring0_addr.',
+      'Assign the address to the interface of a device (see "rdma link"), or use another ring0_addr.',
     );
   }
   if (own === undefined) return [];
@@ -64,7 +64,7 @@ function findingsOf(ports: readonly Port[], address: string, netmtu: number): Fi
   if (netmtu <= own.activeMtu) return [];
   return error(
     `totem.netmtu is ${netmtu}, but ${place} has an MTU of only ${own.activeMtu} bytes: the daemon will not start.`,
-    `Write "netmtu: ${own.activeMtu}" or "netmtu: auto" into the section totem on every node.`,
+    `Set "netmtu: ${own.activeMtu}" or "netmtu: auto" in the totem section on every node.`,
   );
 }
 

@@ -25,7 +25,7 @@ export default class ConfigCheck extends Command {
       helpValue: 'NODE',
     }),
     project: Flags.string({
-      summary: 'Folder of the package.json that names the plugins',
+      summary: 'Folder of the package.json that lists the plugins',
       helpValue: 'FOLDER',
     }),
   };

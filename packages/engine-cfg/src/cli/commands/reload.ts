@@ -4,7 +4,7 @@ import { CfgClient, type ReloadResult } from '../../client.js';
 
 export default class Reload extends DaemonCommand {
   static override summary =
-    'Make every node read its corosync.conf again; if one file has an error, no node changes anything';
+    'Reload corosync.conf on every node; if one file has an error, no node changes anything';
   static override enableJsonFlag = true;
 
   async run(): Promise<ReloadResult> {

@@ -14,7 +14,7 @@ const LOOK = 50;
 
 export default class Lock extends DaemonCommand {
   static override summary = 'Run a program while holding a cluster-wide lock';
-  static override description = `The program runs on one node at a time, or with --shared beside others that share the lock. It finds the fencing token of the lock in COTERIE_LOCK_FENCE. If the lock is lost, because this node is cut off from the cluster or its daemon ends, the program and all processes that it has started get SIGTERM, and SIGKILL ${KILL_TIMEOUT / 1000} seconds later. Exit code: that of the program; ${NOT_LOCKED} if it did not get the lock, 127 if the program does not exist, 126 if it cannot run.`;
+  static override description = `The program runs on one node at a time, or with --shared beside others that share the lock. It finds the fencing token of the lock in COTERIE_LOCK_FENCE. If the lock is lost, because this node is partitioned from the cluster or its daemon exits, the program and all processes that it has started get SIGTERM, and SIGKILL ${KILL_TIMEOUT / 1000} seconds later. Exit code: that of the program; ${NOT_LOCKED} if it did not get the lock, 127 if the program does not exist, 126 if it cannot run.`;
   static override usage = 'lock NAME [FLAGS] -- PROGRAM [ARGUMENTS]';
   static override examples = [
     '<%= config.bin %> lock invoices -- ./print.sh',
@@ -25,7 +25,7 @@ export default class Lock extends DaemonCommand {
   static override flags = {
     shared: Flags.boolean({ summary: 'Share the lock with others that use this flag' }),
     'if-available': Flags.boolean({
-      summary: 'Do not wait: run the program only if nobody has the lock',
+      summary: 'Do not wait: run the program only if the lock is free',
       exclusive: ['wait'],
     }),
     wait: Flags.integer({
@@ -40,7 +40,7 @@ export default class Lock extends DaemonCommand {
     const { args, argv, flags } = await this.parse(Lock, line.own);
     const [file, ...rest] = [...(argv as string[]).slice(1), ...line.program];
     if (file === undefined)
-      throw new CoterieError('COTERIE_E_USAGE', 'there is no program to run: write lock NAME -- PROGRAM');
+      throw new CoterieError('COTERIE_E_USAGE', 'missing program; usage: lock NAME -- PROGRAM');
     const runDir = this.runDir(flags);
     await using locks = await LocksClient.connect({ runDir });
     const lock = await this.acquire(locks, args.name, flags);

@@ -3,7 +3,7 @@ import { Args, DaemonCommand, printable } from '@coterie/cli-kit';
 import { backup } from '../../client.js';
 
 export default class Backup extends DaemonCommand {
-  static override summary = 'Write the durable state of all engines to a file, while the cluster works';
+  static override summary = 'Write an online backup of the durable state of all engines to a file';
   static override description = 'Only the owner can read the file. The command never overwrites a file.';
   static override enableJsonFlag = true;
   static override examples = ['<%= config.bin %> backup monday.backup'];
@@ -13,7 +13,7 @@ export default class Backup extends DaemonCommand {
     const { args, flags } = await this.parse(Backup);
     const file = resolve(args.file);
     const bytes = await backup(file, { runDir: this.runDir(flags) });
-    this.log(`A backup of ${bytes} bytes is in ${printable(file)}.`);
+    this.log(`Wrote a backup of ${bytes} bytes to ${printable(file)}.`);
     return { file, bytes };
   }
 }

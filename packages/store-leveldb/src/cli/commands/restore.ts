@@ -3,7 +3,7 @@ import { Args, Command, errorJson, printable } from '@coterie/cli-kit';
 import { restore, type Restored } from '../../index.js';
 
 export default class Restore extends Command {
-  static override summary = 'Fill the empty state folder of a stopped node from a backup';
+  static override summary = 'Restore a backup into the empty state folder of a stopped node';
   static override description =
     'Stop all nodes, move their state folders aside, restore the same file on each of them, and start them. Run it as the user of the node.';
   static override enableJsonFlag = true;

@@ -6,22 +6,22 @@ import { parseValue, plainValue, typeName, typeNames, type TypeName } from '../.
 export default class DbSet extends DatabaseCommand {
   static override summary = 'Set a key of the database';
   static override description =
-    'All nodes share the keys below "cluster."; the command ends when this node has the new value. Write integers as decimals or 0x..., and binaries as hexadecimal digits.';
+    'All nodes share the keys below "cluster."; the command returns when this node has the new value. Write integers as decimals or 0x..., and binaries as hexadecimal digits.';
   static override examples = [
     '<%= config.bin %> db set cluster.app.limit 250 --type u8',
     '<%= config.bin %> db set cluster.app.limit 200 --if 250',
   ];
   static override args = {
-    key: Args.string({ description: 'The complete key', required: true }),
+    key: Args.string({ description: 'The full key', required: true }),
     value: Args.string({ description: 'The new value', required: true }),
   };
   static override flags = {
     type: Flags.option({
-      summary: 'Type of the value; default: the present type of the key, or str for a new key',
+      summary: 'Type of the value; default: the current type of the key, or str for a new key',
       options: typeNames,
     })(),
     if: Flags.string({
-      summary: 'Set the key only if it has this value now (compare and set)',
+      summary: 'Set the key only if it has this value now (compare-and-set)',
       exclusive: ['if-absent'],
     }),
     'if-absent': Flags.boolean({ summary: 'Set the key only if it does not exist' }),
@@ -41,8 +41,8 @@ export default class DbSet extends DatabaseCommand {
       const expected =
         flags.if === undefined ? undefined : parseValue(flags.if, now ? typeName(now.type) : type);
       if (!(await explainRefusal(key, database.compareAndSet(key, expected, value)))) {
-        const reason = flags.if === undefined ? 'exists already' : `does not have the value ${flags.if}`;
-        throw new CoterieError('COTERIE_E_DB_CHANGED', `${key} ${reason}: it stays as it is`);
+        const reason = flags.if === undefined ? 'already exists' : `does not have the value ${flags.if}`;
+        throw new CoterieError('COTERIE_E_DB_CHANGED', `${key} ${reason}: it was not changed`);
       }
     }
     return { key, ...plainValue(value) };

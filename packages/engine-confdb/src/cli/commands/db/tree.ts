@@ -11,7 +11,7 @@ interface ListedKey {
 export default class DbTree extends DatabaseCommand {
   static override summary = 'Show the keys of the database as a tree, with their values';
   static override args = {
-    prefix: Args.string({ description: 'Beginning of the keys; default: all keys' }),
+    prefix: Args.string({ description: 'Key prefix; default: all keys' }),
   };
   static override enableJsonFlag = true;
 

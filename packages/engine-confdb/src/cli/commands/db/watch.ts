@@ -7,7 +7,7 @@ export default class DbWatch extends DatabaseCommand {
   static override summary = 'Print the changes of the keys that begin with PREFIX, until Ctrl-C';
   static override examples = ['<%= config.bin %> db watch cluster.app.'];
   static override args = {
-    prefix: Args.string({ description: 'Beginning of the keys; default: all keys' }),
+    prefix: Args.string({ description: 'Key prefix; default: all keys' }),
   };
   static override flags = {
     exact: Flags.boolean({ summary: 'Watch only the key with exactly the name PREFIX' }),

@@ -4,7 +4,7 @@ import { describeChange } from '../../changes.js';
 import { nodeVotes } from '../../node-votes.js';
 
 export default class QuorumExplain extends DaemonCommand {
-  static override summary = 'Say why this node is quorate or not, and what would change that';
+  static override summary = 'Explain why this node is quorate or not, and what would change that';
   static override description = 'Exit code 2: the node is not quorate.';
   static override enableJsonFlag = true;
 
@@ -16,7 +16,7 @@ export default class QuorumExplain extends DaemonCommand {
     const { quorate, reason, changes } = explanation;
     this.log(`${quorate ? 'Quorate' : 'Not quorate'}: ${reason}.`);
     if (changes.length > 0)
-      this.log(quorate ? 'Each of these would end that:' : 'Each of these would make it quorate:');
+      this.log(quorate ? 'Each of these would cost it quorum:' : 'Each of these would make it quorate:');
     for (const line of await describeChanges(client, runDir, changes)) this.log(`  ${line}`);
     if (!quorate) process.exitCode = NOT_QUORATE;
     return explanation;

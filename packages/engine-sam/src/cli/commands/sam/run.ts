@@ -9,7 +9,7 @@ const milliseconds = (summary: string, fallback: number, min = 0) =>
 export default class SamRun extends DaemonCommand {
   static override summary = 'Run a program, and restart it when it fails';
   static override description =
-    'A program fails if it ends with an exit code other than 0 or, with --health pipe, if it writes nothing to descriptor 3 for too long. Exit code: that of the last run; 127 if the program does not exist, 126 if it cannot run. Ctrl-C ends the program and all processes that it has started.';
+    'A program fails if it exits with an exit code other than 0 or, with --health pipe, if it writes nothing to descriptor 3 for too long. Exit code: that of the last run; 127 if the program does not exist, 126 if it cannot run. Ctrl-C ends the program and all processes that it has started.';
   static override usage = 'sam run [FLAGS] -- PROGRAM [ARGUMENTS]';
   static override examples = ['<%= config.bin %> sam run --requires-quorum -- /usr/bin/myserver --port 80'];
   static override strict = false;
@@ -24,7 +24,7 @@ export default class SamRun extends DaemonCommand {
     }),
     interval: milliseconds('With --health pipe: the heartbeat timeout', 10_000, 100),
     'warn-signal': Flags.string({
-      summary: 'Signal that asks the program to end',
+      summary: 'Signal for a graceful shutdown',
       default: defaultTerms.warnSignal,
     }),
     'kill-timeout': milliseconds('Grace period between that signal and SIGKILL', defaultTerms.killTimeout),
@@ -50,7 +50,7 @@ export default class SamRun extends DaemonCommand {
     const { argv, flags } = await this.parse(SamRun, line.own);
     const [file, ...args] = [...(argv as string[]), ...line.program];
     if (file === undefined)
-      throw new CoterieError('COTERIE_E_USAGE', 'there is no program to run: write sam run -- PROGRAM');
+      throw new CoterieError('COTERIE_E_USAGE', 'missing program; usage: sam run -- PROGRAM');
     if (!Object.hasOwn(constants.signals, flags['warn-signal'])) {
       throw new CoterieError('COTERIE_E_USAGE', `there is no signal ${flags['warn-signal']}`);
     }

@@ -6,7 +6,7 @@ const MAX_ID = 255;
 
 export default class SamStop extends DaemonCommand {
   static override summary =
-    'Stop a supervised program and all processes that it has started, and wait for their end';
+    'Stop a supervised program and all processes that it has started, and wait until they have exited';
   static override description =
     'A program of the configuration starts again with the daemon. A program that has already failed is only removed from the list. This command cannot stop programs that use libsam.';
   static override args = {
@@ -20,7 +20,7 @@ export default class SamStop extends DaemonCommand {
     await explainErrors(client.stop(args.id), {
       [CsError.NOT_EXIST]: `there is no supervised program ${args.id}: see "coterie sam list"`,
       [CsError.NOT_SUPPORTED]: `${args.id} uses libsam: stop the program itself`,
-      [CsError.FAILED_OPERATION]: `the supervisor of ${args.id} ended meanwhile: see "coterie sam list"`,
+      [CsError.FAILED_OPERATION]: `the supervisor of ${args.id} has exited: see "coterie sam list"`,
     });
   }
 }
