@@ -37,7 +37,7 @@ describeWith([program('setpriv')], 'engine-cpg as a package of a third party', f
     workshop.remove();
   });
 
-  it('compiles although it can import nothing of Coterie except the SDK', () => {
+  it('compiles although it can import nothing of Coterie except the SDK and the kit for commands', () => {
     const { resolve } = createRequire(join(groups.folder, 'package.json'));
     assert.ok(resolve('@coterie/sdk'));
     for (const other of ['core', 'totem', 'testkit', 'engine-cpg'])

@@ -29,7 +29,7 @@ interface EnginePackage {
 
 /**
  * A copy of an engine of this project, as a third party would write it: with another name and service number, and in a folder
- * where it can import only the SDK.
+ * where it can import only the SDK, and its commands the kit for commands.
  */
 export class ThirdPartyEngine {
   /** A temporary folder, because Node.js would find the other packages from a folder of this repository. */
@@ -54,6 +54,7 @@ export class ThirdPartyEngine {
     const own = { compilerOptions: { ...compilerOptions, rootDir: 'src', outDir: 'dist' }, include: ['src'] };
     writeFileSync(join(this.folder, 'tsconfig.json'), JSON.stringify(own));
     this.link('@coterie/sdk', join(ROOT, 'packages/sdk'));
+    this.link('@coterie/cli-kit', join(ROOT, 'packages/cli-kit'));
     this.link('@types/node', join(ROOT, 'node_modules/@types/node'));
   }
 
