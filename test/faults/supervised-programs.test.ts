@@ -23,7 +23,10 @@ describeScenarios('Supervised programs', [
       const terms = ['--name', 'flaky', '--backoff', '10', '--backoff-max', '10'];
       const supervisor = node.coterie('sam', 'run', ...terms, '--', 'sh', '-c', 'sleep 1; exit 3');
       await site.logs(1, /warning .*flaky, supervised by process \d+: it exited with code 3/, 40_000);
-      const status = await statusSays(site, /flaky keeps failing: it exited with code 3 \(\d+ consecutive failures/);
+      const status = await statusSays(
+        site,
+        /flaky keeps failing: it exited with code 3 \(\d+ consecutive failures/,
+      );
       const [, id] = /coterie\s+sam\s+stop\s+(\d+)/.exec(status)!;
       await node.coterie('sam', 'stop', id!);
       await supervisor;

@@ -1,5 +1,5 @@
 import { CoterieError, type ErrorCode } from '@coterie/sdk';
-import { Args, Command, Flags } from '@oclif/core';
+import { Args, Flags, Command as OclifCommand } from '@oclif/core';
 import { runDirOf, type OnSkipped } from './daemon.js';
 import { paint } from './paint.js';
 
@@ -16,6 +16,13 @@ export const numberArg = Args.custom<number>({
     throw new CoterieError('COTERIE_E_USAGE', `"${text}" is not a number from 1 to ${MAX_U32}`);
   },
 });
+
+/** An oclif command that prints an error under `--json` as `{ error: { code, message } }`. */
+export abstract class Command extends OclifCommand {
+  protected override toErrorJson(error: unknown): unknown {
+    return errorJson(error);
+  }
+}
 
 /** A command that talks to a daemon of this machine. */
 export abstract class DaemonCommand extends Command {
@@ -39,10 +46,6 @@ export abstract class DaemonCommand extends Command {
     skipped: OnSkipped = reportSkipped,
   ): string {
     return runDirOf({ runDir: flags['run-dir'], node: flags.node }, process.cwd(), skipped);
-  }
-
-  protected override toErrorJson(error: unknown): unknown {
-    return errorJson(error);
   }
 }
 

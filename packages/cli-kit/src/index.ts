@@ -1,7 +1,7 @@
-export { Args, Command, Flags } from '@oclif/core';
+export { Args, Flags } from '@oclif/core';
 // So that the compiler can name the types of a plugin's `args` and `flags`, although the plugin does not depend on oclif.
 export type { Arg, BooleanFlag, CustomOptions, OptionFlag } from '@oclif/core/interfaces';
-export { DaemonCommand, NOT_QUORATE, checkLength, errorJson, numberArg } from './command.js';
+export { Command, DaemonCommand, NOT_QUORATE, checkLength, numberArg } from './command.js';
 export type { DoctorCheck, DoctorContext, Examined, Finding } from './doctor.js';
 export { EventLines, times } from './event-lines.js';
 export { explainErrors } from './explain-errors.js';

@@ -1,11 +1,9 @@
+import { paint } from '@coterie/cli-kit';
+import { errorCode, outputWritten, runningCluster } from '@coterie/cli-kit/internal';
 import { CoterieError, CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
 import { run, settings, type Errors } from '@oclif/core';
-import { errorCode } from './command.js';
-import { runningCluster } from './dev/running-cluster.js';
 import { discovery } from './discovery.js';
-import { paint } from './paint.js';
-import { outputWritten } from './output.js';
 
 /** Runs the command line; the exit code is 0, 1 for an error, or that of the command (2: not quorate). */
 export async function main(given: string[]): Promise<void> {

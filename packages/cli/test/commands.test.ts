@@ -5,13 +5,12 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { printable } from '@coterie/cli-kit';
+import { claim, runDirOf } from '@coterie/cli-kit/internal';
 import { CoterieError } from '@coterie/sdk';
 import { defaultRunDir, membersRunDir } from '@coterie/sdk/client';
 import { CommandHelp, Config } from '@oclif/core';
-import { runDirOf } from '../dist/daemon.js';
-import { claim } from '../dist/dev/running-cluster.js';
 import { discovery } from '../dist/discovery.js';
-import { printable } from '../dist/paint.js';
 import { Coterie } from './coterie.js';
 
 describe('The command line', function () {

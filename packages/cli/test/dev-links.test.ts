@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { runningCluster } from '@coterie/cli-kit/internal';
 import { CfgClient } from '@coterie/engine-cfg/client';
 import { until } from '@coterie/test-support';
-import { runningCluster } from '../dist/dev/running-cluster.js';
 import { Coterie } from './coterie.js';
 import { Project } from './project.js';
 

@@ -5,14 +5,8 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { claim, projectAt, runningCluster, workFolder, type RunningCluster } from '@coterie/cli-kit/internal';
 import { CoterieError } from '@coterie/sdk';
-import {
-  claim,
-  projectAt,
-  runningCluster,
-  workFolder,
-  type RunningCluster,
-} from '../dist/dev/running-cluster.js';
 import { reservePorts } from '../dist/dev/ports.js';
 
 const ADDRESS = '127.0.0.1';

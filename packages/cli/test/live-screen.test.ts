@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
+import { columns } from '@coterie/cli-kit';
 import { duration } from '../dist/live/duration.js';
 import { LiveScreen, type Input, type Output } from '../dist/live/screen.js';
-import { columns } from '../dist/paint.js';
 import { truncate } from '../dist/live/truncate.js';
 import { pad, wrap } from '../dist/width.js';
 

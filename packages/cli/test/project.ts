@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runningCluster } from '../dist/dev/running-cluster.js';
+import { runningCluster } from '@coterie/cli-kit/internal';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 

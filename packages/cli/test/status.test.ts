@@ -130,10 +130,7 @@ describe('The findings of status', () => {
     const found = [0, 1].flatMap((overdue) => findings(snapshot(stalled(overdue), ring([1, 2, 3], 4))));
     assert.deepEqual(
       found.map(({ severity, what }) => `${severity} ${what}`),
-      [
-        'warning The ring is slow: it waits for node 2.',
-        'error The ring is stalled: it waits for node 2.',
-      ],
+      ['warning The ring is slow: it waits for node 2.', 'error The ring is stalled: it waits for node 2.'],
     );
   });
 

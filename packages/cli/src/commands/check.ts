@@ -1,7 +1,5 @@
+import { Args, Command, Flags, paint } from '@coterie/cli-kit';
 import type { RecordedOutcome } from '@coterie/testkit';
-import { Args, Command, Flags } from '@oclif/core';
-import { errorJson } from '../command.js';
-import { paint } from '../paint.js';
 import { testkit } from '../testkit.js';
 
 export default class Check extends Command {
@@ -46,9 +44,5 @@ export default class Check extends Command {
       process.exitCode = 1;
     }
     return outcome;
-  }
-
-  protected override toErrorJson(error: unknown): unknown {
-    return errorJson(error);
   }
 }

@@ -1,12 +1,11 @@
+import { DaemonCommand, interruption } from '@coterie/cli-kit';
+import { readRing } from '@coterie/engine-quorum/internal';
 import { Flags } from '@oclif/core';
-import { DaemonCommand } from '../command.js';
 import { Access } from '../dashboard/access.js';
 import { DatabaseReader } from '../dashboard/database.js';
 import { DashboardServer } from '../dashboard/server.js';
 import { tellsOwners } from '../dashboard/socket-owner.js';
 import { Watcher } from '../dashboard/watcher.js';
-import { interruption } from '../interruption.js';
-import { readRing } from '../status/read.js';
 
 const LOOPBACK = '127.0.0.1';
 
@@ -22,8 +21,7 @@ export default class Dashboard extends DaemonCommand {
       max: 65_535,
     }),
     host: Flags.string({
-      summary:
-        'Address to listen on. Anyone who can reach it from another machine can read the database',
+      summary: 'Address to listen on. Anyone who can reach it from another machine can read the database',
       default: LOOPBACK,
       helpValue: 'ADDRESS',
     }),

@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { interruption } from '@coterie/cli-kit';
+import { projectAt, workFolder } from '@coterie/cli-kit/internal';
 import { CoterieError } from '@coterie/sdk';
 import { Args, Command, Flags } from '@oclif/core';
 import { ADDRESS } from '../dev/corosync-conf.js';
 import { DevCluster, type DevPlan } from '../dev/dev-cluster.js';
 import type { NodeProcess } from '../dev/node-process.js';
-import { projectAt, workFolder } from '../dev/running-cluster.js';
 import { reservePorts } from '../dev/ports.js';
 import { Demo } from '../dev/demo.js';
-import { interruption } from '../interruption.js';
 import { pluginProject } from '../plugins/project.js';
 
 /** Number of log lines that an error shows. */
@@ -66,7 +66,7 @@ export default class Dev extends Command {
     const folder = args.folder === undefined ? project : projectIn(args.folder);
     const composed = isPlugin(folder) ? join(workFolder(project), 'daemon') : undefined;
     const compose = (): void => (composed === undefined ? undefined : composeDaemon(folder, composed));
-    const plan = { ...planOf(flags), plugins: composed ?? (await pluginProject(args.folder)) };
+    const plan = { ...planOf(flags), plugins: composed ?? pluginProject(args.folder) };
     const ports = await reservePorts(ADDRESS, plan.nodes * plan.links, flags['base-port']);
     const cluster = new DevCluster(project, ports, plan, (node, how) => onDeath(node, how));
     if (flags.watch) {

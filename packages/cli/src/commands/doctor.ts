@@ -1,23 +1,22 @@
 import { resolve } from 'node:path';
-import type { Examined } from '@coterie/cli-kit';
+import { DaemonCommand, paint, printable, type Examined } from '@coterie/cli-kit';
+import { outputWritten } from '@coterie/cli-kit/internal';
 import type { Configuration } from '@coterie/config';
 import type { PluginPlan } from '@coterie/core';
+import { readKeys } from '@coterie/engine-confdb/internal';
+import { readRing } from '@coterie/engine-quorum/internal';
 import { CoterieError, describeError } from '@coterie/sdk';
 import { Flags } from '@oclif/core';
-import { DaemonCommand } from '../command.js';
 import { withOwnAddresses } from '../doctor/addresses.js';
 import * as checks from '../doctor/checks.js';
 import { configurationOf } from '../doctor/configuration-file.js';
 import { checkLinks } from '../doctor/links.js';
 import { thisMachine } from '../doctor/machine.js';
 import { checkCommands, pluginChecks } from '../doctor/plugin-checks.js';
-import { outputWritten } from '../output.js';
-import { paint, printable } from '../paint.js';
 import { distrustOf } from '../plugins/commands.js';
 import { installedPlugins } from '../plugins/installed.js';
-import { pluginProject } from '../plugins/project.js';
+import { planOf, pluginProject, projectFlag } from '../plugins/project.js';
 import { findings, type Finding } from '../status/findings.js';
-import { readKeys, readRing } from '../status/read.js';
 import { snapshot } from '../status/snapshot.js';
 
 export default class Doctor extends DaemonCommand {
@@ -36,22 +35,20 @@ export default class Doctor extends DaemonCommand {
       summary: 'Node of the nodelist for which to check; default: the node with an address of this machine',
       helpValue: 'NODE',
     }),
-    project: Flags.string({
-      summary: 'Folder of the package.json that lists the plugins',
-      helpValue: 'FOLDER',
-    }),
+    project: projectFlag(),
   };
 
   async run(): Promise<{ examined: Examined[] }> {
     const { flags } = await this.parse(Doctor);
-    const project = await pluginProject(flags.project);
+    const project = pluginProject(flags.project);
     const examined: Examined[] = [];
     const examine = (area: string, found: readonly Finding[]): void => {
       examined.push({ area, findings: found });
       this.show(area, found);
     };
 
-    const { plugins, problems } = await installedPlugins(project);
+    const plan = await planOf(project);
+    const { plugins, problems } = await installedPlugins(plan);
     examine('plugins', [
       ...problems.map(({ severity, message, code, remedy }) => ({
         severity,
@@ -65,8 +62,6 @@ export default class Doctor extends DaemonCommand {
     const { file, node } = flags.config
       ? { file: resolve(flags.config) }
       : configurationOf(project, flags.node);
-    // "--help" imports every command, and would be slow with the executive.
-    const plan = (await import('@coterie/core')).readPlugins({ project });
     const runDir = this.runDir(flags);
     const { configuration, found } = await readFile(file, project, plan, flags.name ?? node);
     examine(file, found);

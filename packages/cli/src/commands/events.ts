@@ -1,11 +1,9 @@
+import { DaemonCommand, interruption, readerGone } from '@coterie/cli-kit';
 import { CfgClient } from '@coterie/engine-cfg/client';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { QuorumClient } from '@coterie/engine-quorum/client';
 import { formatRing } from '@coterie/sdk';
-import { DaemonCommand } from '../command.js';
 import { plainValue } from '@coterie/engine-confdb/internal';
-import { interruption } from '../interruption.js';
-import { readerGone } from '../output.js';
 
 /** Keys with these prefixes are counters and times, which change all the time. */
 const STATISTICS = ['stats.', 'runtime.'];

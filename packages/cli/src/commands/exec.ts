@@ -1,10 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
+import { DaemonCommand, divideAtDashes, launchCode } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
-import { DaemonCommand } from '../command.js';
-import { launchCode } from '../launch-code.js';
-import { divideAtDashes } from '../program-line.js';
 
 export default class Exec extends DaemonCommand {
   static override summary = 'Run a program that talks to the chosen daemon';

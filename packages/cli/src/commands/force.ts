@@ -1,10 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { DaemonCommand, NOT_QUORATE, printable } from '@coterie/cli-kit';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
+import { readRing } from '@coterie/engine-quorum/internal';
 import { value } from '@coterie/sdk';
-import { DaemonCommand, NOT_QUORATE } from '../command.js';
 import { explainRefusal } from '@coterie/engine-confdb/internal';
-import { printable } from '../paint.js';
-import { readRing } from '../status/read.js';
 
 const FORCE = 'runtime.force_state';
 const WAITING = 'runtime.state.waiting';

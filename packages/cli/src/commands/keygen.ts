@@ -1,8 +1,6 @@
 import { resolve } from 'node:path';
+import { Args, Command, Flags, printable } from '@coterie/cli-kit';
 import { KEY_SIZE, writeKey } from 'create-coterie';
-import { Args, Command, Flags } from '@oclif/core';
-import { errorJson } from '../command.js';
-import { printable } from '../paint.js';
 
 /** The file that daemons read if corosync.conf does not name one. */
 const DEFAULT_FILE = '/etc/corosync/authkey';
@@ -43,9 +41,5 @@ export default class Keygen extends Command {
     ])
       this.log(line);
     return { file, bytes: flags.size };
-  }
-
-  protected override toErrorJson(error: unknown): unknown {
-    return errorJson(error);
   }
 }

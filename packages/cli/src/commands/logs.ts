@@ -1,15 +1,11 @@
 import { setTimeout } from 'node:timers/promises';
+import { Command, DaemonCommand, Flags, interruption, paint, printable, readerGone } from '@coterie/cli-kit';
+import { runDirOf } from '@coterie/cli-kit/internal';
 import { HistoryClient } from '@coterie/engine-history/client';
 import { localTime, missingText, nodeNames, type Missing } from '@coterie/engine-history/internal/cli';
 import { CoterieError, type NodeId } from '@coterie/sdk';
-import { Command, Flags } from '@oclif/core';
-import { DaemonCommand, errorJson } from '../command.js';
-import { runDirOf } from '../daemon.js';
-import { interruption } from '../interruption.js';
 import { ClusterLog } from '../logs/cluster-log.js';
 import { severities, type LogEntry, type Severity } from '../logs/entry.js';
-import { readerGone } from '../output.js';
-import { paint, printable } from '../paint.js';
 
 /** The lines that are shown at first. */
 const LINES = 100;
@@ -125,10 +121,6 @@ export default class Logs extends Command {
     if (text !== this.reported)
       process.stderr.write(`${paint.quiet(printable(text ?? 'All nodes are responding again.'))}\n`);
     this.reported = text;
-  }
-
-  protected override toErrorJson(error: unknown): unknown {
-    return errorJson(error);
   }
 }
 

@@ -1,14 +1,24 @@
+import { DaemonCommand, columns, paint, printable } from '@coterie/cli-kit';
+import { readKeys } from '@coterie/engine-confdb/internal';
 import { describeError } from '@coterie/sdk';
 import { Flags } from '@oclif/core';
-import { DaemonCommand } from '../command.js';
-import { columns, paint, printable } from '../paint.js';
 import { installedPlugins, type InstalledProblem } from '../plugins/installed.js';
-import { pluginProject } from '../plugins/project.js';
-import { readKeys } from '../status/read.js';
+import { planOf, pluginProject, projectFlag } from '../plugins/project.js';
 import { plugins, type PluginStatus } from '../status/snapshot.js';
 
 const HEAD = [
-  ...['name', 'kind', 'version', 'package', 'provides', 'requires', 'protocol', 'section', 'import', 'folder'],
+  ...[
+    'name',
+    'kind',
+    'version',
+    'package',
+    'provides',
+    'requires',
+    'protocol',
+    'section',
+    'import',
+    'folder',
+  ],
 ];
 
 interface Shown {
@@ -29,17 +39,13 @@ export default class Plugins extends DaemonCommand {
   static override enableJsonFlag = true;
   static override flags = {
     installed: Flags.boolean({ summary: 'Show the plugins of the project, not those of a daemon' }),
-    project: Flags.string({
-      summary: 'Folder of the package.json that lists the plugins',
-      helpValue: 'FOLDER',
-      dependsOn: ['installed'],
-    }),
+    project: projectFlag({ dependsOn: ['installed'] }),
   };
 
   async run(): Promise<Shown> {
     const { flags } = await this.parse(Plugins);
     const shown = flags.installed
-      ? await installedPlugins(await pluginProject(flags.project))
+      ? await installedPlugins(await planOf(pluginProject(flags.project)))
       : {
           plugins: plugins(await readKeys(this.runDir(flags), ['runtime.plugins.', 'runtime.services.'])),
           problems: [],

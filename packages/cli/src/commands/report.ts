@@ -12,13 +12,12 @@ import {
 import { release, tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { DaemonCommand, printable } from '@coterie/cli-kit';
 import { historyFilesAt, stateDir, stateFolders } from '@coterie/engine-history/internal/cli';
 import { CoterieError } from '@coterie/sdk';
 import { Args, Flags } from '@oclif/core';
 import { makeFolderSync } from '@coterie/sdk/internal';
-import { DaemonCommand } from '../command.js';
 import { configurationOf } from '../doctor/configuration-file.js';
-import { printable } from '../paint.js';
 import { pluginProject } from '../plugins/project.js';
 import { cleaned, withoutSecrets } from '../report/configuration.js';
 
@@ -54,7 +53,7 @@ export default class Report extends DaemonCommand {
     const { args, flags } = await this.parse(Report);
     const file = resolve(args.file);
     if (existsSync(file)) throw new CoterieError('COTERIE_E_USAGE', `${file} already exists`);
-    const found = configurationOf(await pluginProject(), flags.node);
+    const found = configurationOf(pluginProject(), flags.node);
     const config = flags.config ?? found.file;
     const name = flags.config === undefined && found.node !== undefined ? ['--name', found.node] : [];
     const { text, secrets } = await this.configuration(config);
@@ -72,9 +71,7 @@ export default class Report extends DaemonCommand {
       parts[join('history', basename(path))] = readFileSync(path, 'utf8');
     for (const name of Object.keys(parts)) parts[name] = cleaned(parts[name]!, secrets);
     await pack(file, parts);
-    this.log(
-      `${printable(file)} has ${Object.keys(parts).length} parts. Review it before you share it.`,
-    );
+    this.log(`${printable(file)} has ${Object.keys(parts).length} parts. Review it before you share it.`);
     return { file, parts: Object.keys(parts) };
   }
 

@@ -1,6 +1,5 @@
+import { Command, Flags } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
-import { Command, Flags } from '@oclif/core';
-import { errorJson } from '../command.js';
 import { seedsOf } from '../sim/seeds.js';
 import { testkit } from '../testkit.js';
 
@@ -71,9 +70,5 @@ export default class Sim extends Command {
         '--results needs --seeds or --from: a campaign with random seeds cannot be resumed',
       );
     return simulations.campaign(random ? seedsOf(seeds, from, count) : undefined, exhaustive, flags);
-  }
-
-  protected override toErrorJson(error: unknown): unknown {
-    return errorJson(error);
   }
 }

@@ -1,7 +1,8 @@
+import { DaemonCommand, NOT_QUORATE } from '@coterie/cli-kit';
+import { readKeys } from '@coterie/engine-confdb/internal';
+import { readRing } from '@coterie/engine-quorum/internal';
 import { Flags } from '@oclif/core';
-import { DaemonCommand, NOT_QUORATE } from '../command.js';
 import { findings, type Finding } from '../status/findings.js';
-import { readKeys, readRing } from '../status/read.js';
 import { screen } from '../status/screen.js';
 import { snapshot, type Snapshot } from '../status/snapshot.js';
 import { watchStatus } from '../status/watch.js';

@@ -1,6 +1,6 @@
+import { DaemonCommand } from '@coterie/cli-kit';
+import { runningCluster } from '@coterie/cli-kit/internal';
 import { Flags } from '@oclif/core';
-import { DaemonCommand } from '../command.js';
-import { runningCluster } from '../dev/running-cluster.js';
 import { Top } from '../top/top.js';
 
 export default class TopCommand extends DaemonCommand {

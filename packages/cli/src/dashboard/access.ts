@@ -3,8 +3,8 @@ import { stat } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { readKeys } from '@coterie/engine-confdb/internal';
 import { SOCKET_NAME } from '@coterie/sdk/client';
-import { readKeys } from '../status/read.js';
 import { ownerOfPeer } from './socket-owner.js';
 
 /** The lists of the daemon's database that let a user or a group connect. */

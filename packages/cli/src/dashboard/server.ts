@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { isIP, type AddressInfo, type Socket } from 'node:net';
+import { printable } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
-import { printable } from '../paint.js';
 import type { Listing, Update } from '../../page/update.js';
 import { pageFiles } from './files.js';
 
@@ -106,11 +106,7 @@ export class DashboardServer implements AsyncDisposable {
     const [path = ''] = (request.url ?? '').split('?');
     const file = this.files.get(path);
     if (!this.isOwn(request.headers.host)) {
-      this.refuse(
-        response,
-        403,
-        'Use the IP address of this machine, or localhost, in the URL.',
-      );
+      this.refuse(response, 403, 'Use the IP address of this machine, or localhost, in the URL.');
     } else if (request.method !== 'GET' && request.method !== 'HEAD') {
       response.setHeader('Allow', 'GET, HEAD');
       this.refuse(response, 405, 'The dashboard is read-only: only GET and HEAD are allowed.');

@@ -7,7 +7,10 @@ export async function within<T>(milliseconds: number, what: string, work: Promis
     timer = setTimeout(
       () =>
         reject(
-          new CoterieError('COTERIE_E_DEV_TIMEOUT', `timeout after ${milliseconds / 1000} s waiting for ${what}`),
+          new CoterieError(
+            'COTERIE_E_DEV_TIMEOUT',
+            `timeout after ${milliseconds / 1000} s waiting for ${what}`,
+          ),
         ),
       milliseconds,
     );

@@ -1,6 +1,6 @@
+import { paint } from '@coterie/cli-kit';
 import { formatRing } from '@coterie/sdk';
 import type { QuorumState } from '@coterie/engine-quorum/client';
-import { paint } from '../paint.js';
 import { within } from './deadline.js';
 import { ADDRESS } from './corosync-conf.js';
 import type { DevCluster } from './dev-cluster.js';

@@ -1,11 +1,11 @@
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { claim, workFolder } from '@coterie/cli-kit/internal';
 import { writeKey } from 'create-coterie';
 import { makeFolderSync } from '@coterie/sdk/internal';
 import { corosyncConf } from './corosync-conf.js';
 import { NodeProcess, type NodePlace } from './node-process.js';
-import { claim, workFolder } from './running-cluster.js';
 import type { Ports } from './ports.js';
 
 /** Milliseconds that a daemon may take to leave the ring before it is killed. */

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { paint, printable } from '../paint.js';
+import { paint, printable } from '@coterie/cli-kit';
 import { build } from './build.js';
 import type { DevCluster } from './dev-cluster.js';
 import { LogTail } from './log-tail.js';

@@ -1,6 +1,6 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { StringDecoder } from 'node:string_decoder';
-import { paint, printable } from '../paint.js';
+import { paint, printable } from '@coterie/cli-kit';
 import type { NodePlace } from './node-process.js';
 
 /** A line of the daemon's log: its level, its subsystem and its message. */

@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { runningCluster } from '../dev/running-cluster.js';
+import { runningCluster } from '@coterie/cli-kit/internal';
 
 /**
  * The corosync.conf of a project's daemon, and which of its nodes that is.

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import type { DoctorCheck, DoctorContext, Examined, Finding } from '@coterie/cli-kit';
+import { type DoctorCheck, type DoctorContext, type Examined, type Finding } from '@coterie/cli-kit';
 import type { Configuration } from '@coterie/config';
 import type { PluginPlan } from '@coterie/core';
 import { describeError, type CoterieError } from '@coterie/sdk';

@@ -1,7 +1,7 @@
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { QuorumClient, type QuorumState } from '@coterie/engine-quorum/client';
+import { readVotes } from '@coterie/engine-quorum/internal';
 import { formatRing, type DatabaseValue } from '@coterie/sdk';
-import { readVotes } from '../status/read.js';
 import { snapshot, type Snapshot } from '../status/snapshot.js';
 import { Bell } from './bell.js';
 

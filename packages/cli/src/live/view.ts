@@ -1,6 +1,4 @@
-import { interruption } from '../interruption.js';
-import { readerGone } from '../output.js';
-import { paint, printable } from '../paint.js';
+import { interruption, paint, printable, readerGone } from '@coterie/cli-kit';
 import { wrap } from '../width.js';
 import { LiveScreen, type Render } from './screen.js';
 

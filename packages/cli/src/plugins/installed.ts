@@ -1,7 +1,6 @@
+import type { PluginPlan } from '@coterie/core';
 import type { Manifest } from '@coterie/sdk/manifest';
 import type { PluginStatus } from '../status/snapshot.js';
-
-type ManifestServices = Manifest['services'];
 
 /** A problem of an installed plugin, and what to do about it. */
 export interface InstalledProblem {
@@ -11,42 +10,24 @@ export interface InstalledProblem {
   readonly remedy: string;
 }
 
-/** Reads the plugins of a project without running them: in the order of their start, and at the end those that cannot start. */
+/** Describes the plugins of a project: in the order of their start, and at the end those that cannot start. */
 export async function installedPlugins(
-  project: string,
+  plan: PluginPlan,
 ): Promise<{ plugins: PluginStatus[]; problems: InstalledProblem[] }> {
   // "--help" imports every command, and would be slow with the executive.
-  const { readPlugins, reportPlugins } = await import('@coterie/core');
-  const report = reportPlugins(readPlugins({ project }));
+  const { reportPlugins } = await import('@coterie/core');
+  const report = reportPlugins(plan);
   const plugins = report.plugins
     .toSorted((a, b) => (a.order ?? Infinity) - (b.order ?? Infinity))
-    .map(
-      ({
-        name,
-        kind,
-        packageName,
-        version,
-        provides,
-        requires,
-        services,
-        configured,
-        directory,
-        importTime,
-        problems,
-      }) => ({
-        name,
-        kind,
-        packageName,
-        version,
-        provides,
-        requires,
-        directory,
-        importTime,
-        speaks: rangesOf(services),
-        section: configured ? name : '',
-        problems: problems.map(({ code }) => code),
-      }),
-    );
+    .map((plugin) => {
+      const { name, kind, packageName, version, provides, requires, directory, importTime } = plugin;
+      return {
+        ...{ name, kind, packageName, version, provides, requires, directory, importTime },
+        speaks: rangesOf(plugin.services),
+        section: plugin.configured ? name : '',
+        problems: plugin.problems.map(({ code }) => code),
+      };
+    });
   const all = [...report.problems, ...report.plugins.flatMap(({ problems }) => problems)];
   return {
     plugins,
@@ -55,7 +36,7 @@ export async function installedPlugins(
 }
 
 /** corosync's services, below 64, have one version. */
-function rangesOf(services: ManifestServices): string {
+function rangesOf(services: Manifest['services']): string {
   const ranges = services
     .filter(({ number }) => number >= 64)
     .map(({ wire: { min, max } }) => (min === max ? `${min}` : `${min} to ${max}`));

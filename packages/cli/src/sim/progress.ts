@@ -1,5 +1,5 @@
+import { paint } from '@coterie/cli-kit';
 import { impossible, ringEvents, ringStates, type Results } from '@coterie/testkit';
-import { paint } from '../paint.js';
 
 /** Milliseconds between two updates of the bar on a terminal. */
 const REDRAW_INTERVAL = 250;

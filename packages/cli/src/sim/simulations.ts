@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { dirname, join } from 'node:path';
+import { interruption, paint } from '@coterie/cli-kit';
 import {
   Results,
   allExhaustive,
@@ -11,8 +12,6 @@ import {
   type ResultsData,
   type SocketTransportName,
 } from '@coterie/testkit';
-import { interruption } from '../interruption.js';
-import { paint } from '../paint.js';
 import { Progress, duration } from './progress.js';
 import { replay, replayFile, type Replayed } from './replay.js';
 import type { Seeds } from './seeds.js';

@@ -1,7 +1,7 @@
+import { paint, printable } from '@coterie/cli-kit';
+import { stamp } from '@coterie/cli-kit/internal';
 import type { GatherReason } from '@coterie/sdk';
-import { stamp } from '../event-lines.js';
 import { duration } from '../live/duration.js';
-import { paint, printable } from '../paint.js';
 import { wrap } from '../width.js';
 import { nodeTable } from './node-table.js';
 import { problems, quorum, title } from './screen.js';

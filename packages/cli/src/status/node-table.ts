@@ -1,5 +1,5 @@
+import { columns, printable } from '@coterie/cli-kit';
 import stringWidth from 'string-width';
-import { columns, printable } from '../paint.js';
 import { duration } from '../live/duration.js';
 import type { LinkStatus, NodeStatus, Snapshot } from './snapshot.js';
 

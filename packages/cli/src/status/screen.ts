@@ -1,4 +1,4 @@
-import { paint, printable } from '../paint.js';
+import { paint, printable } from '@coterie/cli-kit';
 import { wrap } from '../width.js';
 import { findings } from './findings.js';
 import { nodeTable } from './node-table.js';

@@ -1,7 +1,8 @@
 import type { Finding } from './findings.js';
 import type { Snapshot } from './snapshot.js';
 
-const LARGE_PACKETS = 'Small packets arrive but large ones are dropped: compare the MTU of the interfaces and switches';
+const LARGE_PACKETS =
+  'Small packets arrive but large ones are dropped: compare the MTU of the interfaces and switches';
 
 const hints: Readonly<Record<string, string>> = {
   receive: `${LARGE_PACKETS}, and with transport udp check multicast.`,
@@ -25,7 +26,8 @@ export function stallFindings({ stall, withdrawn }: Snapshot): Finding[] {
       severity: stall.overdue ? 'error' : 'warning',
       what: `The ring ${stall.overdue ? 'is stalled' : 'is slow'}: ${stall.reason}.`,
       hint:
-        hints[stall.cause] ?? 'If a node is down or partitioned, the others continue after the consensus timeout.',
+        hints[stall.cause] ??
+        'If a node is down or partitioned, the others continue after the consensus timeout.',
     });
   }
   return found;

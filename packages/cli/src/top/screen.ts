@@ -1,4 +1,4 @@
-import { columns, paint, printable } from '../paint.js';
+import { columns, paint, printable } from '@coterie/cli-kit';
 import type { Rates } from './rates.js';
 
 export type Order = 'by name' | 'busiest first';

@@ -1,7 +1,7 @@
+import { paint } from '@coterie/cli-kit';
 import { keepConnected } from '../live/keep-connected.js';
 import type { LiveNode } from '../live/node.js';
 import { LiveView } from '../live/view.js';
-import { paint } from '../paint.js';
 import { ratesBetween, type Rates, type Sample } from './rates.js';
 import { sample } from './sample.js';
 import { topScreen, type Order } from './screen.js';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { chownSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { Examined } from '@coterie/cli-kit';
+import { type Examined } from '@coterie/cli-kit';
 import { describeWith, root } from '@coterie/test-support';
 import { Coterie } from '../coterie.js';
 

@@ -1,9 +1,7 @@
+import { Args, Command, Flags, paint } from '@coterie/cli-kit';
 import type { Problem } from '@coterie/config';
 import type { PluginProblem } from '@coterie/core';
-import { Args, Command, Flags } from '@oclif/core';
-import { errorJson } from '../../command.js';
-import { paint } from '../../paint.js';
-import { pluginProject } from '../../plugins/project.js';
+import { planOf, pluginProject, projectFlag } from '../../plugins/project.js';
 
 interface CheckResult {
   readonly file: string;
@@ -24,20 +22,16 @@ export default class ConfigCheck extends Command {
         'Node of the nodelist for which to check the file; default: the node with an address of this machine',
       helpValue: 'NODE',
     }),
-    project: Flags.string({
-      summary: 'Folder of the package.json that lists the plugins',
-      helpValue: 'FOLDER',
-    }),
+    project: projectFlag(),
   };
 
   async run(): Promise<CheckResult> {
     const { args, flags } = await this.parse(ConfigCheck);
     // "--help" imports every command, and would be slow with the executive.
     const { formatProblem, readConfiguration } = await import('@coterie/config');
-    const { readPlugins } = await import('@coterie/core');
-    const project = await pluginProject(flags.project);
+    const project = pluginProject(flags.project);
     const place = { config: args.file, project, node: flags.node };
-    const plan = readPlugins(place);
+    const plan = await planOf(project);
     for (const { severity, message, code } of plan.problems) {
       this.log(paint[severity === 'error' ? 'bad' : 'warn'](`${severity}: ${message} [${code}]`));
     }
@@ -49,9 +43,5 @@ export default class ConfigCheck extends Command {
     if (configuration === undefined || broken) process.exitCode = 1;
     else if (problems.length + plan.problems.length === 0) this.log(`${args.file}: no problems`);
     return { file: args.file, problems, pluginProblems: plan.problems };
-  }
-
-  protected override toErrorJson(error: unknown): unknown {
-    return errorJson(error);
   }
 }

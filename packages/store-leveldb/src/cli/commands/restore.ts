@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { Args, Command, errorJson, printable } from '@coterie/cli-kit';
+import { Args, Command, printable } from '@coterie/cli-kit';
 import { restore, type Restored } from '../../index.js';
 
 export default class Restore extends Command {
@@ -20,9 +20,5 @@ export default class Restore extends Command {
     this.log(`${printable(folder)} has the state of: ${Object.keys(records).join(', ')}.`);
     this.log('Restore the same file on the other nodes, then start all of them.');
     return { folder, records };
-  }
-
-  protected override toErrorJson(error: unknown): unknown {
-    return errorJson(error);
   }
 }

@@ -1,1 +1,0 @@
-export { runDirOf, type DaemonChoice } from '@coterie/cli-kit/internal';

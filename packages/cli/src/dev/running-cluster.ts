@@ -1,1 +1,0 @@
-export { claim, projectAt, runningCluster, workFolder, type RunningCluster } from '@coterie/cli-kit/internal';

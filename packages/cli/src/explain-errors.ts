@@ -1,1 +1,0 @@
-export { explainErrors } from '@coterie/cli-kit';

@@ -1,1 +1,0 @@
-export { launchCode } from '@coterie/cli-kit';

@@ -1,1 +1,0 @@
-export { columns, paint, printable } from '@coterie/cli-kit';

@@ -1,1 +1,0 @@
-export { divideAtDashes } from '@coterie/cli-kit';
