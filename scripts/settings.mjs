@@ -11,7 +11,30 @@ const packages = join(import.meta.dirname, '..', 'packages');
  * `repeated`: the file can have several sections with this path.
  */
 export function sections() {
-  return [...coreSchemas, ...pluginSchemas()].flatMap(([name, schema]) => section([name], schema));
+  const all = [...coreSchemas, ...pluginSchemas()].flatMap(([name, schema]) => section([name], schema));
+  const settingsOf = (path) => all.find((each) => each.path.join('.') === path).settings;
+  for (const { totem, interface: link } of transports()) {
+    describe(settingsOf('totem'), totem);
+    describe(settingsOf('totem.interface'), link);
+  }
+  return all;
+}
+
+/** The capabilities of the transports of this project. */
+function transports() {
+  return readdirSync(packages).flatMap((name) => {
+    const { transports = [] } =
+      JSON.parse(readFileSync(join(packages, name, 'package.json'), 'utf8')).coterie ?? {};
+    return Array.isArray(transports) ? [] : Object.values(transports);
+  });
+}
+
+/** Adds the keys that a transport declares, with their descriptions and defaults. */
+function describe(settings, properties = {}) {
+  for (const setting of section([], { properties })[0].settings) {
+    const known = settings.findIndex(({ key }) => key === setting.key);
+    settings[known < 0 ? settings.length : known] = setting;
+  }
 }
 
 /** The sections of the plugins of this project. */

@@ -1,4 +1,5 @@
 import type { ConfiguredNode, DatabaseValue, TotemTransportSettings } from '@coterie/sdk';
+import type { TransportCapabilities } from '@coterie/sdk/manifest';
 import type { TotemSettings } from '@coterie/totem';
 import type { SharedKey } from './shared-key.js';
 
@@ -49,6 +50,7 @@ export interface Configuration {
   readonly clusterName: string;
   /** Name of the transport plugin's entry (`udp`, `udpu`, ...). */
   readonly transport: string;
+  readonly capabilities: TransportCapabilities;
   readonly totem: TotemSettings;
   readonly transportSettings: TotemTransportSettings;
   /** Of a file that has packets encrypted or authenticated. */
@@ -152,6 +154,8 @@ export interface LoadInput extends Source {
   readonly pluginSchemas: ReadonlyMap<string, SectionSchema>;
   /** Names that `totem.transport` may have. */
   readonly transports: readonly string[];
+  /** Of those whose manifests declare them. */
+  readonly capabilities?: ReadonlyMap<string, TransportCapabilities>;
   /** No daemon starts with the file now: problems with which one would start are errors too. */
   readonly strict?: boolean;
 }

@@ -1,7 +1,5 @@
-import type { KnetSettings } from '@coterie/sdk';
+import type { Encryption } from '@coterie/sdk';
 import type { TotemSection } from './totem-section.js';
-
-type Crypto = Pick<KnetSettings, 'cipher' | 'hash'>;
 
 /** The settings that decide how packets are protected. */
 export type CryptoEntries = Pick<TotemSection, 'secauth' | 'crypto_cipher' | 'crypto_hash'>;
@@ -10,14 +8,14 @@ export type CryptoEntries = Pick<TotemSection, 'secauth' | 'crypto_cipher' | 'cr
  * `secauth: on` means aes256 and sha256, unless the other two settings say something else (totem_get_crypto in
  * totemconfig.c).
  */
-export function cryptoOf({ secauth, crypto_cipher: cipher, crypto_hash: hash }: CryptoEntries): Crypto {
+export function cryptoOf({ secauth, crypto_cipher: cipher, crypto_hash: hash }: CryptoEntries): Encryption {
   const on = secauth === 'on';
-  // libknet has two names for each cipher.
-  const short = cipher?.replace(/^aes-(\d+)-cbc$/, 'aes$1') as Crypto['cipher'] | undefined;
+  // corosync has two names for each cipher.
+  const short = cipher?.replace(/^aes-(\d+)-cbc$/, 'aes$1') as Encryption['cipher'] | undefined;
   return { cipher: short ?? (on ? 'aes256' : 'none'), hash: hash ?? (on ? 'sha256' : 'none') };
 }
 
 /** True: packets are encrypted or authenticated. */
-export function needsKey({ cipher, hash }: Crypto): boolean {
+export function needsKey({ cipher, hash }: Encryption): boolean {
   return cipher !== 'none' || hash !== 'none';
 }

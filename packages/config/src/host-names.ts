@@ -1,4 +1,5 @@
 import type { TotemTransportSettings } from '@coterie/sdk';
+import type { TransportCapabilities } from '@coterie/sdk/manifest';
 import { isHostName, parseAddress } from './address.js';
 import type { Host } from './configuration.js';
 import { loopbackNames } from './loopback-names.js';
@@ -17,9 +18,9 @@ const families: Readonly<Record<IpVersion, readonly Family[]>> = {
 };
 
 /** `totem.ip_version`, or its default if it is missing or mistyped. */
-export function ipVersionOf(setting: string | undefined, transport: string | undefined): IpVersion {
+export function ipVersionOf(setting: string | undefined, transport: TransportCapabilities): IpVersion {
   if (setting !== undefined && Object.hasOwn(families, setting)) return setting as IpVersion;
-  return transport === 'udp' ? 'ipv4' : 'ipv6-4';
+  return transport.ipVersion ?? 'ipv6-4';
 }
 
 /** The family in which this node uses an address or a name of its own. Undefined: only the resolver can tell. */

@@ -7,11 +7,16 @@ export interface Installed {
 }
 
 /** What the plugins declare about the configuration. */
-export function declarationsOf({ found }: Installed): Pick<LoadInput, 'pluginSchemas' | 'transports'> {
+export function declarationsOf({
+  found,
+}: Installed): Pick<LoadInput, 'pluginSchemas' | 'transports' | 'capabilities'> {
   return {
     pluginSchemas: new Map(
       found.flatMap(({ manifest, schema }) => (schema ? [[manifest.name, schema]] : [])),
     ),
     transports: found.flatMap(({ manifest }) => manifest.transports),
+    capabilities: new Map(
+      found.flatMap(({ manifest }) => Object.entries(manifest.transportCapabilities ?? {})),
+    ),
   };
 }

@@ -1,4 +1,6 @@
+import type { ChosenTransport } from './capabilities.js';
 import type { Interpreted } from './interpret.js';
+import { linkLimit } from './node-links.js';
 import type { Problems } from './problems.js';
 import { shown } from './text.js';
 import { makesLink, type TotemSection } from './totem-section.js';
@@ -6,18 +8,29 @@ import { makesLink, type TotemSection } from './totem-section.js';
 /**
  * Checks the `interface` sections: for errors that corosync refuses, and for settings that corosync understands in
  * another way than their author.
+ * @param links the numbers of the links that the nodes have
  */
-export function checkInterfaces(totem: Interpreted, transport: string, problems: Problems): void {
+export function checkInterfaces(
+  totem: Interpreted,
+  transport: ChosenTransport,
+  links: readonly number[],
+  problems: Problems,
+): void {
   const seen = new Set<number>();
   ((totem.value as TotemSection).interface ?? []).forEach((section, index) => {
     const lineOf = (key: string): number =>
       totem.lines.get(`/interface/${index}/${key}`) ?? totem.lines.get(`/interface/${index}`) ?? 0;
     const { linknumber = 0, ringnumber } = section;
-    if (linknumber > 0 && transport !== 'knet') {
-      const message = `transport ${transport} has one link, with linknumber 0; knet has up to eight.`;
-      if (makesLink(section, transport))
-        problems.error('COTERIE_E_CONFIG_LINKS', lineOf('linknumber'), message);
-      else problems.warning('COTERIE_W_CONFIG_IGNORED', lineOf('linknumber'), message);
+    const noSuchLink = (line: number, message: string): void => {
+      if (makesLink(section, transport)) problems.error('COTERIE_E_CONFIG_LINKS', line, message);
+      else problems.warning('COTERIE_W_CONFIG_IGNORED', line, message);
+    };
+    if (linknumber >= transport.links) {
+      // The schema refuses a number above 7.
+      if (transport.links < 8) noSuchLink(lineOf('linknumber'), linkLimit(transport));
+    } else if (transport.links > 1 && links.length > 0 && !links.includes(linknumber)) {
+      const line = totem.lines.get(`/interface/${index}`) ?? 0;
+      noSuchLink(line, `there is no link ${linknumber}: no node has a ring${linknumber}_addr.`);
     }
     if (ringnumber !== undefined && ringnumber !== '0') {
       problems.warning(
@@ -32,7 +45,7 @@ export function checkInterfaces(totem: Interpreted, transport: string, problems:
         lineOf('ringnumber'),
         '"totem.interface.ringnumber" has no effect: linknumber has replaced it.',
       );
-    } else if (seen.has(linknumber) && makesLink(section, 'knet')) {
+    } else if (seen.has(linknumber) && makesLink(section)) {
       problems.warning(
         'COTERIE_W_CONFIG_TWICE',
         lineOf('linknumber'),
@@ -40,11 +53,11 @@ export function checkInterfaces(totem: Interpreted, transport: string, problems:
       );
     }
     seen.add(linknumber);
-    if ((section.ttl ?? 1) !== 1 && transport !== 'udp') {
+    if ((section.ttl ?? 1) !== 1 && !transport.multicast) {
       problems.error(
         'COTERIE_E_CONFIG_VALUE',
         lineOf('ttl'),
-        'totem.interface.ttl is for transport udp only.',
+        `totem.interface.ttl is for multicast, which transport ${transport.name} does not use.`,
       );
     }
   });

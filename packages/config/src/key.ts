@@ -1,4 +1,5 @@
-import type { KeyFile, Source } from './configuration.js';
+import { chosenTransport } from './capabilities.js';
+import type { KeyFile, LoadInput, Source } from './configuration.js';
 import { parseCorosyncConf, sectionsOf, valueOf } from './corosync-conf.js';
 import { cryptoOf, needsKey, type CryptoEntries } from './crypto.js';
 import type { Interpreted } from './interpret.js';
@@ -15,7 +16,7 @@ const SHORTEST = 128;
 const LONGEST = 4096;
 
 /** The file with the shared key, for {@link LoadInput.key}. Undefined: the configuration needs no key. */
-export function keyFileOf(source: Source): string | undefined {
+export function keyFileOf(source: Source & Pick<LoadInput, 'capabilities'>): string | undefined {
   const { root, problems } = parseCorosyncConf(source);
   if (problems.failed) return undefined;
   const totem = sectionsOf(root, 'totem');
@@ -23,7 +24,7 @@ export function keyFileOf(source: Source): string | undefined {
   const crypto = {
     ...{ secauth: read('secauth'), crypto_cipher: read('crypto_cipher'), crypto_hash: read('crypto_hash') },
   } as CryptoEntries;
-  if ((read('transport') ?? 'knet') !== 'knet' || !needsKey(cryptoOf(crypto))) return undefined;
+  if (!chosenTransport(totem, source).encryption || !needsKey(cryptoOf(crypto))) return undefined;
   const file = read('keyfile');
   if (file === undefined) return read('key') === undefined ? DEFAULT_FILE : undefined;
   const folder = valueOf(sectionsOf(root, 'system'), 'state_dir') ?? STATE_DIR;

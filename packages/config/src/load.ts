@@ -1,5 +1,7 @@
 import { value, type DatabaseValue, type TotemTransportSettings } from '@coterie/sdk';
 import { isHost } from './address.js';
+import { chosenTransport, type ChosenTransport } from './capabilities.js';
+import { hasCorosyncKeys, LENIENT_SECTIONS } from './compatibility.js';
 import type {
   Configuration,
   Loaded,
@@ -16,18 +18,18 @@ import { checkHostNames, ipVersionOf } from './host-names.js';
 import { interpret, type Interpreted } from './interpret.js';
 import { joinNodelists } from './joined-nodelist.js';
 import { sharedKey } from './key.js';
-import { knetLinks, linkPort } from './knet-links.js';
 import { checkOwnAddress, findLocalNode } from './local-node.js';
 import { loggingSettings } from './logging.js';
 import { readNodes, reportWithoutAddress, type ListedNode } from './nodes.js';
 import { niceValue } from './priority.js';
 import { Problems } from './problems.js';
 import { coreSchemas } from './schema-sections.js';
+import { totemSchemaFor } from './schema-totem.js';
 import { shown } from './text.js';
 import { runtimeKeys, totemSettings } from './runtime-keys.js';
 import { checkTiming, deriveTiming, type TotemTiming } from './totem-timing.js';
-import type { TotemSection } from './totem-section.js';
-import { checkCrypto, checkTransport, transportSettings } from './transport.js';
+import { linkPort, type TotemSection } from './totem-section.js';
+import { checkCrypto, checkInstalled, transportSettings } from './transport.js';
 import { uidgidFile } from './uidgid-file.js';
 
 const NOZZLE = 'nozzle';
@@ -63,7 +65,8 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
     problems.error('COTERIE_E_CONFIG_MISSING', 0, 'the file has no settings at all.');
     return undefined;
   }
-  const schemas = new Map([...input.pluginSchemas, ...coreSchemas]);
+  const transport = chosenTransport(sectionsOf(root, 'totem'), input);
+  const schemas = new Map([...input.pluginSchemas, ...coreSchemas]).set('totem', totemSchemaFor(transport));
   reportUnowned(root, schemas, problems);
   const sections = new Map<string, Interpreted>();
   for (const [name, schema] of schemas) {
@@ -75,19 +78,18 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   checkLogging(sections.get('logging') as Interpreted, problems);
   const system = sections.get('system') as Interpreted;
   const nice = niceValue(system, problems);
-  const transport = checkTransport(totem, input.transports, problems);
-  if (transport !== undefined) checkCrypto(totem, transport, problems);
+  const isInstalled = checkInstalled(totem, transport, input.transports, problems);
+  if (isInstalled) checkCrypto(totem, transport, problems);
   checkNozzle(root, transport, problems);
-  const nodes = checkNodelist(root, nodelist, totem, input, problems);
+  const nodes = checkNodelist(root, nodelist, totem, transport, input, problems);
   const timing = checkedTiming(totem, nodes.length, problems);
   const local = localNode(nodes, nodelist, input, problems);
-  const settings =
-    transport === undefined
-      ? undefined
-      : transportSettings(totem, transport, nodes, local?.node, input.host, timing, problems);
+  const settings = isInstalled
+    ? transportSettings(totem, transport, nodes, local?.node, input.host, timing, problems)
+    : undefined;
   const ipVersion = ipVersionOf((totem.value as TotemSection).ip_version, transport);
   checkHostNames(nodes, local, input.host, ipVersion, problems);
-  const isSealed = transport === 'knet' && needsKey(cryptoOf(totem.value as TotemSection));
+  const isSealed = isInstalled && transport.encryption && needsKey(cryptoOf(totem.value as TotemSection));
   const key = isSealed ? sharedKey(totem, input, problems) : undefined;
   // Plugins can ask for sections.
   delete totem.value['key'];
@@ -104,7 +106,8 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   return {
     file: input.file,
     clusterName: settings.clusterName,
-    transport: transport as string,
+    transport: transport.name,
+    capabilities: transport,
     totem: {
       ...totemSettings(timing, local.node.nodeId, settings.netmtu, (key) => keys.get(key)),
       votes: new Map(nodes.map(({ node }) => [node.nodeId, node.votes])),
@@ -132,7 +135,7 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
 
 /** Does corosync have the section too? */
 function isShared(name: string): boolean {
-  return coreSchemas.has(name) || name === 'quorum';
+  return coreSchemas.has(name) || LENIENT_SECTIONS.has(name);
 }
 
 /** Sections and settings at the top that belong to nobody: corosync keeps them, so they only get a warning. */
@@ -177,11 +180,11 @@ function checkUsers(named: Interpreted['users'], { host, strict }: LoadInput, pr
 }
 
 /** A network device whose packets travel with those of the ring: part of kronosnet. */
-function checkNozzle(root: Section, transport: string | undefined, problems: Problems): void {
+function checkNozzle(root: Section, transport: ChosenTransport, problems: Problems): void {
   // corosync does not know of a section with nothing in it.
   const section = sectionsOf(root, NOZZLE).find(({ items }) => items.length > 0);
   if (section === undefined) return;
-  if (transport === 'knet') {
+  if (hasCorosyncKeys(transport)) {
     problems.error(
       'COTERIE_E_CONFIG_UNSUPPORTED',
       section.line,
@@ -191,7 +194,7 @@ function checkNozzle(root: Section, transport: string | undefined, problems: Pro
     problems.warning(
       'COTERIE_W_CONFIG_IGNORED',
       section.line,
-      'the section nozzle has no effect: it is for transport knet only.',
+      `the section nozzle has no effect with transport ${transport.name}.`,
     );
   }
 }
@@ -211,12 +214,14 @@ function checkNodelist(
   root: Section,
   nodelist: Interpreted,
   totem: Interpreted,
+  transport: ChosenTransport,
   { host }: LoadInput,
   problems: Problems,
 ): ListedNode[] {
-  const { transport = 'knet' } = totem.value as TotemSection;
   const context = {
-    ...{ host, mcastport: linkPort(totem.value as TotemSection, 0), knet: transport === 'knet' },
+    host,
+    transport,
+    mcastport: linkPort(totem.value as TotemSection, 0),
     clearHighBit: totem.value.clear_node_high_bit === 'yes',
   };
   const nodes = readNodes(nodelist, context, problems);
@@ -285,20 +290,20 @@ function addNodeKeys(
     keys.set(`totem.interface.${link}.bindnetaddr`, value.string(address));
 }
 
-/** The effective values under `runtime.config.totem.`, and what udp derives. */
+/** The effective values under `runtime.config.totem.`, and the multicast group. */
 function addTotemKeys(
   keys: Map<string, DatabaseValue>,
-  transport: string | undefined,
+  transport: ChosenTransport,
   totem: Interpreted,
-  { interface: link, knet, ipDscp = 0 }: TotemTransportSettings,
+  settings: TotemTransportSettings,
   timing: TotemTiming,
 ): void {
-  if (transport === 'udp') {
+  const { interface: link, ipDscp = 0 } = settings;
+  if (transport.multicast) {
     if (link.mcastaddr !== undefined) keys.set('totem.interface.0.mcastaddr', value.string(link.mcastaddr));
     keys.set('totem.interface.0.mcastport', value.u16(link.mcastport));
   }
   if (keys.has('totem.ip_dscp')) keys.set('totem.ip_dscp', value.u8(ipDscp));
-  const links = knet?.links ?? knetLinks(totem.value as TotemSection, [0], timing.token);
-  const runtime = runtimeKeys(timing, links, (configured) => keys.get(configured));
+  const runtime = runtimeKeys(timing, totem.value, settings, (configured) => keys.get(configured));
   for (const [key, held] of runtime) keys.set(key, held);
 }

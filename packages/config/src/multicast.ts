@@ -2,12 +2,11 @@ import type { TotemTransportSettings } from '@coterie/sdk';
 import { parseAddress } from './address.js';
 import type { NodeSettings } from './configuration.js';
 import type { Interpreted } from './interpret.js';
-import { linkPort } from './knet-links.js';
 import type { Problems } from './problems.js';
 import { shown } from './text.js';
-import { linkSection, type TotemSection } from './totem-section.js';
+import { linkPort, linkSection, type TotemSection } from './totem-section.js';
 
-/** The settings of the only link of udp and udpu. Only udp uses the group. Without a known `family`, the transport derives it. */
+/** The settings of link 0. Without a known `family`, the transport derives it. */
 export function linkInterface(
   section: TotemSection,
   local: NodeSettings,
@@ -25,9 +24,10 @@ export function linkInterface(
   };
 }
 
-/** Checks the group of transport udp for errors that totem_config_validate refuses. */
+/** Checks the multicast group for errors that totem_config_validate refuses. */
 export function checkGroup(
   totem: Interpreted,
+  transport: string,
   local: NodeSettings,
   family: 4 | 6 | undefined,
   problems: Problems,
@@ -41,7 +41,7 @@ export function checkGroup(
     problems.error(
       'COTERIE_E_CONFIG_MISSING',
       line,
-      'transport udp needs totem.interface.mcastaddr, or totem.cluster_name to derive it from.',
+      `transport ${transport} needs totem.interface.mcastaddr, or totem.cluster_name to derive it from.`,
     );
     return;
   }

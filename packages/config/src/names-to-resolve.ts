@@ -1,4 +1,5 @@
 import { isHostName } from './address.js';
+import { chosenTransport } from './capabilities.js';
 import type { Host, LoadInput, NamesToResolve } from './configuration.js';
 import { parseCorosyncConf, sectionsOf, valueOf, type Section } from './corosync-conf.js';
 import { accountNumber } from './database-keys.js';
@@ -10,7 +11,7 @@ import { Problems } from './problems.js';
 const ADDRESSES = Array.from({ length: 8 }, (_, link) => `ring${link}_addr`);
 
 type Sources = Pick<LoadInput, 'file' | 'text' | 'sections' | 'uidgidFiles' | 'node' | 'running'> &
-  Partial<Pick<LoadInput, 'pluginSchemas'>>;
+  Partial<Pick<LoadInput, 'pluginSchemas' | 'capabilities'>>;
 
 /** The names in a configuration and its `uidgid.d`, for {@link LoadInput.host}. A file with errors has none. */
 export function namesToResolve({
@@ -32,13 +33,13 @@ export function namesToResolve({
   );
   const programs = own.flatMap((root) => usersOf(root, pluginSchemas));
   const totem = own.flatMap((root) => sectionsOf(root, 'totem'));
-  const transport = valueOf(totem, 'transport') ?? 'knet';
+  const transport = chosenTransport(totem, source);
   const hosts = valuesOf(nodes, ...ADDRESSES).filter(isHostName);
   const entries = nodes.map((section) => {
     const links = ADDRESSES.flatMap((key) => valueOf([section], key) ?? []).map((address) => ({ address }));
     return { name: valueOf([section], 'name'), address: links[0]?.address ?? '', links };
   });
-  const withoutId = nodes.filter((section) => transport !== 'knet' && !Number(valueOf([section], 'nodeid')));
+  const withoutId = nodes.filter((section) => !transport.maxNodeId && !Number(valueOf([section], 'nodeid')));
   const sourcesOfIds = valuesOf(withoutId, 'ring0_addr').filter(isHostName);
   const isKnown = node !== undefined || running !== undefined || nodes.length === 0;
   return {

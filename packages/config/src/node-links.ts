@@ -1,5 +1,6 @@
 import type { TotemTransportSettings } from '@coterie/sdk';
 import { parseAddress } from './address.js';
+import type { ChosenTransport } from './capabilities.js';
 import type { ListedNode } from './nodes.js';
 import type { Problems } from './problems.js';
 
@@ -10,26 +11,33 @@ export function linksOfAll(nodes: readonly ListedNode[]): readonly number[] {
   return [...new Set(nodes.flatMap(({ links }) => links.map(({ link }) => link)))].sort((a, b) => a - b);
 }
 
-/** What totem_volatile_config_validate refuses about the links of the nodes; only knet has several. */
+/** For messages about a link that the transport does not have. */
+export function linkLimit({ name, links }: ChosenTransport): string {
+  return links > 1
+    ? `transport ${name} has only links 0 to ${links - 1}.`
+    : `transport ${name} has one link, with linknumber 0 and ring0_addr; knet has up to eight.`;
+}
+
+/** What totem_volatile_config_validate refuses about the links of the nodes. */
 export function checkNodeLinks(
   nodes: readonly ListedNode[],
-  transport: string,
+  transport: ChosenTransport,
   ipVersion: IpVersion,
   problems: Problems,
 ): void {
   const links = linksOfAll(nodes);
-  if (transport === 'knet') checkSeveral(nodes, links, problems);
-  else refuseSeveral(nodes, transport, problems);
+  if (transport.links > 1) checkSeveral(nodes, links, problems);
+  refuseExcess(nodes, transport, problems);
   for (const link of links) checkFamilies(nodes, link, ipVersion, problems);
 }
 
-function refuseSeveral(nodes: readonly ListedNode[], transport: string, problems: Problems): void {
+function refuseExcess(nodes: readonly ListedNode[], transport: ChosenTransport, problems: Problems): void {
   for (const { links, lineOf } of nodes) {
-    for (const { link } of links.filter((each) => each.link > 0)) {
+    for (const { link } of links.filter((each) => each.link >= transport.links)) {
       problems.error(
         'COTERIE_E_CONFIG_LINKS',
         lineOf(`ring${link}_addr`),
-        `ring${link}_addr: transport ${transport} has one link, so a node has only ring0_addr; knet has up to eight.`,
+        `ring${link}_addr: ${linkLimit(transport)}`,
       );
     }
   }

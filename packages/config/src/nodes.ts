@@ -1,5 +1,6 @@
 import type { MemberLink } from '@coterie/sdk';
 import { canonicalAddress, parseAddress } from './address.js';
+import type { ChosenTransport } from './capabilities.js';
 import type { Host, NodeSettings } from './configuration.js';
 import type { Interpreted } from './interpret.js';
 import type { Problems } from './problems.js';
@@ -30,12 +31,9 @@ export interface NodelistContext {
   /** Of the transport, where a node says no `ring0_port`. */
   readonly mcastport: number;
   readonly clearHighBit: boolean;
-  /** Is the transport knet, which has several links and makes no node ids? */
-  readonly knet: boolean;
+  readonly transport: ChosenTransport;
 }
 
-/** KNET_MAX_HOST of libknet.h: node ids are below. */
-const KNET_IDS = 0x1_0000;
 const LARGEST_ID = 0xffff_ffff;
 const LINKS = [0, 1, 2, 3, 4, 5, 6, 7];
 
@@ -54,7 +52,7 @@ export function readNodes(nodelist: Interpreted, context: NodelistContext, probl
       if (!isEmpty) nodes.push(unreachable(entry, position, lineOf));
       return;
     }
-    if (first.link > 0 && !context.knet) {
+    if (first.link > 0 && context.transport.links === 1) {
       problems.error(
         'COTERIE_E_CONFIG_MISSING',
         lineOf(''),
@@ -76,7 +74,7 @@ export function readNodes(nodelist: Interpreted, context: NodelistContext, probl
       name: entry.name,
       ...{ address: first.address, port: first.port },
       votes: entry.quorum_votes,
-      ...(context.knet ? { links } : {}),
+      ...(context.transport.links > 1 ? { links } : {}),
     };
     nodes.push({ node, links, position, line, lineOf });
   });
@@ -110,18 +108,19 @@ function checkedId(
   context: NodelistContext,
   problems: Problems,
 ): number | undefined {
-  if (context.knet && nodeid !== undefined && nodeid >= KNET_IDS) {
+  const { name, maxNodeId } = context.transport;
+  if (maxNodeId && nodeid !== undefined && nodeid > maxNodeId) {
     problems.error(
       'COTERIE_E_CONFIG_VALUE',
       line,
-      `nodeid is ${nodeid}; with transport knet, it can be at most ${KNET_IDS - 1}.`,
+      `nodeid is ${nodeid}; with transport ${name}, it can be at most ${maxNodeId}.`,
     );
     return undefined;
   }
-  const id = nodeid || (context.knet ? undefined : generateNodeId(address, context));
+  const id = nodeid || (maxNodeId ? undefined : generateNodeId(address, context));
   if (id !== undefined) return id;
-  const why = context.knet
-    ? 'transport knet requires it.'
+  const why = maxNodeId
+    ? `transport ${name} requires it.`
     : 'the daemon makes one only from an IPv4 address.';
   problems.error('COTERIE_E_CONFIG_NODEID', line, `the node at ${shown(address)} needs a "nodeid": ${why}`);
   return undefined;

@@ -98,6 +98,7 @@ function merged(
     ...next,
     clusterName: old.clusterName,
     transport: old.transport,
+    capabilities: old.capabilities,
     transportSettings: reloadedSettings(old, next),
     totem: { ...next.totem, netmtu: old.totem.netmtu },
     system: old.system,

@@ -1,4 +1,6 @@
 import type { TotemTransportSettings } from '@coterie/sdk';
+import type { TransportKeys } from '@coterie/sdk/manifest';
+import { corosyncKeys, withDeprecated } from './compatibility.js';
 import type { Configuration } from './configuration.js';
 
 /** Keys that keep their value until the daemon restarts (remove_ro_entries in cfg.c). */
@@ -11,11 +13,8 @@ const always: ReadonlySet<string> = new Set([
   'totem.threads',
   'totem.transport',
   'totem.version',
-  // corosync reads it when it starts, and says nothing.
-  'totem.link_mode',
 ]);
-/** The transports, besides knet, that follow a reload of {@link transportKeys}. Others are told once, when they open. */
-const reloading: ReadonlySet<string> = new Set(['udp', 'udpu']);
+/** Keys that follow a reload if the transport can be reconfigured. */
 const transportKeys: ReadonlySet<string> = new Set([
   'totem.block_unlisted_ips',
   'totem.downcheck',
@@ -24,30 +23,52 @@ const transportKeys: ReadonlySet<string> = new Set([
 ]);
 
 /** Does a key keep its value until the daemon restarts? */
-export function needsRestart(key: string, inForce: Configuration): boolean {
+export function needsRestart(key: string, { capabilities, transportSettings }: Configuration): boolean {
   if (always.has(key) || key.startsWith('system.')) return true;
-  const { knet } = inForce.transportSettings;
-  if (knet === undefined)
-    return transportKeys.has(key) ? !reloading.has(inForce.transport) : key.startsWith('totem.interface.');
-  const link = /^totem\.interface\.([0-7])\.mcastport$/.exec(key)?.[1];
-  return link !== undefined && knet.links.some((each) => each.link === Number(link));
+  const { reconfigure, links = 1, totem = {}, interface: linkKeys } = capabilities;
+  if (transportKeys.has(key)) return !reconfigure;
+  const [, link, name = ''] = /^totem\.(?:interface\.(\d+)\.)?(.*)$/.exec(key) ?? [];
+  if (link === undefined) {
+    const schema = totem[name] ?? corosyncKeys.totem[name];
+    return schema?.['x-restart'] === true || (!reconfigure && Object.hasOwn(totem, name));
+  }
+  if (!reconfigure || links === 1) return true;
+  const isInUse = transportSettings.declared?.links.some((each) => each.link === Number(link)) ?? false;
+  return isInUse && (name === 'mcastport' || linkKeys?.[name]?.['x-restart'] === true);
 }
 
 /** What the transport is told after a reload. */
 export function reloadedSettings(old: Configuration, next: Configuration): TotemTransportSettings {
   const [before, after] = [old.transportSettings, next.transportSettings];
-  if (reloading.has(old.transport))
+  const { reconfigure, links = 1, totem, interface: linkKeys } = old.capabilities;
+  if (!reconfigure) return before;
+  if (before.declared === undefined)
     return { ...before, blockUnlistedIps: after.blockUnlistedIps, downcheck: after.downcheck };
-  if (before.knet === undefined || after.knet === undefined) return before;
-  const portOf = (link: number) => before.knet?.links.find((each) => each.link === link)?.port;
-  return {
+  if (after.declared === undefined || next.transport !== old.transport) return before;
+  const inUse = before.declared.links;
+  const reloadedLinks = after.declared.links.map((each) => {
+    const was = inUse.find(({ link }) => link === each.link) ?? each;
+    return links === 1 ? was : { ...was, interface: reloaded(linkKeys, was.interface, each.interface) };
+  });
+  return withDeprecated({
     ...after,
-    ...{ clusterName: before.clusterName, ipVersion: before.ipVersion, netmtu: before.netmtu },
-    ...(before.ipDscp === undefined ? {} : { ipDscp: before.ipDscp }),
-    knet: {
-      ...after.knet,
-      linkMode: before.knet.linkMode,
-      links: after.knet.links.map((each) => ({ ...each, port: portOf(each.link) ?? each.port })),
+    clusterName: before.clusterName,
+    ipVersion: before.ipVersion,
+    netmtu: before.netmtu,
+    ipDscp: before.ipDscp ?? 0,
+    interface: links === 1 ? before.interface : after.interface,
+    declared: {
+      totem: reloaded(totem, before.declared.totem, after.declared.totem),
+      links: reloadedLinks,
+      token: after.declared.token,
     },
-  };
+  });
+}
+
+type Values = Readonly<Record<string, unknown>>;
+
+/** The new values, except for keys that need a restart. */
+function reloaded(keys: TransportKeys | undefined, before: Values, after: Values): Values {
+  const kept = Object.entries(before).filter(([key]) => keys?.[key]?.['x-restart']);
+  return { ...after, ...Object.fromEntries(kept) };
 }

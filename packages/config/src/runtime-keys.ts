@@ -3,45 +3,35 @@ import {
   ValueType,
   type Database,
   type DatabaseValue,
-  type KnetLinkSettings,
   type NodeId,
+  type TotemTransportSettings,
 } from '@coterie/sdk';
 import type { TotemSettings } from '@coterie/totem';
+import { declaredSettings } from './capabilities.js';
+import { corosyncKeys, corosyncRuntimeKeys, withDeprecated } from './compatibility.js';
 import type { Configuration } from './configuration.js';
-import { knetLinks } from './knet-links.js';
+import type { TotemSection } from './totem-section.js';
 import { checkTiming, deriveTiming, type TotemTiming } from './totem-timing.js';
 
 type Read = (key: string) => DatabaseValue | undefined;
 
 const CANCEL_HOLD = 'totem.cancel_token_hold_on_retransmit';
 
-const knetDefaults: Readonly<Record<string, DatabaseValue>> = {
-  knet_pmtud_interval: value.u32(30),
-  knet_mtu: value.u32(0),
-  knet_compression_threshold: value.u32(0),
-  knet_compression_level: value.i32(0),
-  knet_compression_model: value.string('none'),
-};
-
-/**
- * The effective values that corosync shows under `runtime.config.totem.`, with those of knet.
- * @param links the links that knet would have, whatever the transport is
- */
+/** The effective values that corosync shows under `runtime.config.totem.`. */
 export function runtimeKeys(
   timing: TotemTiming,
-  links: readonly KnetLinkSettings[],
+  section: TotemSection,
+  { declared }: TotemTransportSettings,
   read: Read,
 ): Map<string, DatabaseValue> {
   const keys = new Map<string, DatabaseValue>();
   const set = (name: string, held: DatabaseValue): unknown => keys.set(`runtime.config.totem.${name}`, held);
   for (const [name, number] of Object.entries(timing)) set(name, value.u32(number));
-  for (const [name, fallback] of Object.entries(knetDefaults)) set(name, read(`totem.${name}`) ?? fallback);
   set('block_unlisted_ips', value.u32(isYes(read('totem.block_unlisted_ips'), 'yes') ? 1 : 0));
   set('cancel_token_hold_on_retransmit', value.u32(isYes(read(CANCEL_HOLD), 'no') ? 1 : 0));
-  for (const { link, pingTimeout, pingInterval } of links) {
-    set(`interface.${link}.knet_ping_timeout`, value.u32(pingTimeout));
-    set(`interface.${link}.knet_ping_interval`, value.u32(pingInterval));
-  }
+  const links = declared?.links.map(({ link }) => link) ?? [0];
+  const settings = declaredSettings(corosyncKeys, section, links, timing.token);
+  for (const [name, held] of corosyncRuntimeKeys(settings, read)) set(name, held);
   return keys;
 }
 
@@ -99,27 +89,15 @@ export function retune(configuration: Configuration, database: Pick<Database, 'g
   const faults = checkTiming(timing, (name) => (read(name) ?? 0) !== 0);
   if (faults.length > 0) return { faults: faults.map(({ message }) => message) };
   const get: Read = (key) => database.get(key);
-  const { knet } = transportSettings;
-  const links = retimed(configuration, timing.token);
+  const declared = transportSettings.declared && { ...transportSettings.declared, token: timing.token };
   return {
     configuration: {
       ...configuration,
       totem: { ...totem, ...totemSettings(timing, totem.nodeId, totem.netmtu, get) },
-      transportSettings:
-        knet === undefined ? transportSettings : { ...transportSettings, knet: { ...knet, links } },
+      transportSettings: withDeprecated({ ...transportSettings, ...(declared && { declared }) }),
     },
-    keys: runtimeKeys(timing, links, get),
+    keys: runtimeKeys(timing, configuration.section('totem'), transportSettings, get),
   };
-}
-
-/** The links with the timers that follow from a new token timeout. Everything else stays as it was. */
-function retimed({ section, transportSettings }: Configuration, token: number): readonly KnetLinkSettings[] {
-  const { knet } = transportSettings;
-  const numbers = knet?.links.map(({ link }) => link) ?? [0];
-  return knetLinks(section('totem'), numbers, token).map((link, i) => {
-    const { pingInterval, pingTimeout } = link;
-    return { ...link, ...knet?.links[i], pingInterval, pingTimeout };
-  });
 }
 
 /** The value of a yes/no setting. `fallback` counts if it is missing or something else, as in corosync. */

@@ -1,5 +1,6 @@
 import { ValueType } from '@coterie/sdk';
 import { integerRange } from '@coterie/sdk/internal';
+import { LENIENT_SECTIONS } from './compatibility.js';
 import { didYouMean } from './did-you-mean.js';
 import { escapePointer, leaveOut, replaceAt, unescapePointer } from './pointer.js';
 import type { Problems } from './problems.js';
@@ -58,7 +59,7 @@ export function tolerateFault(section: FaultySection, fault: SchemaFault, proble
     leaveOut(value, at);
     return true;
   }
-  if (name === 'quorum' && isKept(fault)) {
+  if (LENIENT_SECTIONS.has(name) && isKept(fault)) {
     // Among the numbers only switches have an enum.
     const meaning = keyword === 'enum' && typeof data === 'number' ? ' Any number but 0 counts as 1.' : '';
     const line = lines.get(pointer) ?? 0;
@@ -79,7 +80,7 @@ export function tolerateFault(section: FaultySection, fault: SchemaFault, proble
   return true;
 }
 
-/** In the section `quorum`, corosync takes any text, and numbers that fit their type. */
+/** True for any text, and for numbers that fit their type. */
 function isKept({ data, type }: SchemaFault): boolean {
   if (type === undefined) return typeof data !== 'object';
   const range = integerRange(ValueType[type as keyof typeof ValueType]);

@@ -1,7 +1,7 @@
 import { MAX_NODES } from '@coterie/sdk';
 import type { SectionSchema } from './configuration.js';
 import { choice, host, name, section, several, text, unused, whole, whole64 } from './schema.js';
-import { totemSchema } from './schema-totem.js';
+import { totemSchemaFor } from './schema-totem.js';
 
 const nodelist = section({
   node: several(
@@ -253,7 +253,7 @@ const NO_PLOAD = 'the service pload is not there';
 
 /** The sections that belong to no plugin. */
 export const coreSchemas: ReadonlyMap<string, SectionSchema> = new Map([
-  ['totem', totemSchema],
+  ['totem', totemSchemaFor({})],
   ['nodelist', nodelist],
   ['logging', logging],
   ['system', system],

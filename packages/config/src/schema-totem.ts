@@ -1,3 +1,5 @@
+import type { TransportCapabilities, TransportKeys } from '@coterie/sdk/manifest';
+import { corosyncKeys } from './compatibility.js';
 import type { SectionSchema } from './configuration.js';
 import { AUTO } from './netmtu.js';
 import {
@@ -12,62 +14,6 @@ import {
   whole64,
   wholeOr,
 } from './schema.js';
-
-/** Keys that only knet reads: known with every transport, so that a shared file can be used. */
-const knet: Record<string, SectionSchema> = {
-  link_mode: choice(
-    ['passive', 'active', 'rr'],
-    undefined,
-    'Which links knet uses if there are several. passive: the one with the highest priority that is up. active: all at once. rr: the next one for each packet. Default passive.',
-  ),
-  knet_mtu: whole(
-    'uint32',
-    'Largest packet that knet sends, in bytes with the IP header; smaller while a link carries less. 0: knet finds the largest size of each link. Default 0.',
-  ),
-  knet_pmtud_interval: whole(
-    'uint32',
-    'Seconds between two searches for the largest packet size of a link. Default 30.',
-  ),
-  knet_compression_model: text(
-    'How this node compresses what it sends with knet: none or zlib. With zlib, also set knet_compression_level. Default none.',
-  ),
-  knet_compression_threshold: whole(
-    'uint32',
-    'The node compresses only data of at least this many bytes. Default 100.',
-  ),
-  knet_compression_level: {
-    type: 'integer',
-    minimum: -(2 ** 31),
-    maximum: 2 ** 31 - 1,
-    description:
-      'How strongly zlib compresses, from 1 (fastest) to 9 (smallest). -1: as zlib does by default. 0: not at all. Default 0.',
-    'x-icmap': 'int32',
-  },
-};
-
-const knetInterface: Record<string, SectionSchema> = {
-  knet_link_priority: whole(
-    'uint8',
-    'With link_mode passive, knet uses the link with the highest priority that is up. Default 1.',
-  ),
-  knet_ping_interval: milliseconds(
-    'Time between two pings on the link. Default token / (2 * knet_pong_count).',
-  ),
-  knet_ping_timeout: milliseconds(
-    'The link to a node counts as down if the node does not answer pings for this long. Default token / knet_pong_count.',
-  ),
-  knet_ping_precision: whole(
-    'uint32',
-    'How many answers to pings the mean latency is calculated from. Default 2048.',
-  ),
-  knet_pong_count: whole(
-    'uint32',
-    'A link that was down counts as up after more than this many answers to pings. Default 2.',
-  ),
-  knet_transport: choice(['udp', 'sctp'], undefined, 'The protocol below knet. Only udp works. Default udp.'),
-};
-
-export const knetKeys: ReadonlySet<string> = new Set([...Object.keys(knet), ...Object.keys(knetInterface)]);
 
 const timers: Record<string, SectionSchema> = {
   token: milliseconds(
@@ -173,7 +119,7 @@ const rings: Record<string, SectionSchema> = {
   ),
 };
 
-const linkSection = section({
+const linkKeys: Record<string, SectionSchema> = {
   linknumber: whole(
     'uint8',
     'The link that this section is about. Transports other than knet have only link 0. Default 0.',
@@ -206,95 +152,115 @@ const linkSection = section({
     description:
       'A node in files for old versions of corosync. This section has no effect: write a nodelist.',
   }),
-  ...knetInterface,
-});
+};
 
-export const totemSchema: SectionSchema = section(
-  {
-    version: {
-      const: 2,
-      type: 'integer',
-      description: 'Version of the file format. It must be 2.',
-      'x-icmap': 'uint32',
+const totemKeys: Record<string, SectionSchema> = {
+  version: {
+    const: 2,
+    type: 'integer',
+    description: 'Version of the file format. It must be 2.',
+    'x-icmap': 'uint32',
+  },
+  cluster_name: text('Name of the cluster. Transports udp and iba make their multicast address from it.'),
+  cluster_uuid: text('Identifier of the cluster for pcs. Coterie does not use it.'),
+  config_version: whole64(
+    'A number that you raise with each change of the file. A node that joins with a lower number than another node stops. 0: the node never stops for this reason.',
+  ),
+  transport: text(
+    'How the nodes exchange packets: knet, udpu, udp or the transport of another plugin. Default knet.',
+  ),
+  ip_version: choice(
+    ['ipv4', 'ipv6', 'ipv4-6', 'ipv6-4'],
+    undefined,
+    'IP version of the addresses. ipv4-6 and ipv6-4 allow both, and prefer the first one if a host name has both. Default ipv6-4; with udp ipv4.',
+  ),
+  crypto_model: unused(
+    choice(
+      ['nss', 'openssl', 'gcrypt'],
+      undefined,
+      'The library with which corosync encrypts. This setting has no effect.',
+    ),
+    'Coterie encrypts with the OpenSSL of Node.js, which the others understand',
+  ),
+  crypto_cipher: choice(
+    ['none', 'aes128', 'aes192', 'aes256', 'aes-128-cbc', 'aes-192-cbc', 'aes-256-cbc'],
+    undefined,
+    'The cipher that encrypts packets; only knet has it. aes-256-cbc is another name for aes256, and so on. Default none: any machine on the network can read them.',
+  ),
+  crypto_hash: choice(
+    ['none', 'md5', 'sha1', 'sha256', 'sha384', 'sha512'],
+    undefined,
+    'The hash that authenticates packets; only knet has it. Default none: any machine on the network can send packets to the ring.',
+  ),
+  secauth: toggle(
+    ['on', 'off'],
+    'off',
+    'on: the same as crypto_cipher aes256 and crypto_hash sha256. If one of these settings is there, it counts instead. Default off.',
+  ),
+  keyfile: text(
+    'Path of the file with the key, which is the same on all nodes. Default /etc/corosync/authkey.',
+  ),
+  key: text('The key itself, with at least 127 characters. It counts only if there is no keyfile.'),
+  netmtu: wholeOr(
+    AUTO,
+    whole(
+      'uint32',
+      'Largest packet of the ring, in bytes; at least 256. With udp and udpu, all nodes need the same value. knet divides larger packets to fit the network. auto: iba uses the largest size of its port. Default 1500; with knet about 62000.',
+    ),
+  ),
+  ip_dscp: text(
+    'Class of service (DSCP) by which routers can prefer the packets of knet, udpu and udp: 0 to 63, or a name such as ef, cs6 or af41. Default 0: the transport decides.',
+  ),
+  nodeid: unused(
+    whole('uint32', 'This setting has no effect: write nodeid into the section of the node.'),
+    'nodelist.node.nodeid counts',
+  ),
+  clear_node_high_bit: toggle(
+    ['yes', 'no'],
+    'no',
+    'yes: if the daemon makes a nodeid from an IPv4 address, it sets the highest bit to 0. Default no.',
+  ),
+  threads: unused(whole('uint32', 'This setting has no effect.'), 'it was for corosync 2'),
+  ...rings,
+  block_unlisted_ips: toggle(
+    ['yes', 'no'],
+    'yes',
+    'yes: the node drops packets from addresses that are not in the nodelist. Default yes.',
+  ),
+  cancel_token_hold_on_retransmit: toggle(
+    ['yes', 'no'],
+    'no',
+    'yes: no node keeps the token for the time in hold while messages are being sent again. Default no.',
+  ),
+  interface: several(section(linkKeys), { description: 'Settings of a link.' }),
+  ...timers,
+  ...counts,
+};
+
+/**
+ * The schema of `totem` with the keys of a transport.
+ * @throws Error if the transport declares a key that is for all transports
+ */
+export function totemSchemaFor(transport: TransportCapabilities): SectionSchema {
+  const link = section(withKeys(linkKeys, { ...corosyncKeys.interface, ...transport.interface }));
+  const keys = withKeys(totemKeys, { ...corosyncKeys.totem, ...transport.totem });
+  return section(
+    { ...keys, interface: { ...keys['interface'], items: link } },
+    {
+      required: ['version'],
+      description: 'The ring: how its nodes reach each other, encrypt their packets and detect failures.',
     },
-    cluster_name: text('Name of the cluster. Transports udp and iba make their multicast address from it.'),
-    cluster_uuid: text('Identifier of the cluster for pcs. Coterie does not use it.'),
-    config_version: whole64(
-      'A number that you raise with each change of the file. A node that joins with a lower number than another node stops. 0: the node never stops for this reason.',
-    ),
-    transport: text(
-      'How the nodes exchange packets: knet, udpu, udp or the transport of another plugin. Default knet.',
-    ),
-    ip_version: choice(
-      ['ipv4', 'ipv6', 'ipv4-6', 'ipv6-4'],
-      undefined,
-      'IP version of the addresses. ipv4-6 and ipv6-4 allow both, and prefer the first one if a host name has both. Default ipv6-4; with udp ipv4.',
-    ),
-    crypto_model: unused(
-      choice(
-        ['nss', 'openssl', 'gcrypt'],
-        undefined,
-        'The library with which corosync encrypts. This setting has no effect.',
-      ),
-      'Coterie encrypts with the OpenSSL of Node.js, which the others understand',
-    ),
-    crypto_cipher: choice(
-      ['none', 'aes128', 'aes192', 'aes256', 'aes-128-cbc', 'aes-192-cbc', 'aes-256-cbc'],
-      undefined,
-      'The cipher that encrypts packets; only knet has it. aes-256-cbc is another name for aes256, and so on. Default none: any machine on the network can read them.',
-    ),
-    crypto_hash: choice(
-      ['none', 'md5', 'sha1', 'sha256', 'sha384', 'sha512'],
-      undefined,
-      'The hash that authenticates packets; only knet has it. Default none: any machine on the network can send packets to the ring.',
-    ),
-    secauth: toggle(
-      ['on', 'off'],
-      'off',
-      'on: the same as crypto_cipher aes256 and crypto_hash sha256. If one of these settings is there, it counts instead. Default off.',
-    ),
-    keyfile: text(
-      'Path of the file with the key, which is the same on all nodes. Default /etc/corosync/authkey.',
-    ),
-    key: text('The key itself, with at least 127 characters. It counts only if there is no keyfile.'),
-    netmtu: wholeOr(
-      AUTO,
-      whole(
-        'uint32',
-        'Largest packet of the ring, in bytes; at least 256. With udp and udpu, all nodes need the same value. knet divides larger packets to fit the network. auto: iba uses the largest size of its port. Default 1500; with knet about 62000.',
-      ),
-    ),
-    ip_dscp: text(
-      'Class of service (DSCP) by which routers can prefer the packets of knet, udpu and udp: 0 to 63, or a name such as ef, cs6 or af41. Default 0: the transport decides.',
-    ),
-    nodeid: unused(
-      whole('uint32', 'This setting has no effect: write nodeid into the section of the node.'),
-      'nodelist.node.nodeid counts',
-    ),
-    clear_node_high_bit: toggle(
-      ['yes', 'no'],
-      'no',
-      'yes: if the daemon makes a nodeid from an IPv4 address, it sets the highest bit to 0. Default no.',
-    ),
-    threads: unused(whole('uint32', 'This setting has no effect.'), 'it was for corosync 2'),
-    ...rings,
-    block_unlisted_ips: toggle(
-      ['yes', 'no'],
-      'yes',
-      'yes: the node drops packets from addresses that are not in the nodelist. Default yes.',
-    ),
-    cancel_token_hold_on_retransmit: toggle(
-      ['yes', 'no'],
-      'no',
-      'yes: no node keeps the token for the time in hold while messages are being sent again. Default no.',
-    ),
-    interface: several(linkSection, { description: 'Settings of a link.' }),
-    ...timers,
-    ...counts,
-    ...knet,
-  },
-  {
-    required: ['version'],
-    description: 'The ring: how its nodes reach each other, protect their packets and notice failures.',
-  },
-);
+  );
+}
+
+/** Not for the validator: a default that it fills in would override an earlier section about the same link. */
+const NOT_VALIDATED = new Set(['default', 'description', 'x-zero-is-default', 'x-restart', 'x-supported']);
+
+function withKeys(common: Record<string, SectionSchema>, own: TransportKeys): Record<string, SectionSchema> {
+  const all = { ...common };
+  for (const [key, schema] of Object.entries(own)) {
+    if (key in common) throw new Error(`"${key}" is a key of the daemon itself`);
+    all[key] = Object.fromEntries(Object.entries(schema).filter(([keyword]) => !NOT_VALIDATED.has(keyword)));
+  }
+  return all;
+}

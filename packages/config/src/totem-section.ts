@@ -1,4 +1,5 @@
-import type { KnetSettings, TotemTransportSettings } from '@coterie/sdk';
+import type { Encryption, TotemTransportSettings } from '@coterie/sdk';
+import type { TransportCapabilities } from '@coterie/sdk/manifest';
 import type { AUTO } from './netmtu.js';
 
 /** The section `totem` after the check by its schema, as far as it concerns transports. */
@@ -6,19 +7,13 @@ export interface TotemSection {
   readonly cluster_name?: string;
   readonly transport?: string;
   readonly ip_version?: TotemTransportSettings['ipVersion'];
-  readonly crypto_cipher?: KnetSettings['cipher'] | `aes-${128 | 192 | 256}-cbc`;
-  readonly crypto_hash?: KnetSettings['hash'];
+  readonly crypto_cipher?: Encryption['cipher'] | `aes-${128 | 192 | 256}-cbc`;
+  readonly crypto_hash?: Encryption['hash'];
   readonly secauth?: string;
   readonly keyfile?: string;
   readonly key?: string;
   readonly netmtu?: number | typeof AUTO;
   readonly block_unlisted_ips?: string;
-  readonly link_mode?: KnetSettings['linkMode'];
-  readonly knet_mtu?: number;
-  readonly knet_pmtud_interval?: number;
-  readonly knet_compression_model?: string;
-  readonly knet_compression_threshold?: number;
-  readonly knet_compression_level?: number;
   readonly interface?: readonly InterfaceSection[];
 }
 
@@ -30,12 +25,6 @@ export interface InterfaceSection {
   readonly broadcast?: string;
   readonly mcastport?: number;
   readonly ttl?: number;
-  readonly knet_link_priority?: number;
-  readonly knet_ping_interval?: number;
-  readonly knet_ping_timeout?: number;
-  readonly knet_ping_precision?: number;
-  readonly knet_pong_count?: number;
-  readonly knet_transport?: string;
 }
 
 /** The settings of a link. If several sections have its number, the last one with a setting counts. */
@@ -44,8 +33,16 @@ export function linkSection(totem: TotemSection, link: number): InterfaceSection
   return Object.assign({}, ...sections) as InterfaceSection;
 }
 
-/** True: the section creates a link in corosync. One without settings does not, and udp needs an address. */
-export function makesLink(section: InterfaceSection, transport: string): boolean {
-  if (transport === 'udp') return section.bindnetaddr !== undefined;
+/** DEFAULT_PORT of totemconfig.c. */
+const DEFAULT_PORT = 5405;
+
+/** The UDP port of a link. */
+export function linkPort(totem: TotemSection, link: number): number {
+  return linkSection(totem, link).mcastport || DEFAULT_PORT + link;
+}
+
+/** True: the section creates a link in corosync. One without settings does not, and multicast needs an address. */
+export function makesLink(section: InterfaceSection, { multicast }: TransportCapabilities = {}): boolean {
+  if (multicast) return section.bindnetaddr !== undefined;
   return Object.keys(section).some((key) => key !== 'linknumber' && key !== 'ringnumber');
 }

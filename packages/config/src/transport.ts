@@ -1,4 +1,7 @@
 import type { TotemTransportSettings } from '@coterie/sdk';
+import type { TransportKeys } from '@coterie/sdk/manifest';
+import { settingsByCapabilities, type ChosenTransport } from './capabilities.js';
+import { corosyncKeys, DEFAULT_TRANSPORT, withDeprecated } from './compatibility.js';
 import type { Host, NodeSettings } from './configuration.js';
 import { cryptoOf, needsKey } from './crypto.js';
 import { didYouMean } from './did-you-mean.js';
@@ -6,53 +9,42 @@ import { classOfService } from './dscp.js';
 import { ipVersionOf, ownFamily } from './host-names.js';
 import { checkInterfaces } from './interfaces.js';
 import type { Interpreted } from './interpret.js';
-import { checkKnet, knetSettings } from './knet.js';
 import { checkGroup, linkInterface } from './multicast.js';
 import { checkedNetmtu } from './netmtu.js';
 import { checkNodeLinks, linksOfAll } from './node-links.js';
 import type { ListedNode } from './nodes.js';
 import type { Problems } from './problems.js';
-import { knetKeys } from './schema-totem.js';
 import { shown } from './text.js';
 import type { TotemTiming } from './totem-timing.js';
 import type { TotemSection } from './totem-section.js';
 
-/** The name in `totem.transport`, or undefined after saying why it cannot be. */
-export function checkTransport(
+/** True: a plugin provides the transport. Otherwise this says so. */
+export function checkInstalled(
   totem: Interpreted,
+  { name }: ChosenTransport,
   transports: readonly string[],
   problems: Problems,
-): string | undefined {
-  const { transport = 'knet' } = totem.value as TotemSection;
-  if (transports.includes(transport)) return transport;
-  const known = transports.join(', ') || 'none';
-  const line = totem.lines.get('/transport') ?? totem.lines.get('') ?? 0;
-  if (transport === 'knet') {
-    const what = totem.lines.has('/transport')
-      ? 'totem.transport is knet'
-      : 'totem has no "transport", so it is knet';
-    problems.error(
-      'COTERIE_E_CONFIG_TRANSPORT',
-      line,
-      `${what}, but no installed plugin provides that (installed: ${known}). Install @coterie/transport-knet, or write "transport: udpu" into "totem" on every node.`,
-    );
-    return undefined;
-  }
+): boolean {
+  if (transports.includes(name)) return true;
+  const known = `(installed: ${transports.join(', ') || 'none'})`;
+  const what = totem.lines.has('/transport') ? 'totem.transport is' : 'totem has no "transport", so it is';
   problems.error(
     'COTERIE_E_CONFIG_TRANSPORT',
-    line,
-    `no installed plugin provides the transport ${shown(transport)} (installed: ${known}).${didYouMean(transport, transports)}`,
+    totem.lines.get('/transport') ?? totem.lines.get('') ?? 0,
+    name === DEFAULT_TRANSPORT
+      ? `${what} ${name}, but no installed plugin provides that ${known}. Install @coterie/transport-${name}, or write "transport: udpu" into "totem" on every node.`
+      : `no installed plugin provides the transport ${shown(name)} ${known}.${didYouMean(name, transports)}`,
   );
-  return undefined;
+  return false;
 }
 
-/** Only knet encrypts. Where nothing does, and nobody has asked for that, there is a warning. */
-export function checkCrypto(totem: Interpreted, transport: string, problems: Problems): void {
+/** Checks the settings for encryption. Where there is none, and nobody has asked for that, there is a warning. */
+export function checkCrypto(totem: Interpreted, transport: ChosenTransport, problems: Problems): void {
   const section = totem.value as TotemSection;
   const crypto = cryptoOf(section);
   if (!needsKey(crypto)) {
     if (section.crypto_cipher !== undefined) return;
-    const instead = transport === 'knet' ? '' : '"transport: knet", ';
+    const instead = transport.encryption ? '' : `"transport: ${DEFAULT_TRANSPORT}", `;
     problems.warning(
       'COTERIE_W_CONFIG_PLAINTEXT',
       totem.lines.get('') ?? 0,
@@ -61,7 +53,16 @@ export function checkCrypto(totem: Interpreted, transport: string, problems: Pro
     );
     return;
   }
-  if (transport === 'knet') return;
+  if (transport.encryption) {
+    if (crypto.hash !== 'none') return;
+    const lines = ['crypto_hash', 'crypto_cipher', 'secauth'].map((key) => totem.lines.get(`/${key}`));
+    problems.error(
+      'COTERIE_E_CONFIG_CRYPTO_HASH',
+      lines.find((line) => line !== undefined) ?? 0,
+      `with crypto_cipher ${crypto.cipher}, "crypto_hash" must not be none: write sha256.`,
+    );
+    return;
+  }
   const plain = [
     ['crypto_cipher', 'none'],
     ['crypto_hash', 'none'],
@@ -73,7 +74,7 @@ export function checkCrypto(totem: Interpreted, transport: string, problems: Pro
     problems.error(
       'COTERIE_E_CONFIG_CRYPTO_UNSUPPORTED',
       totem.lines.get(`/${key}`) ?? 0,
-      `totem.${key} is ${shown(String(value))}, but transport ${transport} cannot protect packets. On every node, write "transport: knet", or "${key}: ${off}" if the network is trusted.`,
+      `totem.${key} is ${shown(String(value))}, but transport ${transport.name} cannot encrypt or authenticate packets. On every node, write "transport: ${DEFAULT_TRANSPORT}", or "${key}: ${off}" if the network is trusted.`,
     );
   }
 }
@@ -84,7 +85,7 @@ export function checkCrypto(totem: Interpreted, transport: string, problems: Pro
  */
 export function transportSettings(
   totem: Interpreted,
-  transport: string,
+  transport: ChosenTransport,
   nodes: readonly ListedNode[],
   local: NodeSettings | undefined,
   host: Host,
@@ -95,15 +96,15 @@ export function transportSettings(
   const ipVersion = ipVersionOf(section.ip_version, transport);
   const links = linksOfAll(nodes);
   checkNodeLinks(nodes, transport, ipVersion, problems);
-  checkInterfaces(totem, transport, problems);
-  if (transport === 'knet') checkKnet(totem, links, problems);
+  checkInterfaces(totem, transport, links, problems);
+  checkSupported(totem, transport, problems);
   reportIgnored(totem, transport, problems);
   const netmtu = checkedNetmtu(totem, transport, problems);
   const ipDscp = classOfService(totem, problems);
   if (local === undefined) return undefined;
   const family = ownFamily(local.address, host, ipVersion);
-  if (transport === 'udp') checkGroup(totem, local, family, problems);
-  return {
+  if (transport.multicast) checkGroup(totem, transport.name, local, family, problems);
+  return withDeprecated({
     clusterName: section.cluster_name ?? '',
     ipVersion,
     netmtu,
@@ -112,20 +113,44 @@ export function transportSettings(
     windowSize: timing.window_size,
     downcheck: timing.downcheck,
     interface: linkInterface(section, local, family),
-    ...(transport === 'knet' ? { knet: knetSettings(section, links, timing.token) } : {}),
-  };
+    ...settingsByCapabilities(transport, section, links, timing.token),
+  });
 }
 
-/** Settings that are for knet only, where the transport is another. */
-function reportIgnored(totem: Interpreted, transport: string, problems: Problems): void {
-  if (transport === 'knet') return;
+/** Reports values of the transport's own keys that it does not implement. */
+function checkSupported(totem: Interpreted, transport: ChosenTransport, problems: Problems): void {
+  const check = (keys: TransportKeys | undefined, section: object, pointer: string): void => {
+    for (const [key, given] of Object.entries(section)) {
+      const { 'x-supported': supported, enum: valid } = keys?.[key] ?? {};
+      // What the schema has refused is not judged again.
+      if (!supported || supported.includes(given) || (Array.isArray(valid) && !valid.includes(given)))
+        continue;
+      problems.error(
+        'COTERIE_E_CONFIG_UNSUPPORTED',
+        totem.lines.get(`${pointer}/${key}`) ?? 0,
+        `transport ${transport.name} does not support ${key} ${shown(String(given))}. Write ${supported.join(' or ')} on every node.`,
+      );
+    }
+  };
+  const section = totem.value as TotemSection;
+  check(transport.totem, section, '');
+  section.interface?.forEach((link, index) => check(transport.interface, link, `/interface/${index}`));
+}
+
+/** Reports settings of corosync that this transport does not read. */
+function reportIgnored(totem: Interpreted, transport: ChosenTransport, problems: Problems): void {
+  const known = new Set(['keyfile', 'key', ...Object.values(corosyncKeys).flatMap(Object.keys)]);
+  const read = new Set([
+    ...(transport.encryption ? ['keyfile', 'key'] : []),
+    ...Object.keys({ ...transport.totem, ...transport.interface }),
+  ]);
   for (const [pointer, line] of totem.lines) {
     const key = pointer.slice(pointer.lastIndexOf('/') + 1);
-    if (!knetKeys.has(key) && !['keyfile', 'key'].includes(key)) continue;
+    if (!known.has(key) || read.has(key)) continue;
     problems.warning(
       'COTERIE_W_CONFIG_IGNORED',
       line,
-      `"${key}" has no effect: it is for transport knet only.`,
+      `"${key}" has no effect with transport ${transport.name}.`,
     );
   }
 }

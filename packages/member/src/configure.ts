@@ -47,13 +47,15 @@ export async function configure(
     if (configuration === undefined) throw refusalOf(problems);
     for (const problem of problems) warn(problem);
     const { transportSettings: settings } = configuration;
+    if (settings.declared === undefined) return configuration;
     // Discovery decides by itself who has an id. Without block_unlisted_ips, packets may come through NAT, and a node does not know
     // under which address the others see it.
     const learnsMembers =
-      discover === undefined && settings.knet?.hash !== 'none' && settings.blockUnlistedIps;
-    const knet = settings.knet && { knet: { ...settings.knet, comparesClusterNames: true, learnsMembers } };
-    const totem = { ...configuration.totem, admitsUnlisted: knet !== undefined && learnsMembers };
-    return { ...configuration, totem, transportSettings: { ...settings, ...knet } };
+      discover === undefined && (settings.encryption?.hash ?? 'none') !== 'none' && settings.blockUnlistedIps;
+    const totem = { ...configuration.totem, admitsUnlisted: learnsMembers };
+    const more = { compares_cluster_names: true, learns_members: learnsMembers };
+    const declared = { ...settings.declared, totem: { ...settings.declared.totem, ...more } };
+    return { ...configuration, totem, transportSettings: { ...settings, declared } };
   };
   return {
     configuration: load(options.nodes, ({ code, message }) => {

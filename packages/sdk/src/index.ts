@@ -97,6 +97,8 @@ export { Storage } from './ports/storage.js';
 export { type Token, token } from './ports/token.js';
 export {
   KeyChange,
+  type DeclaredSettings,
+  type Encryption,
   type KnetLinkSettings,
   type KnetSettings,
   Links,

@@ -1,5 +1,12 @@
 import type { ErrorObject, ValidateFunction } from 'ajv/dist/2020.js';
 import { createAjv, precompiled } from './schema-validators.js';
+import {
+  capabilitiesSchema,
+  capabilityConflicts,
+  type TransportCapabilities,
+} from './transport-capabilities.js';
+
+export type { TransportCapabilities, TransportKeys } from './transport-capabilities.js';
 
 /** A service engine of a plugin, and the versions of its messages that it understands. */
 export interface ManifestService {
@@ -20,6 +27,8 @@ export interface Manifest {
   readonly services: readonly ManifestService[];
   /** Names that `totem.transport` can select. */
   readonly transports: readonly string[];
+  /** What each of them can do. Absent: `transports` is written as a list of names. */
+  readonly transportCapabilities?: Readonly<Record<string, TransportCapabilities>>;
   /** Capabilities, as `name@major`. */
   readonly provides: readonly string[];
   readonly requires: readonly string[];
@@ -36,7 +45,8 @@ export interface Manifest {
  * The key as its author writes it, with optional parts left out. A plugin with one engine has it under `service`, and
  * may leave out its name.
  */
-interface Written extends Partial<Omit<Manifest, 'services'>> {
+interface Written extends Partial<Omit<Manifest, 'services' | 'transports'>> {
+  readonly transports?: string[] | Record<string, TransportCapabilities>;
   readonly service?: WrittenService;
   readonly services?: readonly WrittenService[];
 }
@@ -120,11 +130,15 @@ export const manifestSchema = {
       description: 'a list of services like [{ "name": "counter", "number": 1027 }]',
     },
     transports: {
-      type: 'array',
+      type: ['array', 'object'],
       items: name,
       minItems: 1,
       uniqueItems: true,
-      description: 'a list of different names that totem.transport can select',
+      propertyNames: name,
+      minProperties: 1,
+      additionalProperties: capabilitiesSchema,
+      description:
+        'a list of different names that totem.transport can select, or an object with the capabilities of each',
     },
     provides: capabilities,
     requires: capabilities,
@@ -197,7 +211,9 @@ export function validateManifest(
       wire: given.wire ?? { min: 1, max: 1 },
     }),
   );
-  const problems = conflicts(services);
+  const { transports = [] } = written;
+  const declared = Array.isArray(transports) ? [] : Object.entries(transports);
+  const problems = [...conflicts(services), ...declared.flatMap(capabilityConflicts)];
   if (problems.length > 0) return { problems };
   return {
     manifest: {
@@ -207,7 +223,9 @@ export function validateManifest(
       entry: written.entry,
       sdk: written.sdk,
       services,
-      transports: written.transports ?? [],
+      ...(Array.isArray(transports)
+        ? { transports }
+        : { transports: Object.keys(transports), transportCapabilities: transports }),
       provides: written.provides ?? [],
       requires: written.requires ?? [],
       optional: written.optional ?? [],
@@ -241,8 +259,8 @@ function conflicts(services: readonly ManifestService[]): string[] {
 function describe(errors: readonly ErrorObject[]): string[] {
   const sentences = new Map<string, string>();
   for (const error of errors) {
-    // These two only report that a branch did not fit; the errors within the branch say why.
-    if (error.keyword === 'if' || error.keyword === 'anyOf') continue;
+    // These only report that a branch did not fit; the errors within the branch say why.
+    if (['if', 'anyOf', 'propertyNames'].includes(error.keyword)) continue;
     const [path, sentence] = describeOne(error);
     if (!sentences.has(path)) sentences.set(path, `${path} ${sentence}`);
   }

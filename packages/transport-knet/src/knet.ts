@@ -1,6 +1,5 @@
 import {
   type Clock,
-  CoterieError,
   type DatabaseValue,
   type KeyChange,
   type KnetSettings,
@@ -21,7 +20,6 @@ import { Counters, type OpenSocket } from '@coterie/udp-sockets';
 import { Arrivals } from './arrivals.js';
 import { Compression } from './compression.js';
 import { Drops } from './drops.js';
-import './errors.js';
 import { FrameMemory } from './frame-memory.js';
 import { Greeter } from './greeter.js';
 import { decodeGreeting } from './greeting.js';
@@ -35,6 +33,7 @@ import { clusterTag, LARGEST_FRAME, PacketKind } from './packet.js';
 import type { Path } from './path.js';
 import { Peers } from './peers.js';
 import { Reception } from './reception.js';
+import { settingsOf } from './settings.js';
 import { Signals } from './signals.js';
 import { KnetStatistics } from './statistics.js';
 import { statusOf } from './status.js';
@@ -82,6 +81,7 @@ export class Knet implements Transport {
   /** Undefined: the nodelist alone says who the members are. */
   private readonly introductions: Introductions | undefined;
   private readonly greetTimer: Timer | undefined;
+  private settings: KnetSettings;
   private lastCheck = 0;
   private strangersReported = 0;
   private events: TransportEvents | undefined;
@@ -101,8 +101,8 @@ export class Knet implements Transport {
     const compression = new Compression(clock);
     const outbox = new Outbox(keys);
     const frames = new OutgoingFrames(ownId, outbox, compression, () => this.sendNumber());
-    const { knet, clusterName } = context.totem;
-    const tag = knet?.comparesClusterNames ? clusterTag(clusterName) : undefined;
+    this.settings = settingsOf(context.totem);
+    const tag = this.settings.comparesClusterNames ? clusterTag(context.totem.clusterName) : undefined;
     const signals = new Signals(ownId, outbox, keys, frames, tag);
     this.peers = new Peers(
       { ownId, arrivals, memory: new FrameMemory(), compression, drops },
@@ -138,7 +138,7 @@ export class Knet implements Transport {
     this.complaints = new Complaints(log, clock);
     this.beatTimer = timers.timer(() => this.wake());
     this.checkTimer = timers.timer(() => this.check());
-    if (knet?.learnsMembers) {
+    if (this.settings.learnsMembers) {
       const greeter = new Greeter(
         ownId,
         () => this.firstLink,
@@ -146,7 +146,13 @@ export class Knet implements Transport {
         outbox,
         () => this.arrange(),
       );
-      this.introductions = new Introductions(ownId, clusterTag(clusterName), greeter, log, clock);
+      this.introductions = new Introductions(
+        ownId,
+        clusterTag(context.totem.clusterName),
+        greeter,
+        log,
+        clock,
+      );
       this.greetTimer = timers.timer(() => this.greet());
     }
   }
@@ -202,6 +208,7 @@ export class Knet implements Transport {
     if (this.closed) return;
     const { mtu } = this.settings;
     this.context = context;
+    this.settings = settingsOf(context.totem);
     try {
       this.keys.learn(this.settings, context.key);
     } catch (error) {
@@ -252,15 +259,6 @@ export class Knet implements Transport {
     this.self.clear();
     this.table.close();
     this.keys.wipe();
-  }
-
-  private get settings(): KnetSettings {
-    const { knet } = this.context.totem;
-    if (knet) return knet;
-    throw new CoterieError(
-      'COTERIE_E_KNET_EXECUTIVE',
-      'The executive does not pass on the links of corosync.conf',
-    );
   }
 
   /** Updates links and members from the context. */

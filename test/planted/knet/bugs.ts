@@ -35,7 +35,7 @@ function stamp(bytes: Uint8Array, at: number, now: number): void {
 function settled(change: (knet: KnetSettings) => Partial<KnetSettings>): Plant {
   return ({ ports }) => {
     const { context } = ports;
-    const { totem } = context;
+    const { declared: _, ...totem } = context.totem;
     const knet = { ...totem.knet!, ...change(totem.knet!) };
     return { ports: { ...ports, context: { ...context, totem: { ...totem, knet } } } };
   };

@@ -7,13 +7,13 @@ const DIGITS = 8;
 
 /** Describes how a node with this configuration protects its packets. Undefined: its transport cannot. */
 export function protectionOf(
-  { transportSettings: { knet }, key }: Pick<Configuration, 'transportSettings' | 'key'>,
+  { transportSettings: { encryption }, key }: Pick<Configuration, 'transportSettings' | 'key'>,
   challenge: string,
 ): Protection | undefined {
-  if (knet === undefined) return undefined;
+  if (encryption === undefined) return undefined;
   if (key === undefined) return { method: 'none', fingerprint: '' };
   const bytes = key.copy();
   const digest = createHmac('sha256', bytes).update(`coterie key ${challenge}`).digest('hex');
   bytes.fill(0);
-  return { method: `${knet.cipher}/${knet.hash}`, fingerprint: digest.slice(0, DIGITS) };
+  return { method: `${encryption.cipher}/${encryption.hash}`, fingerprint: digest.slice(0, DIGITS) };
 }

@@ -1,10 +1,4 @@
-import {
-  isNetmtuAutomatic,
-  LARGEST_NETMTU,
-  LEAST_NETMTU,
-  withNetmtu,
-  type Configuration,
-} from '@coterie/config';
+import { isNetmtuAutomatic, netmtuRange, withNetmtu, type Configuration } from '@coterie/config';
 import { CoterieError, type Timers } from '@coterie/sdk';
 import { transportContext } from './transport-context.js';
 import { START_TIMEOUT, within } from '../plugins/load.js';
@@ -26,15 +20,15 @@ export async function settleNetmtu(
   const asked = type?.largestDatagram?.(transportContext(configuration));
   const what = `asking ${transport} for its largest datagram`;
   const found = asked && (await within(START_TIMEOUT, timers, what, asked));
-  return withNetmtu(configuration, found === undefined ? totem.netmtu : checked(found, transport));
+  return withNetmtu(configuration, found === undefined ? totem.netmtu : checked(found, configuration));
 }
 
 /** @throws CoterieError if this is no size, or one that leaves no room for messages */
-function checked(found: unknown, transport: string): number {
-  if (Number.isInteger(found) && (found as number) >= LEAST_NETMTU)
-    return Math.min(found as number, LARGEST_NETMTU);
+function checked(found: unknown, { transport, capabilities }: Configuration): number {
+  const { min, max } = netmtuRange(capabilities);
+  if (Number.isInteger(found) && (found as number) >= min) return Math.min(found as number, max);
   throw new CoterieError(
     'COTERIE_E_PLUGIN_NETMTU',
-    `${transport} says that its largest datagram has ${String(found)} bytes; it must be ${LEAST_NETMTU} or more`,
+    `${transport} says that its largest datagram has ${String(found)} bytes; it must be ${min} or more`,
   );
 }

@@ -1,5 +1,5 @@
 import { isAbsolute, join, relative, resolve } from 'node:path';
-import { compileSchema, type SectionSchema } from '@coterie/config';
+import { compileSchema, totemSchemaFor, type SectionSchema } from '@coterie/config';
 import type { Manifest } from '@coterie/sdk/manifest';
 import { installedPackages, type ListedPackage, type PackageJson } from './installed.js';
 import { parseJson } from './json.js';
@@ -50,7 +50,7 @@ function readPackage(
   if (typeof entry !== 'string')
     report('COTERIE_E_PLUGIN_ENTRY', `its entry ${manifest.entry} ${entry.fault}`);
   const schema = readSchema(directory, manifest, files, report);
-  if (typeof entry !== 'string' || schema === 'refused') return undefined;
+  if (typeof entry !== 'string' || schema === 'refused' || !hasUsableKeys(manifest, report)) return undefined;
   const version = typeof json.version === 'string' ? json.version : '0.0.0';
   return { manifest, packageName, version, directory, entry, schema };
 }
@@ -77,6 +77,22 @@ function readSchema(
     report('COTERIE_E_PLUGIN_SCHEMA', `its configuration schema ${config} cannot be used: ${why}`);
     return 'refused';
   }
+}
+
+/** Checks the schemas of the keys that its transports add to `totem`. */
+function hasUsableKeys({ transportCapabilities = {} }: Manifest, report: Report): boolean {
+  return Object.entries(transportCapabilities).every(([name, capabilities]) => {
+    try {
+      compileSchema(totemSchemaFor(capabilities));
+      return true;
+    } catch (error) {
+      report(
+        'COTERIE_E_PLUGIN_SCHEMA',
+        `the keys of its transport ${name} cannot be used: ${(error as Error).message}`,
+      );
+      return false;
+    }
+  });
 }
 
 /** The real path of a file of the package, or what is wrong with it. */

@@ -9,7 +9,7 @@ const bytes = (fill: number): Uint8Array => new Uint8Array(256).fill(fill);
 
 function sealed(fill: number, cipher = 'aes256'): Settings {
   const key = new SharedKey(bytes(fill));
-  return { key, transportSettings: { knet: { cipher, hash: 'sha256' } } } as unknown as Settings;
+  return { key, transportSettings: { encryption: { cipher, hash: 'sha256' } } } as unknown as Settings;
 }
 
 describe('how a node protects its packets', () => {
@@ -30,7 +30,7 @@ describe('how a node protects its packets', () => {
   });
 
   it('is known without a key, and unknown of transports that have none', () => {
-    const clear = { transportSettings: { knet: {} } } as unknown as Settings;
+    const clear = { transportSettings: { encryption: {} } } as unknown as Settings;
     assert.deepEqual(protectionOf(clear, ''), { method: 'none', fingerprint: '' });
     assert.equal(protectionOf({ transportSettings: {} } as unknown as Settings, ''), undefined);
   });

@@ -197,12 +197,36 @@ export interface TotemTransportSettings {
     readonly broadcast: boolean;
     readonly ttl: number;
   };
-  /** Settings for several links, encryption and compression. Only transport knet has them. */
+  /** Absent: the manifest does not declare `encryption`. */
+  readonly encryption?: Encryption;
+  /** Absent: the manifest declares no keys, no encryption and only one link. */
+  readonly declared?: DeclaredSettings;
+  /** @deprecated Use `declared` and `encryption`. Only a transport with corosync's `knet_` keys has this. */
   readonly knet?: KnetSettings;
 }
 
+/** `crypto_cipher` and `crypto_hash`, or what `secauth` means. */
+export interface Encryption {
+  readonly cipher: 'none' | 'aes128' | 'aes192' | 'aes256';
+  readonly hash: 'none' | 'md5' | 'sha1' | 'sha256' | 'sha384' | 'sha512';
+}
+
+/** The values of the keys that a transport declares in its manifest, checked and with their defaults. */
+export interface DeclaredSettings {
+  readonly totem: Readonly<Record<string, unknown>>;
+  /** The links that the nodes have, in order of their numbers. */
+  readonly links: readonly {
+    readonly link: number;
+    /** `mcastport`. */
+    readonly port: number;
+    readonly interface: Readonly<Record<string, unknown>>;
+  }[];
+  /** The token timeout in force, in milliseconds, for timers that depend on it. */
+  readonly token: number;
+}
+
 /** The settings of `totem` for knet, with defaults filled in. Times are in milliseconds. */
-export interface KnetSettings {
+export interface KnetSettings extends Encryption {
   readonly linkMode: 'passive' | 'active' | 'rr';
   /**
    * True: links to nodes that say another cluster name do not come up, and this node says its own. corosync does not compare
@@ -216,8 +240,6 @@ export interface KnetSettings {
   readonly learnsMembers?: boolean;
   /** In order of the link numbers. */
   readonly links: readonly KnetLinkSettings[];
-  readonly cipher: 'none' | 'aes128' | 'aes192' | 'aes256';
-  readonly hash: 'none' | 'md5' | 'sha1' | 'sha256' | 'sha384' | 'sha512';
   /** `knet_mtu`: bytes of a packet with its IP header. 0: the transport finds out. */
   readonly mtu: number;
   /** `knet_pmtud_interval`. */

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { settingsByCapabilities } from '@coterie/config';
 import {
   PluginContainers,
   SystemTimers,
@@ -69,6 +70,7 @@ export class TransportNode {
           broadcast: false,
           ttl: 1,
         },
+        ...settingsByCapabilities(loaded.manifest.transportCapabilities?.[name] ?? {}, {}, [0], 3000),
       },
     };
     const container = new PluginContainers(new Map()).open(loaded, this.ports(section));

@@ -1,0 +1,139 @@
+/**
+ * All that this package knows of transports and engines by name. It is frozen: corosync 3.1 and the first release of
+ * Coterie have fixed it. Everything new belongs into manifests.
+ */
+import {
+  value,
+  type DatabaseValue,
+  type DeclaredSettings,
+  type KnetLinkSettings,
+  type KnetSettings,
+  type TotemTransportSettings,
+} from '@coterie/sdk';
+import type { TransportCapabilities, TransportKeys } from '@coterie/sdk/manifest';
+
+/** What corosync takes if `totem.transport` is missing. */
+export const DEFAULT_TRANSPORT = 'knet';
+
+/** Sections of corosync that belong to a plugin. In them corosync takes any text, and numbers that fit their type. */
+export const LENIENT_SECTIONS: ReadonlySet<string> = new Set(['quorum']);
+
+const u32 = { type: 'integer', minimum: 0, maximum: 0xffff_ffff, 'x-icmap': 'uint32' };
+const ms = { ...u32, 'x-unit': 'ms' };
+const zeroIs = (fallback: number) => ({ default: fallback, 'x-zero-is-default': true });
+
+/** Keys that corosync parses with every transport, whichever plugins are installed. */
+export const corosyncKeys: Readonly<Record<'totem' | 'interface', TransportKeys>> = {
+  totem: {
+    link_mode: { enum: ['passive', 'active', 'rr'], default: 'passive', 'x-restart': true },
+    knet_mtu: { ...u32, default: 0 },
+    knet_pmtud_interval: { ...u32, ...zeroIs(30) },
+    knet_compression_model: { type: 'string', default: 'none', 'x-supported': ['zlib', 'none'] },
+    knet_compression_threshold: { ...u32, ...zeroIs(100) },
+    knet_compression_level: {
+      ...u32,
+      minimum: -(2 ** 31),
+      maximum: 2 ** 31 - 1,
+      'x-icmap': 'int32',
+      default: 0,
+    },
+  },
+  interface: {
+    knet_link_priority: { ...u32, maximum: 0xff, 'x-icmap': 'uint8', ...zeroIs(1) },
+    knet_ping_interval: ms,
+    knet_ping_timeout: ms,
+    knet_ping_precision: { ...u32, ...zeroIs(2048) },
+    knet_pong_count: { ...u32, ...zeroIs(2) },
+    knet_transport: { enum: ['udp', 'sctp'], default: 'udp', 'x-supported': ['udp'] },
+  },
+};
+
+/** For transport packages of the first release, whose manifests have only names. */
+export const undeclared: ReadonlyMap<string, TransportCapabilities> = new Map<string, TransportCapabilities>([
+  ['udp', { multicast: true, reconfigure: true, ipVersion: 'ipv4' }],
+  ['udpu', { reconfigure: true }],
+  [
+    'knet',
+    {
+      links: 8,
+      encryption: true,
+      reconfigure: true,
+      maxNodeId: 0xffff,
+      netmtu: {
+        max: 65_536,
+        default: 64_829,
+        overhead: {
+          aes128: 1472,
+          aes192: 1472,
+          aes256: 1472,
+          md5: 736,
+          sha1: 920,
+          sha256: 1472,
+          sha384: 2208,
+          sha512: 2944,
+        },
+      },
+      ...corosyncKeys,
+    },
+  ],
+]);
+
+/** True: the transport stands in for corosync's kronosnet, because it has all of its keys. */
+export function hasCorosyncKeys({ totem = {} }: { readonly totem?: object }): boolean {
+  return Object.keys(corosyncKeys.totem).every((key) => key in totem);
+}
+
+/** Adds the deprecated `knet`, which those packages read. */
+export function withDeprecated(settings: TotemTransportSettings): TotemTransportSettings {
+  const { declared, encryption } = settings;
+  if (declared === undefined || encryption === undefined || !hasCorosyncKeys(declared)) return settings;
+  const { totem } = declared;
+  const knet = {
+    linkMode: totem['link_mode'],
+    links: linksOf(declared),
+    ...encryption,
+    mtu: totem['knet_mtu'],
+    mtuInterval: 1000 * Number(totem['knet_pmtud_interval']),
+    compression: {
+      model: totem['knet_compression_model'],
+      threshold: totem['knet_compression_threshold'],
+      level: totem['knet_compression_level'],
+    },
+  };
+  return { ...settings, knet: knet as KnetSettings };
+}
+
+/** The ping timers are those of calc_knet_ping_timers in totemconfig.c. */
+function linksOf({ links, token }: DeclaredSettings): KnetLinkSettings[] {
+  return links.map(({ link, port, interface: keys }) => {
+    const read = (name: string): number => Number(keys[`knet_${name}`]);
+    return {
+      link,
+      port,
+      priority: read('link_priority'),
+      pingInterval: read('ping_interval') || Math.trunc(token / (2 * read('pong_count'))),
+      pingTimeout: read('ping_timeout') || Math.trunc(token / read('pong_count')),
+      pingPrecision: read('ping_precision'),
+      pongCount: read('pong_count'),
+    };
+  });
+}
+
+/** What corosync shows of {@link corosyncKeys} below `runtime.config.totem.`, whatever the transport is. */
+export function* corosyncRuntimeKeys(
+  declared: DeclaredSettings,
+  read: (key: string) => DatabaseValue | undefined,
+): Generator<[string, DatabaseValue]> {
+  const defaults = {
+    knet_pmtud_interval: value.u32(30),
+    knet_mtu: value.u32(0),
+    knet_compression_threshold: value.u32(0),
+    knet_compression_level: value.i32(0),
+    knet_compression_model: value.string('none'),
+  };
+  for (const [name, fallback] of Object.entries(defaults)) yield [name, read(`totem.${name}`) ?? fallback];
+  for (const { link, pingTimeout, pingInterval } of linksOf(declared)) {
+    yield [`interface.${link}.knet_ping_timeout`, value.u32(pingTimeout)];
+    yield [`interface.${link}.knet_ping_interval`, value.u32(pingInterval)];
+  }
+}

@@ -1,0 +1,64 @@
+import { CoterieError, type KnetSettings, type TotemTransportSettings } from '@coterie/sdk';
+import './errors.js';
+
+/** The keys that package.json declares in `totem`. */
+interface TotemKeys {
+  readonly link_mode: KnetSettings['linkMode'];
+  readonly knet_mtu: number;
+  readonly knet_pmtud_interval: number;
+  readonly knet_compression_model: KnetSettings['compression']['model'];
+  readonly knet_compression_threshold: number;
+  readonly knet_compression_level: number;
+  /** No file can set these two: `@coterie/member` adds them. */
+  readonly compares_cluster_names?: boolean;
+  readonly learns_members?: boolean;
+}
+
+/** Those in `totem.interface`. */
+interface LinkKeys {
+  readonly knet_link_priority: number;
+  readonly knet_ping_interval?: number;
+  readonly knet_ping_timeout?: number;
+  readonly knet_ping_precision: number;
+  readonly knet_pong_count: number;
+}
+
+/** @throws CoterieError COTERIE_E_KNET_EXECUTIVE */
+export function settingsOf({ declared, encryption, knet }: TotemTransportSettings): KnetSettings {
+  if (declared === undefined || encryption === undefined) {
+    // A program that makes the context itself may give the settings in their first form.
+    if (knet) return knet;
+    throw new CoterieError(
+      'COTERIE_E_KNET_EXECUTIVE',
+      'The executive does not pass on the links of corosync.conf',
+    );
+  }
+  const keys = declared.totem as unknown as TotemKeys;
+  return {
+    ...encryption,
+    linkMode: keys.link_mode,
+    links: declared.links.map(({ link, port, interface: values }) => {
+      const own = values as unknown as LinkKeys;
+      // As calc_knet_ping_timers in totemconfig.c.
+      const timeout = declared.token / own.knet_pong_count;
+      return {
+        link,
+        port,
+        priority: own.knet_link_priority,
+        pingInterval: own.knet_ping_interval || Math.trunc(timeout / 2),
+        pingTimeout: own.knet_ping_timeout || Math.trunc(timeout),
+        pingPrecision: own.knet_ping_precision,
+        pongCount: own.knet_pong_count,
+      };
+    }),
+    mtu: keys.knet_mtu,
+    mtuInterval: 1000 * keys.knet_pmtud_interval,
+    compression: {
+      model: keys.knet_compression_model,
+      threshold: keys.knet_compression_threshold,
+      level: keys.knet_compression_level,
+    },
+    ...(keys.compares_cluster_names && { comparesClusterNames: true }),
+    ...(keys.learns_members && { learnsMembers: true }),
+  };
+}
