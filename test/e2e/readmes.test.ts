@@ -39,7 +39,7 @@ const examples: Record<string, readonly Example[]> = {
   ],
   'engine-history': [{ prints: [/^1 \{"at":\d+,/m], ends: true }],
   'engine-locks': [
-    { prints: [/^print with number \d+$/m, /^the number of this grant is \d+$/m, /^free$/m], ends: true },
+    { prints: [/^print with fencing token \d+$/m, /^the fencing token is \d+$/m, /^free$/m], ends: true },
     { prints: [/^node 1 leads$/m, /^I lead$/m], ends: false },
   ],
   'engine-quorum': [{ prints: [/quorate: true/, /^true \[ 1 \]$/m], ends: false }],

@@ -97,7 +97,7 @@ export class ClusterReload {
   /** Reports to node `asker` what this node's file would change. The challenge is the same for all nodes. */
   async check(asker: NodeId, round: number, challenge: string): Promise<void> {
     const report = this.keys?.underway
-      ? failed('the last change of keys is still under way: try again in a few seconds')
+      ? failed('the last key rotation is still in progress: try again in a few seconds')
       : await this.read((file) => file.check(challenge));
     this.messages.verdict(asker, round, shortened(report));
   }

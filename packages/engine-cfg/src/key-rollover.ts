@@ -106,7 +106,7 @@ export class KeyRollover {
 
   private use(): void {
     this.change.use();
-    this.log.info('this node sends under the new key');
+    this.log.info('this node now encrypts with the new key');
     this.enter('uses');
   }
 

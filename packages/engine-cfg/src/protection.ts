@@ -19,7 +19,7 @@ export function findOutliers(protections: ReadonlyMap<NodeId, Protection>): Read
       const method = protections.get(node)?.method;
       const why =
         method === usual?.method
-          ? `the key of node ${node} is another than that of ${rest}`
+          ? `the key of node ${node} differs from that of ${rest}`
           : `node ${node} would send its packets ${how(method)}, ${rest} ${how(usual?.method)}`;
       return [node, `${why} [${CODE}]`];
     }),

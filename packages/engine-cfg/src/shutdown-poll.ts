@@ -20,7 +20,7 @@ export class ShutdownPoll {
   private poll: Poll | undefined;
 
   /**
-   * @param timeout the time in milliseconds in which programs have to answer
+   * @param timeout the timeout in milliseconds for the answers of the programs
    * @param agreed called when the daemon can shut down
    */
   constructor(

@@ -99,15 +99,15 @@ describe('a reload of the cluster', () => {
     assert.deepEqual(await errors(ours, ours, ours), [none, none, none]);
     assert.deepEqual(await errors(ours, ours, theirs), [
       ...[none, none],
-      `the key of node 3 is another than that of nodes 1, 2${code}`,
+      `the key of node 3 differs from that of nodes 1, 2${code}`,
     ]);
     assert.deepEqual(await errors(theirs, ours, ours), [
-      `the key of node 1 is another than that of nodes 2, 3${code}`,
+      `the key of node 1 differs from that of nodes 2, 3${code}`,
       ...[none, none],
     ]);
     assert.deepEqual(await errors(ours, theirs), [
       none,
-      `the key of node 2 is another than that of node 1${code}`,
+      `the key of node 2 differs from that of node 1${code}`,
     ]);
     assert.deepEqual(await errors(ours, ours, sealed('', 'none')), [
       ...[none, none],
@@ -143,7 +143,7 @@ describe('a reload of the cluster', () => {
     assert.deepEqual(await begin(nodes[0]!), [CsError.TRY_AGAIN, []]);
     const [error, said] = await begin(nodes[1]!);
     assert.equal(error, CsError.INVALID_PARAM);
-    assert.match(said[0]!.errors.join(), /change of keys is still under way/);
+    assert.match(said[0]!.errors.join(), /key rotation is still in progress/);
     assert.deepEqual(applied, []);
     keys.underway = false;
     assert.equal((await begin(nodes[1]!))[0], CsError.OK);

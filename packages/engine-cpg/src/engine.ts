@@ -169,7 +169,7 @@ export class CpgEngine implements Engine {
     if (!allowed || !this.send(connection, data, guarantee)) this.refused.value++;
   }
 
-  /** Returns false if the send queue has no room. */
+  /** Returns false if the send queue is full (backpressure). */
   private send(connection: Connection, data: Uint8Array, guarantee: number): boolean {
     const { client, group, pid } = connection;
     const { nodeId: sourceNode } = this.cluster;

@@ -202,7 +202,7 @@ export class LocksEngine implements Engine, ClaimListener {
 
   private quorumChanged(quorate: boolean): void {
     if (quorate) this.programs.tellAll();
-    // Another part of the cluster may give the same locks to its programs.
+    // Another partition may give the same locks to its programs.
     else for (const each of this.programs.giveUp()) this.send(each);
     this.watches.changedAll();
   }

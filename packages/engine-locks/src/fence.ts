@@ -1,8 +1,8 @@
 import type { RingId } from '@coterie/sdk';
 
 /**
- * Where the number of the ring stands in those of its grants. A new ring has a higher number than the rings of its members before.
- * So its numbers for grants are higher, too.
+ * Where the number of the ring stands in its fencing tokens. A new ring has a higher number than the rings of its members before.
+ * So its fencing tokens are higher, too.
  */
 const RING_SHIFT = 36n;
 /**
@@ -15,11 +15,11 @@ const CLOCK_SHIFT = 26n;
 const LAST_RING = 2 ** 36;
 /**
  * Two rings that exist at the same time can have the same number, but not the same representative. The lowest bits say which
- * ring it was, so that no two grants have the same number.
+ * ring it was, so that no two grants have the same fencing token.
  */
 const RINGS_AT_ONCE = 1024;
 
-/** The number of the next grant. It is higher than `last`, and than all numbers of earlier rings. */
+/** The next fencing token. It is higher than `last`, and than all numbers of earlier rings. */
 export function nextFence(last: bigint, { sequence, representative }: RingId): bigint {
   const first = firstOf(Math.min(sequence, LAST_RING));
   const least = last < first ? first : last + 1n;

@@ -17,7 +17,7 @@ export interface Claim {
   readonly mode: number;
   /** Some of {@link Flag}. */
   readonly flags: number;
-  /** The number of the grant. 0: the program waits. */
+  /** The fencing token. 0: the program waits. */
   fence: bigint;
   /** True: the program has died with the lock. */
   orphan: boolean;
@@ -106,7 +106,7 @@ export class LockTable {
   }
 
   /**
-   * Gives all grants new numbers, because members that were apart may have seen higher ones than those of the side whose state
+   * Gives all grants new fencing tokens, because members that were apart may have seen higher ones than those of the side whose state
    * counts now.
    */
   renumber(ring: RingId): void {

@@ -10,7 +10,7 @@ interface Wish {
   claim: Claim | undefined;
   /** All members know that the program's turn has come. */
   agreed: boolean;
-  /** The number of the grant, if the program was told that it has the lock. */
+  /** The fencing token, if the program was told that it has the lock. */
   told: bigint | undefined;
 }
 
@@ -100,7 +100,7 @@ export class Programs {
     }
   }
 
-  /** This part of the cluster has quorum again. */
+  /** This partition has quorum again. */
   tellAll(): void {
     for (const [client, number, wish] of this.wishes()) this.tell(client, number, wish);
   }

@@ -40,6 +40,6 @@ const Entry = struct({
   name: bytes('length'),
 });
 
-/** The state of the engine: the number of the last grant, and the claims on each lock in their order. */
+/** The state of the engine: the last fencing token, and the claims on each lock in their order. */
 export const State = struct({ last: u64, entries: list(Entry) });
 export type State = Infer<typeof State>;

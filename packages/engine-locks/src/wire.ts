@@ -63,7 +63,7 @@ const Name = boundedString(u16, 256);
 /**
  * A program wants a lock. {@link Granted} or {@link Denied} follows.
  *
- * NO_RESOURCES: there are too many claims. TRY_AGAIN: `ifAvailable`, and this part of the cluster has no quorum.
+ * NO_RESOURCES: there are too many claims. TRY_AGAIN: `ifAvailable`, and this partition has no quorum.
  * NAME_TOO_LONG, INVALID_PARAM (no name, or an unknown mode), BAD_FLAGS. EXIST: the number is not higher than those before it.
  */
 export const Claim = message({
@@ -103,12 +103,12 @@ export const Watch = message({ number: safeU64, name: Name });
 export const Unwatch = message({ number: safeU64 });
 
 /**
- * The program has the lock. After a change of the ring the grant gets a new number, which comes as event `renumbered` with the
+ * The program has the lock. After a change of the ring the grant gets a new fencing token, which comes as event `renumbered` with the
  * same layout.
  */
 export const Granted = message({
   number: safeU64,
-  /** Each later grant has a higher number. */
+  /** The fencing token: each later grant has a higher one. */
   fence: u64,
 });
 
@@ -119,7 +119,7 @@ export const DeniedReason = {
   orphan: 2,
   /** There are too many claims in the cluster. */
   tooMany: 3,
-  /** With `ifAvailable`: this part of the cluster has lost quorum. */
+  /** With `ifAvailable`: this partition has lost quorum. */
   noQuorum: 4,
 } as const;
 
@@ -127,7 +127,7 @@ export const DeniedReason = {
 export const Denied = message({ number: safeU64, reason: u32 });
 
 export const LostReason = {
-  /** This part of the cluster has lost quorum, so another part may give the lock to others. */
+  /** This partition has lost quorum, so another part may give the lock to others. */
   noQuorum: 1,
   /** Another program has taken the lock with `steal`. */
   stolen: 2,
@@ -168,7 +168,7 @@ export const Listed = message({ number: safeU64, count: slot(u32), items: list(L
 /** Who has the lock, as this node knows it. If several programs share it, the one that has had it longest. */
 export const Holder = message({
   number: safeU64,
-  /** 0: nobody, or this part of the cluster has no quorum. */
+  /** 0: nobody, or this partition has no quorum. */
   fence: u64,
   nodeId: u32,
   /** -1: unknown. */

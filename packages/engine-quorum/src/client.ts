@@ -21,7 +21,7 @@ export type { Explanation, QuorumChange } from './explanation.js';
 
 export type QuorumClientOptions = DaemonOptions;
 
-/** Whether this node's part of the cluster is quorate, and the nodes that came and went since the last time. */
+/** Whether this node's partition is quorate, and the nodes that came and went since the last time. */
 export interface QuorumState {
   readonly quorate: boolean;
   readonly ring: RingId;
@@ -63,13 +63,13 @@ export class QuorumClient implements AsyncDisposable {
     return new QuorumClient(connections, await Channel.open(connections, QUORUM, signal));
   }
 
-  /** Whether this node's part of the cluster is quorate, that is, allowed to go on. */
+  /** Whether this node's partition is quorate, that is, allowed to go on. */
   async quorate(): Promise<boolean> {
     const { quorate } = await this.channel.ask(QuorumRequest.quorate, empty, undefined, Quorate);
     return quorate !== 0;
   }
 
-  /** Whether a provider decides about quorum. Without one, each part of a cluster is quorate. */
+  /** Whether a provider decides about quorum. Without one, each partition is quorate. */
   async hasProvider(): Promise<boolean> {
     const { type } = await this.channel.ask(QuorumRequest.type, empty, undefined, ProviderType);
     return type !== 0;
@@ -84,7 +84,7 @@ export class QuorumClient implements AsyncDisposable {
     return own.loop(this.states(own, options));
   }
 
-  /** Explains why this node's part of the cluster is or is not quorate, and what would change that. */
+  /** Explains why this node's partition is or is not quorate, and what would change that. */
   async explain(): Promise<Explanation> {
     const { ExplanationText } = await import('./explanation.js');
     return this.channel.ask(QuorumRequest.explain, empty, undefined, ExplanationText);

@@ -145,7 +145,7 @@ export class QuorumDevice {
   private lose(): void {
     this.awaited = false;
     if (!this.has(NodeFlag.deviceAlive)) return;
-    this.logger.warn(`quorum device "${this.name}" did not poll in time`);
+    this.logger.warn(`quorum device "${this.name}" timed out: it has stopped polling`);
     this.mark(NodeFlag.deviceAlive, false, NodeFlag.deviceCastsVote, false);
   }
 

@@ -1,7 +1,7 @@
 import type { NodeId } from '@coterie/sdk';
 import { json } from '@coterie/sdk/json';
 
-/** An event that would give quorum to this part of the cluster, or take it away. */
+/** An event that would give quorum to this partition, or take it away. */
 export interface QuorumChange {
   readonly what: 'join' | 'loss' | 'cancel-wait-for-all' | 'expected-votes';
   /** The nodes that would all have to come or go. */
@@ -10,7 +10,7 @@ export interface QuorumChange {
   readonly votes?: number;
 }
 
-/** Why this part of the cluster is or is not quorate. Each of `changes` would be enough to change that. */
+/** Why this partition is or is not quorate. Each of `changes` would be enough to change that. */
 export interface Explanation {
   readonly quorate: boolean;
   readonly reason: string;

@@ -11,7 +11,7 @@ import {
 } from '@coterie/sdk';
 import type { Explanation } from './explanation.js';
 
-/** The last decision of the provider about this node's part of the cluster. */
+/** The last decision of the provider about this node's partition. */
 export interface Verdict {
   readonly quorate: boolean;
   readonly ring: RingId;

@@ -50,7 +50,7 @@ const CANCEL_WAIT_FOR_ALL = 'quorum.cancel_wait_for_all';
 /** Each reload changes this key. The settings are read again after each reload, whether or not it has changed them, as in corosync. */
 const RELOAD = 'config.totemconfig_reload_in_progress';
 
-/** Decides by votes whether this node's part of the cluster is quorate (votequorum.c). */
+/** Decides by votes whether this node's partition is quorate (votequorum.c). */
 @ServiceEngine({ name: 'votequorum', service: 5 })
 export class VotequorumEngine implements Engine {
   readonly active: boolean;

@@ -26,7 +26,7 @@ export class Votes {
   /** The number of votes needed for quorum. */
   quorum = 0;
   quorate = false;
-  /** Why this part of the cluster is or is not quorate. */
+  /** Why this partition is or is not quorate. */
   reason = 'votes were not counted yet';
   ring: RingId;
   members: readonly NodeId[] = [];

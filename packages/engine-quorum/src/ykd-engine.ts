@@ -129,7 +129,7 @@ export class YkdEngine implements Engine {
   private async attempt(session: Session, ring: RingId): Promise<void> {
     const { lastPrimary, ambiguous } = this.state;
     if (ambiguous.length >= MAX_AMBIGUOUS) {
-      this.reason = `${MAX_AMBIGUOUS} sessions were begun and not formed`;
+      this.reason = `${MAX_AMBIGUOUS} sessions are ambiguous`;
       return this.announce(false);
     }
     const before = this.state;

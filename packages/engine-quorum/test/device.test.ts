@@ -83,7 +83,7 @@ describe('quorum device', () => {
     assert.equal(lab.node(2).dump().totalVotes, 3);
     lab.advance(10_000);
     assert.equal(lab.node(2).dump().totalVotes, 2);
-    assert.match(lab.node(2).logger.lines.join('\n'), /quorum device "QD" did not poll in time/);
+    assert.match(lab.node(2).logger.lines.join('\n'), /quorum device "QD" timed out: it has stopped polling/);
   });
 
   it('can go on polling after it was removed from the configuration', () => {

@@ -24,7 +24,7 @@ export const Register = message({
   pid: u32,
   /** An index of {@link recoveries}. */
   recovery: u8,
-  /** The longest silence in milliseconds. */
+  /** The heartbeat timeout in milliseconds. */
   interval: u32,
   name: Name,
 });
@@ -34,7 +34,7 @@ export const Report = message({
   /** An index of {@link states}. */
   state: u8,
   over: u8,
-  /** Whether the program has given a sign of life since the last report. */
+  /** Whether the program has sent a heartbeat since the last report. */
   heard: u8,
   pid: u32,
   instance: u32,

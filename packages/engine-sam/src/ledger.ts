@@ -14,9 +14,9 @@ export interface Entry {
   readonly state: string;
   /** `quit` or `restart`. */
   readonly recovery: string;
-  /** The longest silence in milliseconds; 0 for no limit. */
+  /** The heartbeat timeout in milliseconds; 0 for no limit. */
   readonly pollPeriod: bigint;
-  /** The time of the last sign of life, in nanoseconds since the start of the machine (cs_timestamp_get); 0 if there was none. */
+  /** The time of the last heartbeat, in nanoseconds since the start of the machine (cs_timestamp_get); 0 if there was none. */
   readonly lastUpdated: bigint;
   /** The kind of supervisor; `libsam` if it has not said that. */
   readonly supervisor: string;
@@ -46,7 +46,7 @@ export class Ledger {
   }
 
   /**
-   * Writes the record, except the time of the last sign of life.
+   * Writes the record, except the time of the last heartbeat.
    * @param entry `pause` is the time in milliseconds from the program's end to its next start; 0 if it runs or will not be restarted
    */
   write(entry: Omit<Entry, 'lastUpdated'> & { readonly pause?: number }): void {
@@ -74,7 +74,7 @@ export class Ledger {
     });
   }
 
-  /** Records a sign of life. */
+  /** Records a heartbeat. */
   alive(id: string): void {
     this.put(id, 'last_updated', value.u64(BigInt(Math.round(this.clock.now() * 1000)) * 1000n));
   }

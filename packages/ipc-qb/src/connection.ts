@@ -28,7 +28,7 @@ export class QbConnection implements Connection {
   readonly blocking = true;
   handle = 0;
   private open = true;
-  /** Requests for which there was no room. */
+  /** Requests that backpressure holds up. */
   private readonly held = new HeldRequests();
   private paused = false;
   private holding = GO;

@@ -44,7 +44,7 @@ export interface PacketObserver {
   received?(state: RingState, type: PacketType): void;
   /** A timer has run out. */
   expired?(state: RingState, timer: RingTimer): void;
-  /** This node has given the packet its place in the order. Not called for messages that recovery sends again. */
+  /** This node has given the packet its place in the order. Not called for messages that recovery retransmits. */
   originated(ring: RingId, seq: number, view: DataView, offset: number, length: number): void;
   /** The ring is about to deliver the packet, header included. `ring` is the ring that ordered it. */
   delivered(ring: RingId, seq: number, from: NodeId, view: DataView, offset: number, length: number): void;
@@ -96,7 +96,7 @@ export interface Totem {
    */
   join(group: string, deliver: Deliver, complete?: boolean): void;
   /**
-   * Queues a copy of a message for a group: header, then tail. False if there is no room; then nothing is queued.
+   * Queues a copy of a message for a group: header, then tail. False if the queue is full (backpressure); then nothing is queued.
    * Between a regular configuration and {@link contributed} the message goes to the transitional queue. Until
    * {@link synchronised} the ring sends only that queue.
    * @param safe marks the message for its receivers: see {@link deliversSafe}. The ring itself delivers all messages alike.
@@ -135,7 +135,7 @@ export interface Totem {
   counters(): ReadonlyMap<string, number>;
   /** Grows while the ring works: all members get more messages, or the token passes and none is missing. */
   readonly progress: number;
-  /** What the ring waits for, to be asked while {@link progress} stands still. */
+  /** What the ring waits for, to be asked while {@link progress} stalls. */
   obstacle(): Obstacle | undefined;
   /**
    * Forms a ring alone and stays away from the other nodes. Returns for how many milliseconds; 0 if this node stays, because

@@ -9,7 +9,7 @@ import type { Counters } from './counters.js';
 const RESOLVE_TIMEOUT = 1_000;
 /** The time in milliseconds to set up a path. rdma_cm itself would try for a minute to reach a dead member. */
 const ATTEMPT_TIMEOUT = 2_000;
-/** The shortest and the longest time in milliseconds between two attempts. */
+/** The minimum and maximum backoff in milliseconds. */
 const FIRST_PAUSE = 50;
 const LONGEST_PAUSE = 1_000;
 

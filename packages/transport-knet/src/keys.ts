@@ -12,7 +12,7 @@ export type OpenSealer = (settings: SealingSettings, key: Uint8Array) => Sealer;
 interface Seal {
   readonly name: string;
   readonly key: Uint8Array;
-  /** Undefined if packets are sent in clear. */
+  /** Undefined if packets are sent unencrypted. */
   readonly sealer: Sealer | undefined;
 }
 
@@ -113,7 +113,7 @@ export class Keys implements KeyChange {
       retried.count = packets.count;
       retried.offsets.set(packets.offsets.subarray(0, packets.count));
       retried.lengths.set(packets.lengths.subarray(0, packets.count));
-      // Only an attempt to open a packet shows whether it is sealed or in clear.
+      // Only an attempt to open a packet shows whether it is sealed or unencrypted.
       const [first, second] = current.sealer ? [current.sealer, other.sealer] : [other.sealer!, undefined];
       first.open(bytes, packets);
       this.retry(bytes, packets, second);
@@ -138,7 +138,7 @@ export class Keys implements KeyChange {
     this.other = undefined;
   }
 
-  /** Tries the second sealer on packets that the first one did not open. Without a second one, such packets are in clear. */
+  /** Tries the second sealer on packets that the first one did not open. Without a second one, such packets are unencrypted. */
   private retry(bytes: Uint8Array, packets: PacketList, second: Sealer | undefined): void {
     const { retried, places } = this;
     let count = 0;

@@ -112,7 +112,7 @@ export class Pings {
       this.downs++;
     }
     // This has to be the same sum as in `judgement`. A difference of times could be rounded to a little less, and the
-    // check would be due for ever.
+    // check would be due forever.
     this.doubtful = this.up && this.waitingSince !== undefined && now >= this.waitingSince + this.grace;
   }
 

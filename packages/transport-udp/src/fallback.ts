@@ -14,7 +14,7 @@ const LAST_TRY = TRIES + 2 * TRIES_PER_MODE;
 const QUIET_VISITS = 4;
 /** With fewer failed retransmissions for each successful one, the loss counts as random. */
 const SYSTEMATIC = 4;
-/** Milliseconds until segmented sends are tried again. If the fault is still there, that costs some rotations of the token. */
+/** Milliseconds until segmented sends are retried. If the fault is still there, that costs some rotations of the token. */
 const RETRY_INTERVAL = 60_000;
 
 /** A message that this node is retransmitting. */

@@ -41,7 +41,7 @@ export interface TableOptions<T> {
 
 /**
  * Named tables in the memory of all nodes. Methods throw a ServiceError (of '@coterie/sdk/client') with the answer of the service:
- * TRY_AGAIN (nothing has changed: this part of the cluster has not been quorate for ten seconds), TIMEOUT (the change can still be
+ * TRY_AGAIN (nothing has changed: this partition has not been quorate for ten seconds), TIMEOUT (the change can still be
  * lost), NO_SPACE, NAME_TOO_LONG, TOO_BIG. They also throw the errors of `Connection.call`. After a lost connection the client connects
  * again, and opens its tables again.
  */

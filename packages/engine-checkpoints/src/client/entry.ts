@@ -8,9 +8,9 @@ export interface Entry<T> {
   readonly version: number;
   /** When it was written, by the clock of the node that has written it. */
   readonly updated: Date;
-  /** When it ends. Undefined: it stays. */
+  /** When it expires. Undefined: never. */
   readonly expires: Date | undefined;
-  /** Present if the entry was read without quorum: another part of the cluster may have changed it. */
+  /** Present if the entry was read without quorum: another partition may have changed it. */
   readonly stale?: true;
 }
 

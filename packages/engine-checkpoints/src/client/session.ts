@@ -7,7 +7,7 @@ const RESTART = 10_000;
 
 /** What a client knows on one connection. */
 export interface Session {
-  /** Another part of the cluster may have changed the tables. */
+  /** Another partition may have changed the tables. */
   stale: boolean;
   /** The daemon answers pipelined writes in their order. */
   pipelines: boolean;

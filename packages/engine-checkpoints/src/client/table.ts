@@ -39,7 +39,7 @@ export interface ChangeOptions {
 }
 
 export interface WriteOptions extends ChangeOptions {
-  /** Milliseconds after which the entry ends. */
+  /** Milliseconds after which the entry expires. */
   readonly ttl?: number;
 }
 

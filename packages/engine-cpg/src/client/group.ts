@@ -121,8 +121,8 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
 
   /**
    * Sends a message to all members, this process included. All of them get the messages in the same order. A message of up to
-   * 1,047,552 bytes is sent at once. If the daemon is behind, a promise is returned: wait for it before you send more. A longer message
-   * is sent in pieces, which the receivers assemble. Do not change `data` until the promise resolves. Messages that are sent in the
+   * 1,047,552 bytes is sent at once. Under backpressure, a promise is returned: wait for it before you send more. A longer message
+   * is fragmented, and the receivers reassemble it. Do not change `data` until the promise resolves. Messages that are sent in the
    * meantime wait, and also return a promise.
    *
    * @throws ServiceError NOT_EXIST after {@link leave}.

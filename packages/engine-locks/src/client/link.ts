@@ -10,7 +10,7 @@ export interface Leader {
   readonly nodeId: NodeId;
   /** Its process on that node. Undefined: the daemon does not know it. */
   readonly pid: number | undefined;
-  /** The number of the grant: each later leader has a higher one. */
+  /** The fencing token: each later leader has a higher one. */
   readonly fence: bigint;
   /** This client has the lock. */
   readonly mine: boolean;

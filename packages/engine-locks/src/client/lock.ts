@@ -15,12 +15,12 @@ const MOST_WISHES = 100;
 
 /** What a lock needs of its connection. */
 export interface LockOwner {
-  /** Gives the lock back. Resolves when the daemon knows. */
+  /** Releases the lock. Resolves when the daemon knows. */
   release(): Promise<void>;
 }
 
 /**
- * A lock that this program has, until it gives the lock back or loses it. It loses a lock when its node is cut off from the
+ * A lock that this program has, until it releases the lock or loses it. It loses a lock when its node is cut off from the
  * majority of the cluster, when the connection to the daemon ends, and when another program steals the lock.
  */
 export class Lock implements AsyncDisposable {
@@ -42,8 +42,8 @@ export class Lock implements AsyncDisposable {
   }
 
   /**
-   * The number of this grant. Each later grant has a higher one. Send it along with everything that you write under the lock: if
-   * the resource refuses numbers lower than the highest it has seen, late work of an earlier holder does no harm. The number
+   * The fencing token. Each later grant has a higher one. Send it along with everything that you write under the lock: if
+   * the resource rejects tokens lower than the highest it has seen, stale writes of an earlier holder do no harm. The token
    * grows when the nodes of the cluster change, so read it each time.
    */
   get fence(): bigint {
@@ -67,7 +67,7 @@ export class Lock implements AsyncDisposable {
     return feed;
   }
 
-  /** Gives the lock back. Resolves when the daemon knows, or when the lock was lost anyway. */
+  /** Releases the lock. Resolves when the daemon knows, or when the lock was lost anyway. */
   release(): Promise<void> {
     this.endFeeds();
     this.released ??= this.signal.aborted ? Promise.resolve() : this.owner.release();

@@ -32,7 +32,7 @@ const LOCKS = {
   prepare: (connection: Connection) => new Link(connection),
 };
 
-/** The address of the daemon, and how long to wait for it. */
+/** The address of the daemon, and the connect timeout. */
 export type LocksConnectOptions = DaemonOptions;
 
 export interface LockOptions {
@@ -66,7 +66,7 @@ export interface LockInfo {
 }
 
 export interface HeldLock extends LockInfo {
-  /** The number of the grant. */
+  /** The fencing token. */
   readonly fence: bigint;
   /** The program has died or has lost the lock, and had asked to keep it. */
   readonly orphan: boolean;
@@ -109,7 +109,7 @@ export class LocksClient implements AsyncDisposable {
   }
 
   /**
-   * Waits for a lock, calls `callback` with it, and gives the lock back when `callback` has finished. Returns what `callback`
+   * Waits for a lock, calls `callback` with it, and releases the lock when `callback` has finished. Returns what `callback`
    * has returned.
    *
    * The work has to stop when `lock.signal` aborts. With `ifAvailable`, `callback` gets undefined if another program has the
@@ -146,7 +146,7 @@ export class LocksClient implements AsyncDisposable {
    *
    * @param name 1 to 255 bytes of UTF-8
    * @throws ServiceError NO_RESOURCES (too many claims), NAME_TOO_LONG, INVALID_PARAM (no name), TRY_AGAIN (`ifAvailable`, and
-   * this part of the cluster has no quorum).
+   * this partition has no quorum).
    * @throws CoterieError COTERIE_E_LOCK_ORPHAN: with `keep`, an earlier program has died with the lock.
    */
   async acquire(name: string, options: IfAvailable): Promise<Lock | undefined>;
@@ -154,7 +154,7 @@ export class LocksClient implements AsyncDisposable {
   async acquire(name: string, options: LockOptions): Promise<Lock | undefined>;
   async acquire(name: string, options: LockOptions = {}): Promise<Lock | undefined> {
     checkName(name);
-    // A program whose lock was stolen before it knew asks again. Two that steal from each other must not do so for ever.
+    // A program whose lock was stolen before it knew asks again. Two that steal from each other must not do so forever.
     for (let terms = options; ; terms = { ...options, steal: false }) {
       const lock = await this.claim(name, terms);
       if (lock !== 'stolen') return lock;
@@ -184,7 +184,7 @@ export class LocksClient implements AsyncDisposable {
   }
 
   /**
-   * Yields the program that has a lock, and then each new one. Undefined: nobody has it, or this part of the cluster has no
+   * Yields the program that has a lock, and then each new one. Undefined: nobody has it, or this partition has no
    * quorum. A slow reader gets only the latest one. The loop ends when the client is closed, and throws if the daemon is gone.
    */
   leader(
@@ -212,7 +212,7 @@ export class LocksClient implements AsyncDisposable {
     await lead((signal) => this.acquire(name, { signal }), this.connections.signal, options, work);
   }
 
-  /** Gives all locks back, and disconnects. Requests that wait fail with COTERIE_E_CLIENT_CLOSED. */
+  /** Releases all locks, and disconnects. Requests that wait fail with COTERIE_E_CLIENT_CLOSED. */
   close(): Promise<void> {
     return this.connections.close();
   }

@@ -4,7 +4,7 @@ import { Quorum, Register, Report, SERVICE, SamEvent, SamRequest } from '../clie
 import type { SamClientOptions } from './sam-client.js';
 
 const SAM = { service: SERVICE, requests: SamRequest };
-/** The time in milliseconds until a lost connection to the daemon is tried again. */
+/** The time in milliseconds until a lost connection to the daemon is retried. */
 const RETRY = 1000;
 /** The time in milliseconds in which the daemon has to accept the last report. */
 const LAST_REPORT_TIMEOUT = 1000;

@@ -3,7 +3,7 @@ import { CoterieError } from '@coterie/sdk';
 import { Variable } from '../supervision/channel.js';
 import { ownTime } from './time.js';
 
-/** The number of health checks in the time of the longest silence. */
+/** The number of health checks in each heartbeat timeout. */
 const CHECKS_PER_INTERVAL = 3;
 
 interface Question {
@@ -15,7 +15,7 @@ interface Question {
 export class Supervised {
   /** The number of this start of the program, from 1. */
   readonly instance: number;
-  /** The longest silence in milliseconds after {@link start}; 0 for no limit. */
+  /** The heartbeat timeout in milliseconds after {@link start}; 0 for no limit. */
   readonly interval: number;
   private readonly socket: Socket;
   private readonly questions: Question[] = [];
@@ -56,13 +56,13 @@ export class Supervised {
     await this.ask('stop');
   }
 
-  /** Gives a sign of life. After {@link start}, it is needed at least every {@link interval} milliseconds. */
+  /** Sends a heartbeat. After {@link start}, it is needed at least every {@link interval} milliseconds. */
   beat(): void {
     this.socket.write('beat\n');
   }
 
   /**
-   * Gives signs of life by health checks. After {@link start}, `check` is called three times in each interval. If it returns false or
+   * Sends heartbeats by health checks. After {@link start}, `check` is called three times in each interval. If it returns false or
    * throws, or does not finish within the interval, the program counts as silent.
    */
   healthCheck(check: () => unknown): void {

@@ -9,7 +9,7 @@ import { Registration } from './registration.js';
 import type { SamClientOptions } from './sam-client.js';
 import { ownTime } from './time.js';
 
-/** The time in milliseconds between reports of signs of life. */
+/** The time in milliseconds between reports of heartbeats. */
 const SIGNS_OF_LIFE = 1000;
 
 /** The terms of a program. `defaultTerms` has the defaults, and the default environment is that of this process. */

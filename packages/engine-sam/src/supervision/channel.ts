@@ -11,7 +11,7 @@ export const Variable = {
   descriptor: 'COTERIE_SAM_FD',
   /** The number of this start of the program, from 1. */
   instance: 'COTERIE_SAM_INSTANCE',
-  /** The longest silence in milliseconds; 0 for no limit. */
+  /** The heartbeat timeout in milliseconds; 0 for no limit. */
   interval: 'COTERIE_SAM_INTERVAL',
 } as const;
 
@@ -19,7 +19,7 @@ export const Variable = {
 export const DATA_LIMIT = 1024 * 1024;
 
 export type ProgramMessage =
-  /** A sign of life. */
+  /** A heartbeat. */
   | { readonly kind: 'beat' }
   /** Begins supervision: silence or any end is a failure from now on. If quorum is required, the answer comes once there is quorum. */
   | { readonly kind: 'start' }

@@ -14,7 +14,7 @@ export interface Terms {
   readonly environment: Readonly<Record<string, string>>;
   /** What to do after a failure: `restart` the program, or `quit`. */
   readonly policy: 'quit' | 'restart';
-  /** Whether the program may only run while this part of the cluster is quorate. */
+  /** Whether the program may only run while this partition is quorate. */
   readonly requiresQuorum: boolean;
   readonly health: Health;
   /** The longest silence on the channel; 0 for no limit. */

@@ -41,13 +41,13 @@ export interface Report {
  *
  * All replicas keep the best claim to each id, and never return to a worse one: so a former holder that comes back has no
  * address in any list, and cannot vote. A claim counts when every replica that answers has it too. An id is taken from a
- * silent holder only beside a ring with quorum. Otherwise the name server has to say that the holder is gone, and everybody
+ * silent holder only beside a ring with quorum. Otherwise DNS has to say that the holder is gone, and everybody
  * that it lists has to answer, because the others could be behind a partition.
  */
 export class Roster {
   /** The members of this replica's ring if that has quorum. */
   quorate: readonly NodeId[] = [];
-  /** The addresses behind the name. Undefined: the name server does not answer. */
+  /** The addresses behind the name. Undefined: DNS does not answer. */
   listed: readonly string[] | undefined;
   private readonly claims = new Map<NodeId, Claim>();
   /** The latest report from each address. */

@@ -7,7 +7,7 @@ import type { Range } from './ranges.js';
 import { scheduleName } from './schedule-name.js';
 import { Results, type Failure } from './results.js';
 
-/** A schedule counts as hanging after so many milliseconds without a sign of life. */
+/** A schedule counts as hanging after so many milliseconds without a heartbeat. */
 const PATIENCE = 900_000;
 /** One seed in so many runs twice, to check that both runs give the same trace. */
 const REPEAT = 100;

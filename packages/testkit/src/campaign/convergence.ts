@@ -76,7 +76,7 @@ export class Convergence {
 
   /**
    * Every program sends a last message. All must hear it, which proves that they have heard all earlier ones. The second
-   * node gets no message directly from the first, so a third one has to send them again. (Between other pairs the sender
+   * node gets no message directly from the first, so a third one has to retransmit them. (Between other pairs the sender
    * itself could be the first to answer each request for retransmission, and its answers would get lost as well.)
    */
   private async lastMessages(): Promise<void> {

@@ -9,7 +9,7 @@ export type Answer<Report> =
 /** What a process of a {@link Pool} sends. */
 export type WorkerMessage<Report> =
   | { readonly kind: 'ready' }
-  /** A sign of life during a long job. */
+  /** A heartbeat during a long job. */
   | { readonly kind: 'alive' }
   | { readonly kind: 'report'; readonly report: Report };
 
@@ -17,7 +17,7 @@ export interface PoolOptions<Job, Report> {
   /** The module that each process runs. It sends `ready`, then takes one job after the other. */
   readonly program: URL;
   readonly size: number;
-  /** A job counts as hanging after so many milliseconds without a sign of life. */
+  /** A job counts as hanging after so many milliseconds without a heartbeat. */
   readonly patience: number;
   /** Called with each answer; the same process then does the job that is returned. */
   readonly onAnswer: (job: Job, answer: Answer<Report>) => Job | undefined;

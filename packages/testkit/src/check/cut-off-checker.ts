@@ -8,7 +8,7 @@ type Quorum = Extract<TraceEvent, { kind: 'quorum' }>;
 export interface Circumstances {
   /** Does no packet of `from` reach `to`? */
   cut(from: NodeId, to: NodeId): boolean;
-  /** Has the process of the node stood still at any time since then? */
+  /** Has the process of the node stalled at any time since then? */
   pausedSince(node: NodeId, at: number): boolean;
 }
 

@@ -101,7 +101,7 @@ class WatchedEvents implements TransportEvents {
     for (let i = 0; i < count; i++) {
       const offset = offsets[i]!;
       const bytes = slab.bytes.subarray(offset, offset + lengths[i]!);
-      // A node's packets to itself bypass the sockets. The header names the original sender, not a node that sends it again.
+      // A node's packets to itself bypass the sockets. The header names the original sender, not a node that retransmits it.
       const from = senders === undefined ? this.own : senders[i] || senderOf(slab, offset, bytes.length);
       this.frames.receive(from, this.own, bytes);
       if (!this.network.loses(from, this.own, bytes)) kept.push(i);

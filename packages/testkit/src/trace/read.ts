@@ -44,7 +44,7 @@ export function* readTrace(path: string, open = false): Generator<TraceEvent> {
     number++;
     const event = parseRingLine(line);
     if (event === 'other') continue;
-    if (event === undefined) throw wrong(path, number, 'is no line of a trace');
+    if (event === undefined) throw wrong(path, number, 'is not a trace line');
     if (event.kind === 'start') {
       if (last !== undefined && last.kind !== 'fail') yield cut(last, offset!);
       offset = event.wall === undefined ? 0 : event.wall - event.at;

@@ -49,7 +49,7 @@ export class ProcessGroups implements GroupLayer {
     this.groups.join(group, deliver, complete);
   }
 
-  /** False if there is no room; then nothing is queued. */
+  /** False if the queue is full (backpressure); then nothing is queued. */
   multicast(group: string, header: Uint8Array, tail: Uint8Array | undefined, safe = false): boolean {
     return this.packer.add(this.groups.prefix(group), header, tail, safe);
   }

@@ -76,7 +76,7 @@ export class SortQueue {
     return ++this.misses[this.place(seq)]!;
   }
 
-  /** Notes that this node sends a packet again at this token visit. False: it did so at the visit before, too. */
+  /** Notes that this node retransmits a packet at this token visit. False: it did so at the visit before, too. */
   resend(seq: number, visit: number): boolean {
     const at = this.place(seq);
     if (this.resentAt[at] === (visit - 1) >>> 0) return false;

@@ -104,7 +104,7 @@ export class TokenState {
   visits = 1;
   /** Visits in a row at which no message was new (my_seq_unchanged). */
   seqUnchanged = 0;
-  /** Visits in a row at which the aru of the token stood still while a member lacked messages (my_aru_count). */
+  /** Visits in a row at which the aru of the token stalled while a member lacked messages (my_aru_count). */
   aruCount = 0;
   /** The ring is idle, so its representative holds the token (my_token_held). Each visit decides anew. */
   held = false;
@@ -146,7 +146,7 @@ export class FlowState {
 export class Recovery {
   /** Old messages that this node still has to send, each wrapped into a message of the new ring. */
   readonly unsent = new PacketQueue(SORT_QUEUE_SIZE);
-  /** 1 for each message of {@link old} that has come on the new ring, by its number modulo the size. No member needs to send it again. */
+  /** 1 for each message of {@link old} that has come on the new ring, by its number modulo the size. No member needs to retransmit it. */
   readonly recovered = new Uint8Array(SORT_QUEUE_SIZE);
   /** The representative has sent the first token of the new ring (originated_orf_token). */
   tokenOriginated = false;

@@ -1,7 +1,7 @@
 import type { NodeId } from '@coterie/sdk';
 import { MAX_NODES } from '../wire/header.js';
 
-/** Token timeouts until a node that was left out is tried again: at first, and at most. */
+/** Token timeouts until a node that was left out is retried: at first, and at most. */
 const FIRST_WAIT = 4;
 const LONGEST_WAIT = 16;
 

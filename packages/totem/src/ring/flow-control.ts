@@ -32,7 +32,7 @@ export function transmitsAllowed(r: RingContext, token: OrfToken): number {
 
 /**
  * Limits `allowed` so that the ring never has more messages that some member lacks than it can hold. corosync lets them fill
- * the whole queue. Here they may fill a quarter of it: recovery sends them all again, those of all merging rings and some of
+ * the whole queue. Here they may fill a quarter of it: recovery retransmits them all, those of all merging rings and some of
  * them twice, and frees none before its end. If they do not fit, it never ends.
  */
 export function withinSortQueue(r: RingContext, token: OrfToken, allowed: number): number {

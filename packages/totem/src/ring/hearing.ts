@@ -4,7 +4,7 @@ import type { NodeSet } from './node-set.js';
 /** So many messages in a row come over other members before a connection counts as broken: single packets get lost anywhere. */
 const ENOUGH = 3;
 
-/** Messages of a member that other members had to send again, because they did not reach this node. */
+/** Messages of a member that other members had to retransmit, because they did not reach this node. */
 interface Detour {
   /** When the first one came, milliseconds of the clock. */
   readonly since: number;

@@ -73,7 +73,7 @@ export function receiveJoin(
   }
 }
 
-/** Two nodes with one id would throw each other out for ever, so only the one at the address in the nodelist counts. */
+/** Two nodes with one id would throw each other out forever, so only the one at the address in the nodelist counts. */
 function refuseImpostor(r: RingContext, claimed: NodeId, sender: NodeId): void {
   r.counters.drop('join_address');
   const now = r.ports.clock.now();
@@ -126,7 +126,7 @@ function leavesOut(
 /**
  * A member that has installed the new ring has cleared its list of failed nodes. Its join shows that, and this node clears its
  * own list, too. Otherwise the members would repeat the list to each other in turn, and the next rings would leave the same
- * nodes out for ever.
+ * nodes out forever.
  */
 function forgive({ membership }: RingContext, join: Join): void {
   if (isSubset(membership.failed, join.failed)) return;

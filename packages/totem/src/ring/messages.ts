@@ -49,7 +49,7 @@ function refusal(r: RingContext, { nodeId, seq, encapsulated }: McastHeader): st
   // The ring is still being formed, or was given up here: its numbers would be taken for those of the old ring.
   if (!recovering && r.ring !== r.oldRing) return 'mcast_state';
   if (!(recovering ? membership.newMembers : membership.members).includes(nodeId)) return 'mcast_not_member';
-  // A member that has installed the ring may already send on it. It will send again what this node then lacks.
+  // A member that has installed the ring may already send on it. It will retransmit what this node then lacks.
   if (recovering !== (encapsulated === MCAST_ENCAPSULATED)) return 'mcast_state';
   if (order.queue.has(seq) || !seqLt(order.queue.released, seq)) return 'mcast_duplicate';
   return order.queue.inWindow(seq) ? undefined : 'mcast_window';

@@ -30,7 +30,7 @@ export function releaseHeldToken(r: RingContext): void {
   resendToken(r);
 }
 
-/** Sends the last token again. In the gather state there is none. */
+/** Retransmits the last token. In the gather state there is none. */
 export function resendToken(r: RingContext): void {
   if (r.state === 'gather' || r.left) return;
   r.transmitToken();

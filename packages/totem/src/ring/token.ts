@@ -66,7 +66,7 @@ function refusal(r: RingContext, token: OrfToken): string | undefined {
     return 'token_ring';
   if (seqLte(token.tokenSeq, r.token.tokenSeq)) return 'token_duplicate';
   if (!newMembers.includes(token.nodeId)) return 'token_sender';
-  // Only the node that has lowered the aru raises it again: in a stranger's name it would stay low for ever.
+  // Only the node that has lowered the aru raises it again: in a stranger's name it would stay low forever.
   if (token.aruAddr !== 0 && !newMembers.includes(token.aruAddr)) return 'token_aru_addr';
   if (seqLt(token.seq, r.token.lastSeq) || seqLt(token.seq, token.aru)) return 'token_seq';
   if ((token.seq - r.order.aru) >>> 0 >= SORT_QUEUE_SIZE) return 'token_seq';

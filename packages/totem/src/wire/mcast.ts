@@ -21,7 +21,7 @@ const SAFE = 1;
 
 /** The header of a message packet. One object is made once and decoded into again and again. */
 export class McastHeader {
-  /** The node that made the packet, even if another node sends it again. */
+  /** The node that made the packet, even if another node retransmits it. */
   nodeId: NodeId = 0;
   systemFrom: NodeId = 0;
   seq = 0;
