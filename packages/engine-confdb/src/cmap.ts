@@ -120,8 +120,8 @@ export class CmapEngine implements Engine {
     const session = sessionOf(client);
     const key = session.next(handle);
     if (key === undefined) return client.respond(MapRequest.next, CsError.BAD_HANDLE);
-    const value = session.map.get(key);
-    if (!value) return client.respond(MapRequest.next, CsError.NO_SECTIONS);
+    const value = key === null ? undefined : session.map.get(key);
+    if (key === null || !value) return client.respond(MapRequest.next, CsError.NO_SECTIONS);
     const item = { key, length: valueToBytes(value).length, type: value.type };
     client.respond(MapRequest.next, CsError.OK, lib.Item, item);
   }

@@ -33,13 +33,13 @@ export class Session {
     return this.handles;
   }
 
-  /** Returns the next key that still exists, or `end` after the last one; undefined if there is no such handle. */
-  next(handle: number): string | 'end' | undefined {
+  /** Returns the next key that still exists, or null after the last one; undefined if there is no such handle. */
+  next(handle: number): string | null | undefined {
     const iteration = this.iterations.get(handle);
     if (!iteration) return undefined;
     for (;;) {
       const key = iteration.keys[iteration.position++];
-      if (key === undefined) return 'end';
+      if (key === undefined) return null;
       if (this.map.get(key)) return key;
     }
   }

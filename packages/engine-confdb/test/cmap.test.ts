@@ -149,6 +149,17 @@ describe('cmap', () => {
     assert.equal(other.next(handleOf(program.iterate(''))).error, CsError.BAD_HANDLE);
   });
 
+  it('ends an iteration also if a key is named "end"', () => {
+    const program = new Program();
+    for (const key of ['end', 'ending']) program.node.database.set(key, value.u16(1));
+    const handle = handleOf(program.iterate('end'));
+    for (const key of ['end', 'ending']) {
+      const { error, view } = program.next(handle);
+      assert.deepEqual([error, keyAt(view, 24)], [CsError.OK, key]);
+    }
+    assert.equal(program.next(handle).error, CsError.NO_SECTIONS);
+  });
+
   it('sends trackers the changes that they asked for, with the fields where C programs read them', () => {
     const program = new Program();
     const { database } = program.node;
