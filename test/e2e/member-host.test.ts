@@ -41,7 +41,7 @@ describe('Programs with members on one host', function () {
     );
     const [first, , stranger] = all as [MemberProgram, MemberProgram, MemberProgram];
     await first.says(/ring 1 2\n|ring .*3/);
-    await first.says(/Node 3 is ignored: the name of its cluster is not "one"|ring .*3/);
+    await first.says(/Node 3 is ignored: its cluster name is not "one"|ring .*3/);
     await stranger.says(/waits for quorum|ring 1/);
     assert.deepEqual(stranger.all(/^ring (.*)$/gm), ['3']);
     assert.match(first.said, /COTERIE_W_MEMBER_KEY/);

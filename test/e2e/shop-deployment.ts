@@ -82,6 +82,7 @@ export class ShopDeployment {
   private readonly all: Pod[] = [];
   private readonly volumes = new Map<number, string>();
   private customers: Promise<unknown> | undefined;
+  // oxlint-disable-next-line no-unused-private-class-members -- it is the condition of a loop
   private open = false;
 
   constructor(private readonly site: Containers) {}

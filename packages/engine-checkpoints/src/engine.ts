@@ -349,7 +349,7 @@ export class CheckpointsEngine extends TableReader implements Engine {
     this.tables.retain(table, closed, until);
   }
 
-  /** True: another part of the cluster may have changed the tables. Quorum can come back before their state does. */
+  /** True: another partition may have changed the tables. Quorum can come back before their state does. */
   private get stale(): boolean {
     return !this.cluster.quorate || this.cluster.synchronising || !this.complete;
   }

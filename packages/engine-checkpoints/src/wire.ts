@@ -183,7 +183,7 @@ export const List = struct({ table: safeU64, flags: u32, prefixSize: u32, prefix
 export const Listed = struct({ list: u32, entries: u32 });
 export const ListId = struct({ list: u32 });
 
-/** 1: another part of the cluster may have changed the tables, and this node would not know. */
+/** 1: another partition may have changed the tables, and this node would not know. */
 export const Staleness = struct({ stale: u32 });
 
 export const ChangeKind = { set: 1, deleted: 2 } as const;

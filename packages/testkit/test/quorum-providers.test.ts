@@ -100,6 +100,7 @@ describe('a quorum provider', () => {
       };
       for (let step = 0; step < 12; step++) {
         const id = random.pick(c.ids);
+        // oxlint-disable-next-line no-dupe-else-if -- each call is another draw
         if (random.chance(0.5)) {
           const side = c.ids.filter(() => random.chance(0.5));
           c.partition(

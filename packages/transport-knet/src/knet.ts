@@ -212,7 +212,7 @@ export class Knet implements Transport {
     try {
       this.keys.learn(this.settings, context.key);
     } catch (error) {
-      this.log.error(`The key and the algorithms stay as they were: ${(error as Error).message}`);
+      this.log.error(`Keeping the current key and algorithms: ${(error as Error).message}`);
     }
     this.arrange();
     const now = this.clock.now();
@@ -378,7 +378,7 @@ export class Knet implements Transport {
     }
     const hint = code === 'EPERM' ? ' (a firewall on this machine?)' : '';
     this.complaints.warn(
-      `The system refuses to send packets on link ${link.number}: ${code}${hint}`,
+      `The kernel refuses to send packets on link ${link.number}: ${code}${hint}`,
       `refused ${link.number}`,
     );
   }
@@ -398,7 +398,7 @@ export class Knet implements Transport {
     for (const { isOpen, buffer } of this.table.links.values()) {
       if (!isOpen || buffer >= SMALL_BUFFER) continue;
       this.log.warn(
-        `The receive buffer has ${buffer} bytes instead of ${BUFFER_SIZE}, so packets may get lost under load. ` +
+        `The receive buffer has ${buffer} bytes instead of ${BUFFER_SIZE}, so packets may be dropped under load. ` +
           `Raise the limit with: sysctl -w net.core.rmem_max=${BUFFER_SIZE}`,
       );
       return;
@@ -420,7 +420,7 @@ export class Knet implements Transport {
     const { clusterName } = this.context.totem;
     for (const nodeId of this.reception.foreigners)
       this.complaints.warn(
-        `Node ${nodeId} is ignored: the name of its cluster is not ${JSON.stringify(clusterName)}`,
+        `Node ${nodeId} is ignored: its cluster name is not ${JSON.stringify(clusterName)}`,
         `cluster of ${nodeId}`,
       );
     this.reception.foreigners.clear();
@@ -430,7 +430,7 @@ export class Knet implements Transport {
     for (const { up, lastUnopened, nodeId } of this.peers.paths()) {
       if (up || lastUnopened < this.lastCheck) continue;
       this.complaints.warn(
-        `Packets from node ${nodeId} do not open: its key, crypto_cipher or crypto_hash differs`,
+        `Decryption failed for packets from node ${nodeId}: its key, crypto_cipher or crypto_hash differs`,
         `key of ${nodeId}`,
       );
     }

@@ -75,7 +75,7 @@ describe('the key of knet', () => {
     assert.equal(a.frames.length, 0);
     assert.ok(a.counter('rx_dropped.seal') > 0);
     assert.equal(a.peer(2).reason, 'decryption failed: its key, cipher or hash differs');
-    assert.ok(a.logged.some((line) => line.startsWith('Packets from node 2 do not open')));
+    assert.ok(a.logged.some((line) => line.startsWith('Decryption failed for packets from node 2')));
   });
 
   it('can be changed back before the new one is used', async () => {

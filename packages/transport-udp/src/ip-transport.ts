@@ -269,7 +269,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
   /** Handles a packet that the kernel has refused. The interface may be gone. */
   private onRefused(code: string): void {
     const hint = code === 'EPERM' ? ' (a firewall on this machine?)' : '';
-    this.complaints.warn(`The system refuses to send packets: ${code}${hint}`, 'refused');
+    this.complaints.warn(`The kernel refuses to send packets: ${code}${hint}`, 'refused');
     if (this.clock.now() - this.lastCheck >= RECHECK_INTERVAL) void this.checkLink();
   }
 
@@ -374,7 +374,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
       const { receive } = receiver.buffers;
       if (receive >= SMALL_BUFFER) continue;
       this.log.warn(
-        `The receive buffer has ${receive} bytes instead of ${BUFFER_SIZE}, so packets may get lost under load. ` +
+        `The receive buffer has ${receive} bytes instead of ${BUFFER_SIZE}, so packets may be dropped under load. ` +
           `Raise the limit with: sysctl -w net.core.rmem_max=${BUFFER_SIZE}`,
       );
       return;

@@ -106,6 +106,7 @@ export class NativeSocket implements UdpSocket {
     this.handle.close();
   }
 
+  // oxlint-disable-next-line no-unused-private-class-members -- the callback of the addon calls it
   private onBatch(inbox: Inbox, count: number, slabFull: boolean): void {
     if (count > 0) inbox.deliver(count);
     if (slabFull) {

@@ -55,8 +55,8 @@ export const knownBesideServiceBugs: readonly PlantedBug[] = [
     what: 'each word of a node tells the verdict again',
     row: 'a71ec5d9',
     file: 'engine-quorum/dist/votequorum.js',
-    find: 'if (quorate !== this.votes.quorate)\n            this.tellVerdict();',
-    replace: 'this.tellVerdict();',
+    find: 'if (quorate !== this.votes.quorate)',
+    replace: 'if (true)',
   },
   {
     name: '0c16442f-expects-less-than-present',

@@ -33,8 +33,8 @@ export const knownQuorumBugs: readonly PlantedBug[] = [
     what: 'the quorum service hears of a change only after the next change of the ring',
     row: 'G4',
     file: 'engine-quorum/dist/votequorum.js',
-    find: 'if (quorate !== this.votes.quorate)\n            this.tellVerdict();',
-    replace: '',
+    find: 'if (quorate !== this.votes.quorate)',
+    replace: 'if (false)',
   },
   {
     name: 'g5-second-trackstart-taken',

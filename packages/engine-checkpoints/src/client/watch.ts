@@ -121,8 +121,10 @@ export class Watch<T> {
 
   private async *follow({ table, events, stale }: Subscription): AsyncGenerator<Change<T> | Notice, void> {
     for await (const event of events) {
-      if ('stale' in event) yield* this.tell((stale = event.stale !== 0) ? 'stale' : 'current');
-      else if (event.kind === ChangeKind.deleted) yield this.deleted(idOf(event));
+      if ('stale' in event) {
+        stale = event.stale !== 0;
+        yield* this.tell(stale ? 'stale' : 'current');
+      } else if (event.kind === ChangeKind.deleted) yield this.deleted(idOf(event));
       else {
         const change = await this.set(table, event, stale);
         if (change !== undefined) yield change;

@@ -26,6 +26,7 @@ return {
   },
 };`;
   try {
+    // oxlint-disable-next-line typescript/no-implied-eval -- generating the codec is what this file is for
     return new Function('placed', 'helpers', source)(placed, helpers) as Compiled<T>;
   } catch (error) {
     if (error instanceof EvalError) return undefined;

@@ -83,7 +83,7 @@ describe('SystemProcesses', () => {
     assert.equal(run.group!.signal('SIGKILL'), true);
     await gone(run.group!);
     assert.equal(run.group!.signal('SIGKILL'), false);
-    assert.throws(() => new SystemProcesses({ input: 'empty' }) && run.group!.signal('SIGNONE'), TypeError);
+    assert.throws(() => run.group!.signal('SIGNONE'), TypeError);
   });
 
   it('adopts a process that it did not start, and no other one with its number', async () => {

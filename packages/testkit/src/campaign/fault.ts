@@ -56,7 +56,7 @@ export type LinkFault =
   | { readonly kind: 'interface'; readonly node: NodeId; readonly link: number; readonly mtu: number | null }
   /** All nodes change to another key; `pace` is the duration of each step. */
   | { readonly kind: 'newKey'; readonly key: number; readonly pace: number }
-  /** The node receives old datagrams again after `time`, and `bytes` of nonsense, from its peers and from a stranger. */
+  /** The node receives old datagrams again after `time`, and `bytes` of garbage, from its peers and from a stranger. */
   | {
       readonly kind: 'intruder';
       readonly node: NodeId;
