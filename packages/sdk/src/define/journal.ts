@@ -26,13 +26,17 @@ export function textEntry(kind: number, text: string): Buffer {
   return Buffer.from(String.fromCharCode(kind) + text);
 }
 
-/** The steps in an entry, each of which is behind its size. */
-export function* stepsOf(entry: Buffer): Generator<Step, void> {
+/** A step, with the number of its commands that have failed: a replay with other code shows by another number. */
+type Written = readonly [step: Step, failures: number];
+/** Bytes before each step: its size, and that number. */
+const PREFIX = 8;
+
+export function* stepsOf(entry: Buffer): Generator<Written, void> {
   const view = new DataView(entry.buffer, entry.byteOffset, entry.length);
-  for (let at = 1; at < entry.length; at += 4 + view.getUint32(at, true)) {
-    const step = Step.decode(view, at + 4, view.getUint32(at, true));
+  for (let at = 1; at < entry.length; at += PREFIX + view.getUint32(at, true)) {
+    const step = Step.decode(view, at + PREFIX, view.getUint32(at, true));
     if (!step.ok) throw new TypeError(`the journal cannot be read: ${step.reason}`);
-    yield step.value;
+    yield [step.value, view.getUint32(at + 4, true)];
   }
 }
 
@@ -49,7 +53,7 @@ interface Part {
 export class Journal {
   /** The snapshot, and then the steps. Empty: there has been no commit, or nobody has asked for one in a long time. */
   private parts: Part[] = [];
-  private unwritten: Step[] = [];
+  private unwritten: Written[] = [];
   private bytes = 0;
   private limit = LEAST_BYTES;
   private keys = 0;
@@ -62,10 +66,10 @@ export class Journal {
     return this.bytes > 0;
   }
 
-  add(step: Step): void {
+  add(step: Step, failures: number): void {
     if (this.parts.length === 0) return;
-    this.unwritten.push(step);
-    this.bytes += 4 + Step.size(step);
+    this.unwritten.push([step, failures]);
+    this.bytes += PREFIX + Step.size(step);
     if (this.bytes > this.limit) this.compact();
   }
 
@@ -97,14 +101,15 @@ export class Journal {
     const { parts } = this;
     const steps = this.unwritten.splice(0);
     let entry = Buffer.alloc(
-      steps.reduce((size, step) => size + 4 + Step.size(step), 1),
+      steps.reduce((size, [step]) => size + PREFIX + Step.size(step), 1),
       EntryKind.steps,
     );
     const view = new DataView(entry.buffer, entry.byteOffset, entry.length);
     let at = 1;
-    for (const step of steps) {
-      const end = Step.encode(step, view, at + 4);
-      view.setUint32(at, end - at - 4, true);
+    for (const [step, failures] of steps) {
+      const end = Step.encode(step, view, at + PREFIX);
+      view.setUint32(at, end - at - PREFIX, true);
+      view.setUint32(at + 4, failures, true);
       at = end;
     }
     let level = 0;

@@ -47,6 +47,8 @@ export class Machine {
   /** As the members have agreed on them, without defaults. */
   settings: SettingValues = {};
   callers = new Callers();
+  /** The commands of the last step that were refused or have thrown. */
+  failures = 0;
   private agenda = new Agenda();
   private dice: Dice = [0x243f6a88, 0x13198a2e, 0x299f31d0, 1];
   /** The version whose migration has thrown. It is not tried again, because nodes with corrected code would diverge. */
@@ -103,6 +105,7 @@ export class Machine {
   }
 
   apply(step: Step): Outcome {
+    this.failures = 0;
     if (step.kind === StepKind.ended) {
       this.callers.end(step.session, this.now);
       return { answers: NONE, events: NONE };
@@ -157,6 +160,7 @@ export class Machine {
     this.caller = caller;
     const answer = this.answer(line, this.version!, 'command', this.context);
     this.caller = undefined;
+    if (answer[0] !== VALUE) this.failures++;
     return answer;
   }
 

@@ -81,7 +81,7 @@ export class Replica {
     const outcome = machine.apply(step);
     const migrated = before !== undefined && machine.version !== before;
     if (migrated) this.ports.Logger.info(`has migrated its state to version ${machine.version!.number}`);
-    journal?.add(step);
+    journal?.add(step, machine.failures);
     if (this.hasSteps && (migrated || step.kind === StepKind.snapshot)) journal!.compact();
     return outcome;
   }
@@ -104,7 +104,13 @@ export class Replica {
       return;
     }
     this.replaying = true;
-    for (const step of stepsOf(entry)) this.machine.apply(step);
+    for (const [step, failures] of stepsOf(entry)) {
+      this.machine.apply(step);
+      if (this.machine.failures !== failures)
+        throw unusable(
+          'its journal has commands whose outcome differs with this code: start the code that has written it',
+        );
+    }
     this.replaying = false;
   }
 
