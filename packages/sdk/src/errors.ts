@@ -24,7 +24,7 @@ export const errors = {
     meaning:
       'The program does not read its events fast enough, or it sends requests faster than the daemon takes them.',
     remedy:
-      'Read events as they arrive. If a call to send returns a promise, wait for it before you send more.',
+      'Read events as they arrive, and respect backpressure: if send returns a promise, await it before you send more.',
   },
   COTERIE_E_CLIENT_PROTOCOL: {
     meaning: 'The program received data that it does not understand.',
@@ -164,7 +164,7 @@ export const errors = {
     remedy: 'Use that cluster, or stop it before you start another one.',
   },
   COTERIE_E_DEV_TIMEOUT: {
-    meaning: 'The development cluster did not reach the state in the message in time.',
+    meaning: 'Timeout: the development cluster did not reach the state that the message names.',
     remedy: 'Read the logs in .coterie/dev. If the machine was busy, try again.',
   },
   COTERIE_E_ENGINE_FAILED: {
@@ -353,7 +353,7 @@ export const errors = {
     remedy: 'Install a version of the plugin that works with it, or another version of the daemon.',
   },
   COTERIE_E_PLUGIN_TIMEOUT: {
-    meaning: 'A plugin took too long to import or to start.',
+    meaning: 'The import or the start of a plugin timed out.',
     remedy:
       'Report it to the author of the plugin. While a plugin is imported or started, it must not wait for other programs or nodes.',
   },
@@ -410,7 +410,7 @@ export const errors = {
       'Install the plugin again with "npm install --install-links", so that it uses the SDK of the daemon.',
   },
   COTERIE_E_SEND_TIMEOUT: {
-    meaning: 'The cluster did not deliver a message to its process group in time.',
+    meaning: 'Timeout: the cluster did not deliver a message to its process group.',
     remedy:
       'Check with "coterie status" that the node has joined a ring. If it has, allow more time with --timeout.',
   },

@@ -40,10 +40,10 @@ describe('A client that starts together with the daemon', () => {
     await (await opening).close();
   });
 
-  it('says what it has waited for in vain, as long as it was told to', async () => {
+  it('says what it has waited for when the timeout expires', async () => {
     await listen(welcome(CsError.TRY_AGAIN));
     await assert.rejects(open({ wait: 200 }), (error) => {
-      coded('COTERIE_E_CLIENT_REFUSED', /^waited 0\.2 s in vain for .*coteried\.sock to join/)(error);
+      coded('COTERIE_E_CLIENT_REFUSED', /^timed out after 0\.2 s waiting for .*coteried\.sock to join/)(error);
       return error instanceof ServiceError && error.csError === CsError.TRY_AGAIN;
     });
     assert.ok(daemon.greeted > 1, `${daemon.greeted} attempts`);
@@ -60,7 +60,7 @@ describe('A client that starts together with the daemon', () => {
 
   it('waits for a daemon that does not listen yet only if it is told to', async () => {
     await assert.rejects(open(), coded('COTERIE_E_CLIENT_ABSENT', /^no daemon listens/));
-    await assert.rejects(open({ wait: 100 }), coded('COTERIE_E_CLIENT_ABSENT', /^waited 0\.1 s in vain: no/));
+    await assert.rejects(open({ wait: 100 }), coded('COTERIE_E_CLIENT_ABSENT', /^timed out after 0\.1 s: no/));
     const opening = open({ wait: 60_000 });
     await listen();
     await (await opening).close();

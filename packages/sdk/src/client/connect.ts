@@ -11,7 +11,7 @@ import { ServiceError } from './service-error.js';
 import type { StreamSocket } from './stream-socket.js';
 
 /** Default for a daemon that listens: milliseconds that it has to join its ring. */
-const JOINING = 10_000;
+const JOIN_TIMEOUT_MS = 10_000;
 /** Milliseconds between attempts. */
 const PAUSE = 50;
 
@@ -53,7 +53,7 @@ export async function connect(options: ConnectOptions): Promise<Connection> {
   const named = open
     ? 'this process'
     : (path ?? (runDir === undefined ? undefined : join(runDir, SOCKET_NAME)));
-  const timeout = wait ?? JOINING;
+  const timeout = wait ?? JOIN_TIMEOUT_MS;
   const deadline = performance.now() + timeout;
   for (;;) {
     signal?.throwIfAborted();
@@ -71,7 +71,7 @@ export async function connect(options: ConnectOptions): Promise<Connection> {
       if (ownIsDue && performance.now() + PAUSE > deadline) throw error;
       const awaited = ownIsDue ? 'daemon' : whatIsMissing(error, wait !== undefined);
       if (awaited === undefined || timeout <= 0) throw error;
-      if (performance.now() + PAUSE > deadline) throw inVain(error as CoterieError, awaited, at, timeout);
+      if (performance.now() + PAUSE > deadline) throw timedOut(error as CoterieError, awaited, at, timeout);
     }
     // An aborted pause throws another error than the signal's reason.
     await setTimeout(PAUSE, undefined, signal && { signal }).catch(() => undefined);
@@ -120,11 +120,11 @@ function whatIsMissing(error: unknown, maybeAbsent: boolean): 'ring' | 'daemon' 
     : undefined;
 }
 
-function inVain(error: CoterieError, awaited: 'ring' | 'daemon', at: string, timeout: number): CoterieError {
-  const waited = `waited ${timeout / 1000} s in vain`;
+function timedOut(error: CoterieError, awaited: 'ring' | 'daemon', at: string, timeout: number): CoterieError {
+  const waited = `timed out after ${timeout / 1000} s`;
   if (awaited === 'daemon')
     return new CoterieError(error.code, `${waited}: ${error.message}`, { cause: error });
-  const what = `${waited} for the daemon at ${at} to join its ring, or for a suspended engine there`;
+  const what = `${waited} waiting for the daemon at ${at} to join its ring, or for a suspended engine there`;
   const { reason } = error as Refusal;
   return new ServiceError(
     'COTERIE_E_CLIENT_REFUSED',

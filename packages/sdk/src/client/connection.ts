@@ -131,8 +131,8 @@ export class Connection implements AsyncDisposable {
 
   /**
    * Sends a request that gets no answer. It does not wait for the answers of earlier calls. Requests that are sent in
-   * the same turn of the event loop leave together. Returns a promise only if the daemon has yet to read more than 1
-   * MiB: wait for it before you send more.
+   * the same turn of the event loop leave together. Backpressure: returns a promise only if the daemon has yet to read
+   * more than 1 MiB. Await it before you send more.
    *
    * @throws TypeError for a value that `codec` cannot represent.
    * @throws CoterieError COTERIE_E_CLIENT_TOO_BIG, _OVERFLOW (64 MiB are waiting), _LOST, _CLOSED.

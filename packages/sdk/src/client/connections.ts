@@ -27,7 +27,7 @@ export class Connections implements AsyncDisposable {
     return this.daemon instanceof Connections ? AbortSignal.any([own, this.daemon.signal]) : own;
   }
 
-  /** True: the node runs in this process, and says itself what it waits for. So a client that starts waits as long as it does. */
+  /** True: the node runs in this process, and says itself what it waits for. So a client connects without a timeout. */
   get patient(): boolean {
     const { daemon } = this;
     return daemon instanceof Connections

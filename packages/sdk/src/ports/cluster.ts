@@ -35,7 +35,7 @@ export interface Cluster {
    * any other message. Of services from 64 on, the message is then sent again, so that all members get it or none. Of
    * others, and while a member runs a release that does not do so, only those members get it that were there when its
    * first packet was sent.
-   * False: the send queue has no room, and nothing was sent. Ask {@link room} first, or try again later.
+   * False is backpressure: the send queue is full, and nothing was sent. Answer TRY_AGAIN, or use `Outbox`.
    */
   multicast<T>(fn: number, codec: Codec<T>, value: T, tail?: Uint8Array): boolean;
   /** Does the send queue have room for a message of so many bytes? */

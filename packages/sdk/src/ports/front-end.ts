@@ -24,7 +24,7 @@ export const PeerCredentials = token<PeerCredentials>('PeerCredentials');
 
 /** A connection keeps at most so many bytes for a peer that does not read them. */
 export const EVENT_QUEUE_LIMIT = 64 * 1024 * 1024;
-/** A peer with so many unread bytes is `behind`: it may add to the traffic only slowly. */
+/** A peer with so many unread bytes is `behind`: backpressure throttles its requests. */
 export const BEHIND = 4 * 1024 * 1024;
 
 /**
@@ -32,7 +32,7 @@ export const BEHIND = 4 * 1024 * 1024;
  */
 export interface Connection {
   readonly peer: Peer;
-  /** The peer has {@link BEHIND} bytes or more to read. Requests that need no answer then wait for their turn. */
+  /** The peer has {@link BEHIND} bytes or more to read. Requests that need no answer are then throttled. */
   readonly behind: boolean;
   /** Bytes that the peer has not read yet. If this is known, a peer that reads as much as it adds to the traffic never waits. */
   readonly unread?: number;

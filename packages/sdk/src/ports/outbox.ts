@@ -1,7 +1,7 @@
 import type { Codec } from '../codec/codec.js';
 import { token } from './token.js';
 
-/** Sends messages that must not be dropped because the send queue is full or the ring synchronises. */
+/** Queues messages that must not be dropped under backpressure: while the send queue is full, or the ring synchronises. */
 export interface Outbox {
   /**
    * As `Cluster.multicast`. What the ring does not take now waits, and goes out in order as soon as there is room. The

@@ -2,8 +2,8 @@ import type { Codec } from '../codec/codec.js';
 import { token } from './token.js';
 
 /**
- * Lets the sender of each message decide about safe delivery, as cpg does. An engine that wants it for all messages of a kind says
- * so in `@Delivery`.
+ * Advanced: lets the sender of each message decide about safe delivery, as cpg does. Most engines need `Stability`
+ * instead. An engine that wants safe delivery for all messages of a kind says so in `@Delivery`.
  */
 export interface SafeDelivery {
   /** As `multicast` of `Cluster`, and marks the message for its receivers. */

@@ -3,7 +3,7 @@ import { type HostNames, hostNames, type IpVersion } from './host-names.js';
 import { families, type Family, type Resolve } from './resolve.js';
 
 /** Milliseconds for which a lookup of the own name is waited for. */
-const PATIENCE = 3000;
+const LOOKUP_TIMEOUT_MS = 3000;
 
 /** Chooses the addresses of the nodes on one link: the first that the resolver returns in the link's family, as corosync does. */
 export class Resolver {
@@ -50,7 +50,7 @@ export class Resolver {
   private promptly(name: string): Promise<readonly string[]> {
     const { addresses, began } = this.names.lookUp(name, this.version);
     return new Promise((resolve, reject) => {
-      const left = Math.max(0, began + PATIENCE - performance.now());
+      const left = Math.max(0, began + LOOKUP_TIMEOUT_MS - performance.now());
       const timer = setTimeout(() => reject(new Error('the resolver has not answered yet')), left);
       void addresses.then(resolve, reject).finally(() => clearTimeout(timer));
     });
