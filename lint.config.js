@@ -8,7 +8,8 @@ const arrows = {
   totem: ['sdk'],
   config: ['sdk', 'totem'],
   observe: ['sdk', 'totem', 'config'],
-  core: ['sdk', 'totem', 'config', 'observe'],
+  platform: ['sdk', 'totem', 'config', 'observe'],
+  core: ['sdk', 'totem', 'config', 'observe', 'platform'],
   testkit: [
     'sdk',
     'totem',
@@ -29,7 +30,7 @@ const arrows = {
   'transport-*': ['sdk', 'udp-sockets'],
   metrics: ['sdk'],
   'create-coterie': ['sdk'],
-  member: ['sdk', 'config', 'core', 'engine-history'],
+  member: ['sdk', 'config', 'platform', 'core', 'engine-history'],
 };
 
 /** Those of the arrows whose packages are plugins. */
@@ -78,6 +79,8 @@ function noNodeBut(allowed) {
 const noNode = noNodeBut([]);
 /** The same with what computes only: paths and their spelling. */
 const noNodeInput = noNodeBut(['path', 'url', 'util']);
+
+const noPlatform = { regex: '^@coterie/platform', message: 'Pure code: get it through a port of the SDK.' };
 
 const impureGlobals = [
   ...['process', 'performance', 'console', 'fetch', 'crypto', 'globalThis', 'global', 'require'],
@@ -134,7 +137,7 @@ const errors = [
 ];
 
 export default defineConfig({
-  plugins: ['typescript'],
+  plugins: ['import', 'typescript'],
   categories: { correctness: 'off' },
   options: { typeAware: true, denyWarnings: true },
   ignorePatterns: [
@@ -156,6 +159,15 @@ export default defineConfig({
     'typescript/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
   },
   overrides: [
+    // Imports of types vanish in the build, so only the executive and its libraries are held to the stricter rule.
+    {
+      files: ['{packages,examples}/*/src/**/*.ts'],
+      rules: { 'import/no-cycle': ['error', { ignoreTypes: true }] },
+    },
+    {
+      files: ['packages/{sdk,core,platform}/src/**/*.ts'],
+      rules: { 'import/no-cycle': ['error', { ignoreTypes: false }] },
+    },
     {
       files: ['packages/*/src/**/*.ts'],
       excludeFiles: ['packages/cli/**'],
@@ -199,8 +211,13 @@ export default defineConfig({
     ...['config', 'observe', 'core'].map((name) => ({
       files: [`packages/${name}/src/**/*.ts`],
       excludeFiles: [`packages/${name}/src/adapters/**`],
-      rules: { ...sansIo, ...imports(outsideOwnPackage, onlyOurs(arrows[name]), noNodeInput) },
+      rules: { ...sansIo, ...imports(outsideOwnPackage, onlyOurs(arrows[name]), noNodeInput, noPlatform) },
     })),
+    // Its deprecated aliases.
+    {
+      files: ['packages/core/src/index.ts'],
+      rules: imports(outsideOwnPackage, onlyOurs(arrows.core), noNode),
+    },
     { files: [dates], rules: { 'no-restricted-globals': ['error', ...globals] } },
   ],
 });

@@ -14,6 +14,8 @@ const refused: readonly (readonly [name: string, module: string])[] = [
   ['totem', '@coterie/core'],
   ['totem', '@coterie/engine-cpg'],
   ['core', '@coterie/cli'],
+  ['core', '@coterie/platform'],
+  ['platform', '@coterie/core'],
   ['core', '@coterie/engine-quorum/client'],
   ['engine-cpg', '@coterie/core'],
   ['engine-cpg', '@coterie/engine-quorum'],
@@ -54,10 +56,17 @@ const cases: readonly Case[] = [
   ['examples/shop/src', "import '@coterie/engine-cpg';", imports],
   ['examples/shop/src', "import '@coterie/engine-cpg/client';"],
   ['packages/core/src/adapters', "import 'node:fs';"],
+  ['packages/core/src/adapters', "import '@coterie/platform';"],
   ['test/interop', 'export const deadline = Date.now() + 1000;', 'eslint(no-restricted-properties)'],
   ['packages/sdk/src', 'const work = async () => {}; work();', 'typescript(no-floating-promises)'],
   ['packages/sdk/src', 'export const all: any = 1;', 'typescript(no-explicit-any)'],
 ];
+
+const cycles = [
+  ['engine-cpg', 'import'],
+  ['totem', 'import'],
+  ['core', 'import type'],
+] as const;
 
 describe('Lint', function () {
   this.timeout(120_000);
@@ -79,6 +88,15 @@ describe('Lint', function () {
       mkdirSync(dirname(path), { recursive: true });
       writeFileSync(path, `${source}\n`);
     });
+    for (const [name, form] of cycles) {
+      const write = (file: string, other: string) =>
+        writeFileSync(
+          join(folder, 'packages', name, 'src', `${file}.ts`),
+          `${form} { ${other} } from './${other}.js';\nexport class ${file} { other?: ${other}; }\n`,
+        );
+      write('Hen', 'Egg');
+      write('Egg', 'Hen');
+    }
     const program = join(root, 'node_modules/oxlint/bin/oxlint');
     const args = [program, '-c', 'lint.config.js', '--format', 'json'];
     const { stdout } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
@@ -86,6 +104,12 @@ describe('Lint', function () {
     for (const { code, filename } of diagnostics) found.set(filename, [...(found.get(filename) ?? []), code]);
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
+
+  for (const [name, form] of cycles) {
+    it(`refuses in ${name} a cycle of "${form}"`, () => {
+      assert.deepEqual(found.get(`packages/${name}/src/Hen.ts`), ['import(no-cycle)']);
+    });
+  }
 
   cases.forEach(([where, source, rule], index) => {
     it(`${rule === undefined ? 'allows' : 'refuses'} in ${where}: ${source}`, () => {

@@ -4,6 +4,7 @@ import type {
   ConfigurationFile,
   HttpListener,
   KeptLines,
+  Logger,
   Processes,
   Random,
   ShutdownReason,
@@ -16,9 +17,11 @@ import type {
   RingIdStore,
   RingState,
 } from '@coterie/totem';
-import type { StreamListener } from './ipc/stream.js';
-import type { Logs } from './observe/logs.js';
+import type { StreamListener } from '@coterie/sdk/internal';
 import type { Ports } from './plugins/container.js';
+
+/** Returns the logger of a subsystem. Its lines carry the name as a tag: MAIN, TOTEM, SYNC, or an engine's in capitals. */
+export type Logs = (subsystem: string) => Logger;
 
 /** Observes the ring, for traces and simulations. It is called before the engines. */
 export interface RingObserver extends PacketObserver {

@@ -1,22 +1,10 @@
-export { systemClock } from './adapters/clock.js';
 export { defaultStateDir } from '@coterie/sdk/internal';
-export { FileStorage } from './adapters/file-storage.js';
-export { SystemHttpListener } from './adapters/http-listener.js';
 export { hostSdk, projectAround, readPlugins, type Place } from './adapters/installation.js';
-export { Logging } from './adapters/logging.js';
 export { packageFiles } from './adapters/package-files.js';
-export { systemProcesses } from './adapters/processes.js';
-export { systemRandom } from './adapters/random.js';
-export { ReservedRingIds } from './adapters/reserved-ring-ids.js';
-export { StoredRingId } from './adapters/ring-id-store.js';
-export { SystemTimers } from './adapters/timers.js';
-export { UnixListener, serve } from './adapters/unix-listener.js';
 export { MemoryDatabase } from './database/database.js';
 export { Executive } from './executive.js';
-export type { Ending, ExecutivePorts, RingObserver } from './executive-ports.js';
-export type { ByteStream, ByteStreamEvents, StreamListener } from './ipc/stream.js';
-export type { Logs } from './observe/logs.js';
-export { RecentLines } from './observe/recent-lines.js';
+export type { Ending, ExecutivePorts, Logs, RingObserver } from './executive-ports.js';
+export type { ByteStream, ByteStreamEvents, StreamListener } from '@coterie/sdk/internal';
 export type { HostSdk } from './plugins/compatibility.js';
 export { PluginContainers, PluginContainer, type Ports } from './plugins/container.js';
 export { findPackage, findProject } from './plugins/installed.js';
@@ -66,3 +54,19 @@ export {
   type RingEvent,
   type RingHappening,
 } from '@coterie/observe';
+
+/** @deprecated Import these from `@coterie/platform`. */
+export {
+  FileStorage,
+  Logging,
+  RecentLines,
+  ReservedRingIds,
+  serve,
+  StoredRingId,
+  systemClock,
+  SystemHttpListener,
+  systemProcesses,
+  systemRandom,
+  SystemTimers,
+  UnixListener,
+} from '@coterie/platform';

@@ -1,10 +1,5 @@
-import {
-  UnixListener,
-  serve,
-  type ByteStream,
-  type ByteStreamEvents,
-  type StreamListener,
-} from '@coterie/core';
+import { type ByteStream, type ByteStreamEvents, type StreamListener } from '@coterie/core';
+import { UnixListener, serve } from '@coterie/platform';
 import type { StreamSocket } from '@coterie/sdk/client';
 
 /** Programs in this process may do everything. */

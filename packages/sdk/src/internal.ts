@@ -1,7 +1,8 @@
 /** For the other packages of this project, and for its build. These exports are not public. */
 export { makeFolder, makeFolderSync } from './make-folder.js';
-export { createAjv, notPrecompiled, precompiled } from './schema-validators.js';
+export { createAjv, notPrecompiled, precompiled, schemaKey, validatorOf } from './schema-validators.js';
 export type { Durability, DurableAgreement, Keeper } from './ports/durability.js';
 export type { CustodialAgreement, Custodian, Custody, CustodyVerdict } from './ports/custody.js';
 export { checkValue, integerRange, isDatabaseKey, sameValue, stepped } from './database-values.js';
 export { defaultStateDir } from './state-dir.js';
+export type { ByteStream, ByteStreamEvents, StreamListener } from './ports/stream.js';

@@ -16,16 +16,32 @@ export const notPrecompiled = new Map<string, { file: URL; schema: object; optio
 
 /** The validator that the build has written to `file` for this schema and these options, if any. */
 export function precompiled<T>(file: URL, schema: object, options: Options): ValidateFunction<T> | undefined {
-  const key = JSON.stringify([options, schema]);
+  const key = schemaKey(schema, options);
   const create = read(file)[key];
   if (create === undefined) notPrecompiled.set(key, { file, schema, options });
   return create?.(options.formats) as ValidateFunction<T> | undefined;
 }
 
+export function schemaKey(schema: object, options: Options): string {
+  return JSON.stringify([options, schema]);
+}
+
+/** @deprecated Use {@link precompiled} and {@link createAjv}. */
+export function validatorOf<T>(
+  schema: object,
+  options: Options,
+  create = (Ajv: typeof Ajv2020) => new Ajv(options),
+): ValidateFunction<T> {
+  return create(loadAjv()).compile<T>(schema);
+}
+
 /** Loads ajv on first use. */
 export function createAjv(options?: Options): Ajv2020 {
-  const ajv = require('ajv/dist/2020.js') as typeof import('ajv/dist/2020.js');
-  return new ajv.Ajv2020(options);
+  return new (loadAjv())(options);
+}
+
+function loadAjv(): typeof Ajv2020 {
+  return (require('ajv/dist/2020.js') as typeof import('ajv/dist/2020.js')).Ajv2020;
 }
 
 function read(file: URL): Validators {

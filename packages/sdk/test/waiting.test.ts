@@ -43,7 +43,10 @@ describe('A client that starts together with the daemon', () => {
   it('says what it has waited for when the timeout expires', async () => {
     await listen(welcome(CsError.TRY_AGAIN));
     await assert.rejects(open({ wait: 200 }), (error) => {
-      coded('COTERIE_E_CLIENT_REFUSED', /^timed out after 0\.2 s waiting for .*coteried\.sock to join/)(error);
+      coded(
+        'COTERIE_E_CLIENT_REFUSED',
+        /^timed out after 0\.2 s waiting for .*coteried\.sock to join/,
+      )(error);
       return error instanceof ServiceError && error.csError === CsError.TRY_AGAIN;
     });
     assert.ok(daemon.greeted > 1, `${daemon.greeted} attempts`);
@@ -60,7 +63,10 @@ describe('A client that starts together with the daemon', () => {
 
   it('waits for a daemon that does not listen yet only if it is told to', async () => {
     await assert.rejects(open(), coded('COTERIE_E_CLIENT_ABSENT', /^no daemon listens/));
-    await assert.rejects(open({ wait: 100 }), coded('COTERIE_E_CLIENT_ABSENT', /^timed out after 0\.1 s: no/));
+    await assert.rejects(
+      open({ wait: 100 }),
+      coded('COTERIE_E_CLIENT_ABSENT', /^timed out after 0\.1 s: no/),
+    );
     const opening = open({ wait: 60_000 });
     await listen();
     await (await opening).close();

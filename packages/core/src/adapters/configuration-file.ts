@@ -7,10 +7,10 @@ import {
   type Reload,
 } from '@coterie/config';
 import type { ConfigurationFile, Logger, ReloadReport } from '@coterie/sdk';
+import type { Logging } from '@coterie/platform';
 import type { Executive } from '../executive.js';
 import type { PluginPlan } from '../plugins/plan.js';
 import type { CommandLine } from './command-line.js';
-import type { Logging } from './logging.js';
 import { logFileProblems } from './places.js';
 import { protectionOf } from './protection.js';
 

@@ -4,6 +4,23 @@ import { pathToFileURL } from 'node:url';
 import { formatProblem, readConfiguration, type Configuration, type Problem } from '@coterie/config';
 import { CoterieError, type ErrorCode } from '@coterie/sdk';
 import { SOCKET_NAME } from '@coterie/sdk/client';
+import {
+  FileStorage,
+  Logging,
+  processName,
+  ReservedRingIds,
+  SharedFolders,
+  StoredRingId,
+  systemClock,
+  systemdNotifier,
+  SystemHttpListener,
+  systemProcesses,
+  systemRandom,
+  SystemTimers,
+  takePriority,
+  TraceFile,
+  UnixListener,
+} from '@coterie/platform';
 import { defaultStateDir } from '@coterie/sdk/internal';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';
@@ -11,28 +28,13 @@ import { settleNetmtu } from '../assembly/netmtu.js';
 import { loadPlugins, type LoadResult } from '../plugins/load.js';
 import type { PluginPlan } from '../plugins/plan.js';
 import { reportKeys, reportPlugins } from '../plugins/report.js';
-import { systemClock } from './clock.js';
 import { USAGE, parseCommandLine, type CommandLine } from './command-line.js';
-import { SharedFolders } from './client-files.js';
 import { DaemonConfigurationFile } from './configuration-file.js';
 import { letHeapGrow } from './heap.js';
-import { SystemHttpListener } from './http-listener.js';
-import { processName } from './host.js';
 import { runDetached, tellParent } from './detach.js';
 import { ExitCode, exitCodeAfter, exitCodeOf } from './exit-codes.js';
-import { FileStorage } from './file-storage.js';
 import { readPlugins } from './installation.js';
-import { Logging } from './logging.js';
-import { takePriority } from './priority.js';
-import { systemProcesses } from './processes.js';
-import { systemRandom } from './random.js';
 import { rehearse } from './rehearsal.js';
-import { ReservedRingIds } from './reserved-ring-ids.js';
-import { StoredRingId } from './ring-id-store.js';
-import { systemdNotifier } from './service-manager.js';
-import { SystemTimers } from './timers.js';
-import { TraceFile } from './trace-file.js';
-import { UnixListener } from './unix-listener.js';
 
 const timers = new SystemTimers(systemClock);
 

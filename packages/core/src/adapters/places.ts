@@ -1,10 +1,9 @@
 import { join, resolve } from 'node:path';
 import type { Configuration, Problem } from '@coterie/config';
 import { SOCKET_NAME, defaultRunDir } from '@coterie/sdk/client';
+import { LONGEST_PATH, type Obstacle, obstacleToFile, obstacleToFolder } from '@coterie/platform';
 import { defaultStateDir } from '@coterie/sdk/internal';
 import { type CommandLine } from './command-line.js';
-import { LONGEST_PATH } from './unix-listener.js';
-import { obstacleToFile, obstacleToFolder, type Obstacle } from './writable.js';
 
 /** The paths of the command line. */
 export type Places = Pick<CommandLine, 'stateDir' | 'runDir' | 'trace'>;

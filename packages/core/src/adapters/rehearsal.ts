@@ -1,15 +1,17 @@
 import type { Configuration, Problem } from '@coterie/config';
 import type { Logger } from '@coterie/sdk';
+import {
+  SharedFolders,
+  systemClock,
+  SystemHttpListener,
+  systemProcesses,
+  systemRandom,
+  SystemTimers,
+} from '@coterie/platform';
 import { Executive } from '../executive.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
-import { SharedFolders } from './client-files.js';
-import { systemClock } from './clock.js';
-import { SystemHttpListener } from './http-listener.js';
 import { placeProblems, type Places } from './places.js';
-import { systemProcesses } from './processes.js';
-import { systemRandom } from './random.js';
-import { SystemTimers } from './timers.js';
 
 const silence = (): void => undefined;
 const silent: Logger = {

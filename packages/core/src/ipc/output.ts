@@ -1,5 +1,5 @@
 import { BEHIND, EVENT_QUEUE_LIMIT } from '@coterie/sdk';
-import type { ByteStream } from './stream.js';
+import type { ByteStream } from '@coterie/sdk/internal';
 
 const BLOCK = 64 * 1024;
 

@@ -21,8 +21,8 @@ import {
   STREAM_VERSION,
   Welcome,
 } from '@coterie/sdk/client';
+import type { ByteStream, ByteStreamEvents } from '@coterie/sdk/internal';
 import { Output } from './output.js';
-import type { ByteStream, ByteStreamEvents } from './stream.js';
 
 /** Characters of the reason for a refusal. */
 const LONGEST_REASON = 1000;

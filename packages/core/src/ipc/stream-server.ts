@@ -8,8 +8,8 @@ import type {
   Timer,
   Timers,
 } from '@coterie/sdk';
+import type { ByteStream, StreamListener } from '@coterie/sdk/internal';
 import { StreamConnection, type ConnectionHost } from './stream-connection.js';
-import type { ByteStream, StreamListener } from './stream.js';
 
 /** Milliseconds that a program has for its handshake. */
 const HANDSHAKE = 5000;

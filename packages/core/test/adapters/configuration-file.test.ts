@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Logging } from '@coterie/platform';
 import { RecordedLog } from '@coterie/test-support';
 import { DaemonConfigurationFile } from '../../dist/adapters/configuration-file.js';
 import type { CommandLine } from '../../dist/adapters/command-line.js';
-import type { Logging } from '../../dist/adapters/logging.js';
 import {
   MemoryDatabase,
   readConfiguration,

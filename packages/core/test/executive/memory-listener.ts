@@ -1,4 +1,4 @@
-import type { ByteStream, ByteStreamEvents, StreamListener } from '../../dist/ipc/stream.js';
+import type { ByteStream, ByteStreamEvents, StreamListener } from '@coterie/sdk/internal';
 
 /** A program connected without a socket. */
 export class MemoryProgram {

@@ -12,8 +12,8 @@ import {
   type Peer,
   type PeerCredentials,
 } from '@coterie/sdk';
+import { UnixListener } from '@coterie/platform';
 import { ManualTime, RecordedLog, until } from '@coterie/test-support';
-import { UnixListener } from '../../dist/adapters/unix-listener.js';
 import { StreamServer } from '../../dist/ipc/stream-server.js';
 import { RawClient, hello, request } from './raw-client.js';
 

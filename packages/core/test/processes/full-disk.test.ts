@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describeWith, freeUdpPort, root } from '@coterie/test-support';
-import { SmallDisk } from '../adapters/small-disk.js';
+import { describeWith, freeUdpPort, root, SmallDisk } from '@coterie/test-support';
 import { Installation, type DaemonProcess } from '../daemon/daemon-process.js';
 
 describeWith([root], 'a daemon whose disk others have filled', function () {

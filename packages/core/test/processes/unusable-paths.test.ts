@@ -3,8 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describeWith, file, freeUdpPort, root } from '@coterie/test-support';
-import { SmallDisk } from '../adapters/small-disk.js';
+import { describeWith, file, freeUdpPort, root, SmallDisk } from '@coterie/test-support';
 import { Installation, type DaemonProcess } from '../daemon/daemon-process.js';
 
 /** procfs answers mkdir with ENOENT although the parent exists, which a recursive mkdir of Node.js retries for ever. */

@@ -120,7 +120,12 @@ function whatIsMissing(error: unknown, maybeAbsent: boolean): 'ring' | 'daemon' 
     : undefined;
 }
 
-function timedOut(error: CoterieError, awaited: 'ring' | 'daemon', at: string, timeout: number): CoterieError {
+function timedOut(
+  error: CoterieError,
+  awaited: 'ring' | 'daemon',
+  at: string,
+  timeout: number,
+): CoterieError {
   const waited = `timed out after ${timeout / 1000} s`;
   if (awaited === 'daemon')
     return new CoterieError(error.code, `${waited}: ${error.message}`, { cause: error });

@@ -3,8 +3,12 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { CoterieError, type Peer, type PeerCredentials } from '@coterie/sdk';
 import { SYSTEM_RUN_DIR, type StreamSocket } from '@coterie/sdk/client';
-import { makeFolderSync } from '@coterie/sdk/internal';
-import type { ByteStream, ByteStreamEvents, StreamListener } from '../ipc/stream.js';
+import {
+  type ByteStream,
+  type ByteStreamEvents,
+  makeFolderSync,
+  type StreamListener,
+} from '@coterie/sdk/internal';
 
 /** More than the router accepts, so that it can tell the others why it refuses them. */
 const MAX_SOCKETS = 1024 + 128;

@@ -3,7 +3,7 @@ import { get, request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import type { HttpServer } from '@coterie/sdk';
 import { freeTcpPort, until } from '@coterie/test-support';
-import { SystemHttpListener } from '../../dist/adapters/http-listener.js';
+import { SystemHttpListener } from '../dist/http-listener.js';
 
 const HOST = '127.0.0.1';
 /** More than the system keeps for a reader that has stopped. */

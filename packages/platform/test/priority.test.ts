@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describeWith, root } from '@coterie/test-support';
 
-const priority = new URL('../../dist/adapters/priority.js', import.meta.url).href;
+const priority = new URL('../dist/processes/priority.js', import.meta.url).href;
 
 /** Runs code in a session of its own, with a nice value, and returns what it prints as JSON. */
 function run(started: number, code: string): unknown {

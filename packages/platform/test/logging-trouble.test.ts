@@ -4,9 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { LoggingSettings } from '@coterie/config';
-import { describeWith, program, root, until } from '@coterie/test-support';
-import { Logging } from '../../dist/adapters/logging.js';
-import { SmallDisk } from './small-disk.js';
+import { describeWith, program, root, SmallDisk, until } from '@coterie/test-support';
+import { Logging } from '../dist/logging/logging.js';
 
 function settings(more: Partial<LoggingSettings>): LoggingSettings {
   return {
@@ -77,7 +76,7 @@ describe('a log file that takes nothing', () => {
 
 describe('standard error that nobody reads', () => {
   it('takes no memory without end, and holds nothing up', async () => {
-    const adapters = resolve(import.meta.dirname, '../../dist/adapters/logging.js');
+    const adapters = resolve(import.meta.dirname, '../dist/logging/logging.js');
     const script = `
       import { Logging } from ${JSON.stringify(adapters)};
       const logging = new Logging({ ...${JSON.stringify(settings({ toStderr: true }))}, subsystems: new Map() }, true);
@@ -125,7 +124,7 @@ child.wait()
       () => {
         it('gets each line with its priority, and long ones in pieces', async () => {
           const folder = mkdtempSync(join(tmpdir(), 'coterie-syslog-'));
-          const adapters = resolve(import.meta.dirname, '../../dist/adapters/logging.js');
+          const adapters = resolve(import.meta.dirname, '../dist/logging/logging.js');
           writeFileSync(
             join(folder, 'say.mjs'),
             `import { Logging } from ${JSON.stringify(adapters)};

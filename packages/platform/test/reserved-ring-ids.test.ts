@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { CoterieError } from '@coterie/sdk';
 import { RecordedLog } from '@coterie/test-support';
-import { ReservedRingIds } from '../../dist/adapters/reserved-ring-ids.js';
-import { StoredRingId } from '../../dist/adapters/ring-id-store.js';
+import { ReservedRingIds } from '../dist/storage/reserved-ring-ids.js';
+import { StoredRingId } from '../dist/storage/ring-id-store.js';
 
 /** A disk that answers when it is told to. */
 class SlowDisk {

@@ -2,7 +2,6 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { TORN, hashPacket, ringDetails, traceLine, type RingHappening } from '@coterie/observe';
 import { CoterieError, type Clock, type Logger, type NodeId, type View } from '@coterie/sdk';
 import type { Configuration as RingConfiguration } from '@coterie/totem';
-import type { RingObserver } from '../executive-ports.js';
 import { LineFile, isOfDisk } from './line-file.js';
 
 /** The largest number of characters that are collected before they are written. */
@@ -14,7 +13,7 @@ const BUFFER = 64 * 1024;
  * {@link flush}: if the process is killed, the last lines are lost. If the disk fails, the trace ends and the daemon
  * goes on, because a trace with a gap would show faults that the ring does not have.
  */
-export class TraceFile implements RingObserver {
+export class TraceFile {
   private file: LineFile | undefined;
   private lines = '';
 

@@ -1,6 +1,6 @@
 import type { Processes } from '@coterie/sdk';
 import { SystemProcesses } from '@coterie/sdk/client';
-import { accountOf } from './host.js';
+import { accountOf } from './accounts.js';
 import { atFirstPriority } from './priority.js';
 
 const programs = new SystemProcesses({ input: 'empty', account: accountOf });

@@ -18,9 +18,9 @@ export function systemdNotifier(environment: NodeJS.ProcessEnv, log: Logger): Se
   return {
     ready: () => {
       messenger.send('READY=1');
-      const patience = watchdog(environment);
-      // It goes on while the daemon stops: that may take longer than systemd's patience.
-      if (patience !== undefined) setInterval(() => messenger.send('WATCHDOG=1'), patience / 2).unref();
+      const timeout = watchdog(environment);
+      // It goes on while the daemon stops: that may take longer than systemd's watchdog timeout.
+      if (timeout !== undefined) setInterval(() => messenger.send('WATCHDOG=1'), timeout / 2).unref();
     },
     stopping: () => messenger.send('STOPPING=1'),
   };

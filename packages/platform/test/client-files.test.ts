@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { SharedFolders } from '../../dist/adapters/client-files.js';
+import { SharedFolders } from '../dist/client-files.js';
 
 describe('files that clients share with engines', () => {
   const uid = process.getuid?.() ?? -1;

@@ -2,9 +2,8 @@ import { dirname } from 'node:path';
 import type { LoggingSettings, LogLevel, SubsystemLogging } from '@coterie/config';
 import { CoterieError, type Logger } from '@coterie/sdk';
 import { makeFolderSync } from '@coterie/sdk/internal';
-import type { Logs } from '../observe/logs.js';
-import { RecentLines } from '../observe/recent-lines.js';
-import { systemClock } from './clock.js';
+import { RecentLines } from './recent-lines.js';
+import { systemClock } from '../clock.js';
 import { isJournal } from './journal.js';
 import { LineFile, isOfDisk } from './line-file.js';
 import { logLine, logText } from './log-line.js';
@@ -35,7 +34,7 @@ const METHODS = {
 const STDERR = 'standard error';
 
 /** Milliseconds that the last lines have when the daemon ends. */
-const FAREWELL = 1000;
+const CLOSE_TIMEOUT_MS = 1000;
 
 interface Entry {
   /** The name of the level. */
@@ -168,7 +167,7 @@ export class Logging {
     this.output = new Output(settings, foreground, this.recent);
   }
 
-  readonly logs: Logs = (subsystem) => {
+  readonly logs = (subsystem: string): Logger => {
     const tag = subsystem.toUpperCase();
     let known = this.subsystems.get(tag);
     if (known === undefined) this.subsystems.set(tag, (known = new Subsystem(tag, this.output)));
@@ -195,8 +194,8 @@ export class Logging {
   /** Resolves when the last lines were written, or have taken too long. */
   async close(): Promise<void> {
     let late: NodeJS.Timeout | undefined;
-    const patience = new Promise<void>((resolve) => (late = setTimeout(resolve, FAREWELL)));
-    await Promise.race([this.output.close(), patience]);
+    const timeout = new Promise<void>((resolve) => (late = setTimeout(resolve, CLOSE_TIMEOUT_MS)));
+    await Promise.race([this.output.close(), timeout]);
     clearTimeout(late);
   }
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { systemClock } from '../../dist/adapters/clock.js';
-import { SystemTimers } from '../../dist/adapters/timers.js';
+import { systemClock } from '../dist/clock.js';
+import { SystemTimers } from '../dist/timers.js';
 
 const timers = new SystemTimers(systemClock);
 

@@ -1,4 +1,4 @@
-import type { Peer, PeerCredentials } from '@coterie/sdk';
+import type { Peer, PeerCredentials } from './front-end.js';
 
 /** An accepted stream, as the stream server uses it. */
 export interface ByteStream {

@@ -2,10 +2,10 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
 /**
- * The daemon stands still while it looks for an account: at most for so many milliseconds, which is well below the
+ * The daemon blocks while it looks for an account: at most for so many milliseconds, which is well below the
  * token timeout.
  */
-const STANDSTILL = 1000;
+const LOOKUP_TIMEOUT_MS = 1000;
 
 /** The name of the program that a process runs. Empty: the system does not tell, or the process has ended. */
 export function processName(pid: number): string {
@@ -27,7 +27,7 @@ export function accountOf(user: string): Account | undefined {
   if (known !== undefined) return known;
   const { status, stdout } = spawnSync('getent', ['passwd', '--', user], {
     encoding: 'utf8',
-    timeout: STANDSTILL,
+    timeout: LOOKUP_TIMEOUT_MS,
     killSignal: 'SIGKILL',
   });
   const [, , uid = '', gid = ''] = status === 0 ? stdout.split(':') : [];

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { LoggingSettings } from '@coterie/config';
 import { CoterieError } from '@coterie/sdk';
-import { Logging } from '../../dist/adapters/logging.js';
+import { Logging } from '../dist/logging/logging.js';
 
 describe('log lines', () => {
   let folder: string;

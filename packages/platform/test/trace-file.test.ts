@@ -3,8 +3,8 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseRingLine } from '@coterie/observe';
-import { TraceFile } from '../../dist/adapters/trace-file.js';
 import { RecordedLog, until } from '@coterie/test-support';
+import { TraceFile } from '../dist/logging/trace-file.js';
 
 const ring = { representative: 1, sequence: 4 };
 const packet = new DataView(new ArrayBuffer(100));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { closeSync, fstatSync, openSync } from 'node:fs';
-import { isJournal } from '../../dist/adapters/journal.js';
+import { isJournal } from '../dist/logging/journal.js';
 
 describe('the journal', () => {
   it('reads the file that systemd names, and no other', () => {

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CoterieError, type Storage } from '@coterie/sdk';
 import { RecordedLog } from '@coterie/test-support';
-import { FileStorage } from '../../dist/adapters/file-storage.js';
-import { StoredRingId } from '../../dist/adapters/ring-id-store.js';
+import { FileStorage } from '../dist/storage/file-storage.js';
+import { StoredRingId } from '../dist/storage/ring-id-store.js';
 
 const code = (wanted: string) => (error: unknown) => error instanceof CoterieError && error.code === wanted;
 

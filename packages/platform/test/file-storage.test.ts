@@ -3,9 +3,8 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
-import { describeWith, root } from '@coterie/test-support';
-import { FileStorage } from '../../dist/adapters/file-storage.js';
-import { SmallDisk } from './small-disk.js';
+import { describeWith, root, SmallDisk } from '@coterie/test-support';
+import { FileStorage } from '../dist/storage/file-storage.js';
 
 const refused = (error: unknown) => error instanceof CoterieError && error.code === 'COTERIE_E_STATE_WRITE';
 

@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { readHost } from '@coterie/config';
-import { accountOf } from '../../dist/adapters/host.js';
+import { accountOf } from '../dist/processes/accounts.js';
 
 describe('the accounts of this machine', () => {
   const folder = mkdtempSync(join(tmpdir(), 'coterie-accounts-'));

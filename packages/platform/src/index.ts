@@ -1,0 +1,17 @@
+export { SharedFolders } from './client-files.js';
+export { systemClock } from './clock.js';
+export { SystemHttpListener } from './http-listener.js';
+export { Logging } from './logging/logging.js';
+export { RecentLines } from './logging/recent-lines.js';
+export { TraceFile } from './logging/trace-file.js';
+export { processName } from './processes/accounts.js';
+export { takePriority } from './processes/priority.js';
+export { systemProcesses } from './processes/processes.js';
+export { systemdNotifier } from './processes/service-manager.js';
+export { systemRandom } from './random.js';
+export { FileStorage } from './storage/file-storage.js';
+export { ReservedRingIds } from './storage/reserved-ring-ids.js';
+export { StoredRingId } from './storage/ring-id-store.js';
+export { type Obstacle, obstacleToFile, obstacleToFolder } from './storage/writable.js';
+export { SystemTimers } from './timers.js';
+export { LONGEST_PATH, serve, UnixListener } from './unix-listener.js';
