@@ -78,6 +78,18 @@ export const errors = declareErrors({
       'A setting has a value that is not allowed. The daemon starts and interprets the value as corosync does.',
     remedy: 'Write one of the values that the message allows.',
   },
+  COTERIE_E_ENGINE_LOOP: {
+    meaning:
+      'The watchdog has stopped a handler or callback of an engine that exceeded its CPU time. The engine is suspended or restarted, and the other engines continue.',
+    remedy:
+      'Fix the loop at the line that the log names, and restart the daemon. If the job is legitimate, split it up, or raise `handlerTimeout` of the engine.',
+  },
+  COTERIE_E_STATE_DIVERGED: {
+    meaning:
+      'Members have different digests of the replicated state of an engine after the same messages: a handler is not deterministic.',
+    remedy:
+      'Remove Math.random, Date.now and local data from the handlers; the lint and the testkit name the line. A node that you restart takes the state of the others.',
+  },
   COTERIE_W_STATE_WAITS: {
     meaning:
       'The ring has quorum, but cannot know that it has the latest state of an engine. The engine refuses writes until the named nodes are back.',

@@ -17,7 +17,7 @@ import type {
   RingIdStore,
   RingState,
 } from '@coterie/totem';
-import type { StreamListener } from '@coterie/sdk/internal';
+import type { StreamListener, Supervisor } from '@coterie/sdk/internal';
 import type { Ports } from './plugins/container.js';
 
 /** Returns the logger of a subsystem. Its lines carry the name as a tag: MAIN, TOTEM, SYNC, or an engine's in capitals. */
@@ -60,6 +60,8 @@ export interface ExecutivePorts {
   readonly hostPorts?: Ports | undefined;
   /** Undefined: nobody can ask for the last lines of the log. */
   readonly recentLog?: KeptLines | undefined;
+  /** Undefined: only what engines throw at the executive is caught. */
+  readonly supervisor?: Supervisor | undefined;
   /** As in {@link TotemPorts}. */
   readonly startSeq?: number | undefined;
 }

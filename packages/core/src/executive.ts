@@ -67,7 +67,7 @@ export class Executive {
       missed: () => this.catchUp(),
       synchronised: () => this.synchronised(),
       participationChanged: (running) => this.engines.participationChanged(running),
-      suspect: (running, where) => this.failures.suspect(running, where),
+      suspect: (running, where, looped) => this.failures.suspect(running, where, looped),
       quorumHeard: (ring) => this.node.state.hearQuorum(ring),
       shutdown: (reason, code) =>
         void this.stop({ kind: code === 'asked' ? code : 'engine', reason, ...(code && { code }) }),
@@ -124,7 +124,7 @@ export class Executive {
         await this.load(running);
         await this.begin(
           `engine ${running.identity.name}`,
-          () => running.engine.start?.(),
+          running.guard.enclose('start', () => running.engine.start?.(), false),
           () => (running.participation.disabled ? undefined : running.engine.stop?.()),
         );
       }

@@ -17,6 +17,7 @@ import {
   type StreamListener,
 } from '@coterie/core';
 import { HistoryFiles, HistoryStore, MemoryHistory } from '@coterie/engine-history/internal';
+import { SystemSupervisor, outsideOfEngines } from '@coterie/platform';
 import type { Logger, NodeId, Storage } from '@coterie/sdk';
 import type { MemberConfiguration } from './configuration.js';
 import { configure } from './configure.js';
@@ -76,7 +77,8 @@ export class MemberNode {
       if (!options.listens && message.startsWith('metrics: metrics are at')) return;
       recentLog.add(level === 'warn' ? 'warning' : level, message);
       // That happens to every client that connects before the first quorum, and the client connects again by itself.
-      log(message.startsWith('ipc: client disconnected: this node was apart') ? 'info' : level, message);
+      const apart = message.startsWith('ipc: client disconnected: this node was apart');
+      outsideOfEngines(() => log(apart ? 'info' : level, message));
     });
     const storage = options.folder === undefined ? memory() : new FileStorage(options.folder);
     const history =
@@ -93,6 +95,7 @@ export class MemberNode {
       processes: systemProcesses,
       httpListener: new Monitoring(options.listens ? new SystemHttpListener() : undefined),
       ringIds: ringIds(options, configuration.local.nodeId, storage, logs('totem')),
+      supervisor: new SystemSupervisor(logs('main')),
       listener,
       uid: process.getuid?.() ?? -1,
       hostPorts: new Map([[HistoryStore, history]]),

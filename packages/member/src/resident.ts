@@ -174,6 +174,9 @@ export class Resident {
     await starting;
     const unfollow = discovery?.follow(node);
     const { kind, reason } = await node.ended.finally(unfollow);
+    // The watchdog has terminated an engine together with the executive, which starts again without it.
+    if (reason === 'COTERIE_E_ENGINE_LOOP' && !leaving.aborted)
+      return this.host(id, runFolder, leaving, discovery);
     if (kind !== 'asked') throw ended(reason);
   }
 

@@ -227,6 +227,12 @@ export const catalogue: readonly Metric[] = [
     'Slow engine calls that delayed the token',
     ofEachPlugin('slow_handlers'),
   ),
+  counter(
+    'coterie_engine_divergences_total',
+    ['engine'],
+    'How often members found that their replicated states differ',
+    ofEachPlugin('divergences'),
+  ),
   counter('coterie_engine_restarts_total', ['engine'], 'Restarts after a failure', ofEachPlugin('restarts')),
   gauge(
     'coterie_engine_held',
@@ -257,7 +263,7 @@ export const catalogue: readonly Metric[] = [
 ];
 
 /** These have metrics of their own. */
-const COMMON = new Set(['failures', 'slow_handlers', 'restarts']);
+const COMMON = new Set(['failures', 'slow_handlers', 'restarts', 'divergences']);
 
 /** A metric for each name under which plugins count something themselves. */
 export function pluginMetrics({ plugins }: Reading): readonly Metric[] {

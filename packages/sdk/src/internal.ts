@@ -6,3 +6,5 @@ export type { CustodialAgreement, Custodian, Custody, CustodyVerdict } from './p
 export { checkValue, integerRange, isDatabaseKey, sameValue, stepped } from './database-values.js';
 export { defaultStateDir } from './state-dir.js';
 export type { ByteStream, ByteStreamEvents, StreamListener } from './ports/stream.js';
+export type { Audit, AuditedAgreement } from './ports/audit.js';
+export { LOOP, type Enclose, type Handler, type Supervised, type Supervisor } from './ports/supervisor.js';

@@ -1,4 +1,5 @@
 import { connectionFindings, nodesApart } from './connection-findings.js';
+import { engineFindings } from './engine-findings.js';
 import { linkFindings, nodesWithOtherKey } from './link-findings.js';
 import { programFindings } from './program-findings.js';
 import type { NodeStatus, Snapshot } from './snapshot.js';
@@ -35,7 +36,7 @@ export function findings(now: Snapshot): Finding[] {
       hint: 'Programs cannot connect to it here. The log says more. Repair the cause or install the version of the other nodes, then restart the daemon.',
     });
   }
-  found.push(...programFindings(now.failing));
+  found.push(...engineFindings(now), ...programFindings(now.failing));
   const explained = [...nodesWithOtherKey(now), ...nodesApart(now)];
   const missing = absent.filter(({ nodeId }) => !explained.includes(nodeId));
   if (missing.length > 0 && now.quorate) {

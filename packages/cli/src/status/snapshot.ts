@@ -94,6 +94,13 @@ export interface SuspendedEngine {
   readonly reason: string;
 }
 
+/** The last exception of an engine on this node, or the groups of members whose states differ. */
+export interface EngineBug {
+  readonly engine: string;
+  readonly kind: 'failure' | 'diverged';
+  readonly text: string;
+}
+
 /** A supervised program that ends again and again, or has failed. */
 export interface FailingProgram {
   readonly name: string;
@@ -142,6 +149,7 @@ export interface Snapshot {
   /** The last replicated state that this node has lost or discarded. */
   readonly discarded: string | undefined;
   readonly aside: readonly SuspendedEngine[];
+  readonly bugs?: readonly EngineBug[];
   readonly failing: readonly FailingProgram[];
   /** The counters below `stats.srp.`, under the rest of their keys. */
   readonly counters: Readonly<Record<string, number>>;
@@ -180,6 +188,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     waiting: text(keys, 'runtime.state.waiting'),
     discarded: text(keys, 'runtime.state.discarded')?.replace(/^\d+: /, ''),
     aside: suspendedEngines(keys),
+    bugs: engineBugs(keys),
     failing: failingPrograms(keys),
     counters: Object.fromEntries(
       [...keys]
@@ -321,6 +330,15 @@ function suspendedEngines(keys: Keys): SuspendedEngine[] {
     const reason = text(keys, `runtime.services.${engine}.held`);
     return reason === undefined ? [] : [{ engine, reason }];
   });
+}
+
+function engineBugs(keys: Keys): EngineBug[] {
+  return positions(keys, 'runtime.services.').flatMap((engine) =>
+    (['diverged', 'failure'] as const).flatMap((kind) => {
+      const found = text(keys, `runtime.services.${engine}.${kind}`);
+      return found === undefined ? [] : [{ engine, kind, text: found }];
+    }),
+  );
 }
 
 function failingPrograms(keys: Keys): FailingProgram[] {

@@ -16,12 +16,13 @@ import {
   SystemHttpListener,
   systemProcesses,
   systemRandom,
+  SystemSupervisor,
   SystemTimers,
   takePriority,
   TraceFile,
   UnixListener,
 } from '@coterie/platform';
-import { defaultStateDir } from '@coterie/sdk/internal';
+import { LOOP, defaultStateDir } from '@coterie/sdk/internal';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
@@ -37,6 +38,10 @@ import { readPlugins } from './installation.js';
 import { rehearse } from './rehearsal.js';
 
 const timers = new SystemTimers(systemClock);
+/** The signals so far that have asked the process to end. */
+let signals = 0;
+/** They remove the listeners of the last executive, when the next one takes its place. */
+const removers: (() => void)[] = [];
 
 /** The program coteried. Returns its exit code. */
 export async function main(args: readonly string[], program: string): Promise<number> {
@@ -56,8 +61,12 @@ export async function main(args: readonly string[], program: string): Promise<nu
       for (const warning of problems) await complain(formatProblem(warning), line);
       return print(`${line.config}: no errors`);
     }
-    const daemon = new Daemon(line, configuration, plan);
-    return await daemon.run().finally(() => daemon.close());
+    for (let daemon = new Daemon(line, configuration, plan); ;) {
+      const code = await daemon.run().finally(() => daemon.close());
+      if (code !== 'again') return code;
+      const fresh = await check(line);
+      daemon = new Daemon(line, fresh.configuration, fresh.plan);
+    }
   } catch (error) {
     await complain(describe(error), line);
     return error instanceof Refused ? error.exitCode : exitCodeOf(error);
@@ -114,7 +123,6 @@ class Daemon {
   private readonly storage: FileStorage;
   private readonly trace: TraceFile | undefined;
   private readonly log;
-  private signals = 0;
 
   constructor(
     private readonly line: CommandLine,
@@ -129,7 +137,8 @@ class Daemon {
       this.trace = new TraceFile(line.trace, configuration.local.nodeId, systemClock, this.log);
   }
 
-  async run(): Promise<ExitCode> {
+  /** `again`: the watchdog has terminated an engine together with the executive, which starts again without it. */
+  async run(): Promise<ExitCode | 'again'> {
     this.takePriority();
     const { logs } = this.logging;
     const { plugins, importTimes } = await load(this.plan);
@@ -150,6 +159,7 @@ class Daemon {
       uid: process.getuid?.() ?? -1,
       processName,
       observer: this.trace,
+      supervisor: new SystemSupervisor(this.log, this.plan.order),
       recentLog: this.logging.recent,
     });
     for (const [key, entry] of reportKeys(reportPlugins(this.plan, [], importTimes)))
@@ -157,6 +167,7 @@ class Daemon {
     refuse(executive.check());
     file.attach(executive);
     this.handleSignals(executive, file);
+    if (signals > 0) return ExitCode.LEFT;
     await executive.start();
     const pidFile = join(this.line.runDir, 'coteried.pid');
     try {
@@ -173,6 +184,10 @@ class Daemon {
       await tellParent({ ready: true });
     });
     const ending = await executive.ended;
+    if (ending.reason === LOOP && signals === 0) {
+      await this.trace?.close(`${ending.kind}: ${ending.reason}`);
+      return 'again';
+    }
     supervisor.stopping();
     rmSync(pidFile, { force: true });
     return this.finish(ending);
@@ -199,28 +214,33 @@ class Daemon {
   }
 
   private handleSignals(executive: Executive, file: DaemonConfigurationFile): void {
+    for (const remove of removers.splice(0)) remove();
+    const on = (event: string, listener: (error: unknown) => void): void => {
+      process.on(event, listener);
+      removers.push(() => process.off(event, listener));
+    };
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGQUIT'] as const) {
-      process.on(signal, () => {
-        if (++this.signals === 1) return void executive.leave(signal);
+      on(signal, () => {
+        if (++signals === 1) return void executive.leave(signal);
         executive.abandon();
         process.exit(ExitCode.INTERNAL);
       });
     }
-    process.on('SIGHUP', () => {
+    on('SIGHUP', () => {
       file
         .reload()
         .catch((error: unknown) => this.log.error(`cannot reload the configuration: ${describe(error)}`));
     });
-    process.on('SIGUSR2', () => {
+    on('SIGUSR2', () => {
       this.trace?.flush();
       void this.dump(executive);
     });
-    process.on('exit', () => {
+    on('exit', () => {
       this.trace?.flushNow();
       this.logging.flush();
     });
     for (const event of ['uncaughtException', 'unhandledRejection'] as const) {
-      process.on(event, (error: unknown) => void executive.fail(error));
+      on(event, (error: unknown) => void executive.fail(error));
     }
   }
 

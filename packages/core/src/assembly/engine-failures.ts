@@ -34,14 +34,15 @@ export class EngineFailures {
 
   constructor(private readonly ports: FailurePorts) {}
 
-  /** An engine threw in `where`, so its state may differ from that of the other members. */
-  suspect(running: RunningEngine, where: string): void {
+  /** An engine threw in `where`, so its state may differ from that of the other members. One that has `looped` cannot continue: it was stopped halfway. */
+  suspect(running: RunningEngine, where: string, looped = false): void {
     const { identity, policy, participation } = running;
-    if (policy === 'continue' || participation.disabled) return;
+    if ((policy === 'continue' && !looped) || participation.disabled) return;
+    const cause = `${where} ${looped ? 'exceeded its timeout' : 'threw'}`;
     if (policy === 'stop') {
-      this.ports.fail(new CoterieError('COTERIE_E_ENGINE_FAILED', `${identity.name}: ${where} threw`));
-    } else if (policy === 'disable') this.disable(running, `${where} threw`);
-    else this.restart(running, where);
+      this.ports.fail(new CoterieError('COTERIE_E_ENGINE_FAILED', `${identity.name}: ${cause}`));
+    } else if (policy === 'restart') this.restart(running, cause);
+    else this.disable(running, cause);
   }
 
   private disable(running: RunningEngine, reason: string): void {
@@ -52,15 +53,15 @@ export class EngineFailures {
     });
   }
 
-  private restart(running: RunningEngine, where: string): void {
+  private restart(running: RunningEngine, cause: string): void {
     const now = this.ports.clock.now();
     const lately = (this.restarts.get(running) ?? []).filter((at) => now - at < RESTART_PERIOD);
     if (lately.length >= MOST_RESTARTS) {
-      return this.disable(running, `${where} threw, after ${MOST_RESTARTS} restarts within a minute`);
+      return this.disable(running, `${cause}, after ${MOST_RESTARTS} restarts within a minute`);
     }
     this.restarts.set(running, [...lately, now]);
     this.ports.counters.at(`stats.${running.identity.name}.restarts`).value++;
-    this.ports.retire(running, `${where} threw, so it is started again`);
+    this.ports.retire(running, `${cause}, so it is started again`);
     this.later(() => this.begin(running));
   }
 
@@ -74,7 +75,7 @@ export class EngineFailures {
     try {
       ports.renew(running);
       await loadFollowers(running);
-      const started = Promise.resolve(running.engine.start?.());
+      const started = Promise.resolve(guard.enclose('start', () => running.engine.start?.(), false)());
       await within(START_TIMEOUT, ports.timers, `starting engine ${identity.name}`, started);
     } catch (error) {
       guard.failedLocally('starting again', error);

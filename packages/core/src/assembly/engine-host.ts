@@ -1,6 +1,7 @@
 import {
   Clients,
   Cluster,
+  CoterieError,
   Counters,
   Logger,
   Timers,
@@ -9,9 +10,11 @@ import {
   type Injectable,
 } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
-import { describeParticipation } from '../engines/services.js';
+import { FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
+import { describeBug, describeParticipation } from '../engines/services.js';
 import type { EngineOffer } from './offer.js';
 import type { PluginContainer } from '../plugins/container.js';
+import { Callers } from '../engines/callers.js';
 import { EngineCluster } from '../engines/engine-cluster.js';
 import { EngineTimers } from '../engines/engine-timers.js';
 import { Guard } from '../engines/guard.js';
@@ -20,6 +23,9 @@ import { Participation } from '../engines/participation.js';
 import type { RingFollower } from '../engines/ring-follower.js';
 import type { WireRange } from '../engines/wire-range.js';
 import { ringPorts } from './ring-ports.js';
+
+/** The default of `handlerTimeout`: far beyond the token timeout, and within systemd's `WatchdogSec`. */
+const HANDLER_TIMEOUT = 10_000;
 
 /** Makes the instances of one engine, one at a time. Each has ports of its own, which end with it. */
 export class EngineHost {
@@ -47,13 +53,32 @@ export class EngineHost {
       logs(identity.name),
       counter('failures'),
       counter('slow_handlers'),
-      (where) => this.running && offer.suspect(this.running, where),
+      (where, looped) => this.running && offer.suspect(this.running, where, looped),
+      (failure) => describeBug(offer.database, identity, 'failure', failure),
     );
+    if (identity.service < FIRST_FREE_SERVICE || offer.supervisor === undefined) return;
+    this.guard.enclose = offer.supervisor.supervise({
+      name: identity.name,
+      handlerTimeout: identity.handlerTimeout ?? HANDLER_TIMEOUT,
+      failed: (where, error) => this.guard.failedReplicated(where, error),
+      terminated: (error) => {
+        this.guard.log.error(String(error.stack));
+        // With the policy `stop` the failure has another code, so the node does not start again.
+        const stopped = new CoterieError('COTERIE_E_ENGINE_FAILED', `${identity.name}: ${error.message}`);
+        offer.fail(identity.onFailure === 'stop' ? stopped : error);
+      },
+    });
   }
 
   /** Makes the first instance. Undefined: the configuration does not want the engine. */
   open(): RunningEngine | undefined {
     const { identity, guard, offer } = this;
+    const banned = offer.supervisor?.banned?.(identity.name);
+    if (banned !== undefined) {
+      guard.log.warn(`${identity.name} is suspended: ${banned}`, { code: 'COTERIE_W_ENGINE_HELD' });
+      describeBug(offer.database, identity, 'held', banned);
+      return undefined;
+    }
     const participation = new Participation(this.range);
     // A constructor sends nothing: the configuration may turn out not to want this engine.
     participation.suspended = 'it is being constructed';
@@ -112,17 +137,21 @@ export class EngineHost {
       timers.end();
       for (const follower of followers) follower.end?.();
     };
-    const engine = this.container.construct(
-      this.type,
-      new Map<symbol, unknown>([
-        [Cluster, cluster],
-        [Clients, offer.clientRouter.clients(identity)],
-        [Logger, guard.log],
-        [Counters, offer.counters.of(identity.name)],
-        [Timers, timers],
-        ...ports,
-      ]),
-    );
+    const clients = offer.clientRouter.clients(identity);
+    if (identity.service >= FIRST_FREE_SERVICE) participation.callers = new Callers(state.nodeId, clients);
+    const construct = () =>
+      this.container.construct(
+        this.type,
+        new Map<symbol, unknown>([
+          [Cluster, cluster],
+          [Clients, clients],
+          [Logger, guard.log],
+          [Counters, offer.counters.of(identity.name)],
+          [Timers, timers],
+          ...ports,
+        ]),
+      );
+    const engine = guard.enclose('the constructor', construct, false)() as Engine;
     if (engine.active !== false) engine.sync?.connect?.(cluster);
     return engine;
   }

@@ -43,7 +43,7 @@ export interface NodeEvents {
   /** An engine was suspended, or takes part again. */
   participationChanged(running: RunningEngine): void;
   /** An engine threw in `where`, in code that runs on the other members too. */
-  suspect(running: RunningEngine, where: string): void;
+  suspect(running: RunningEngine, where: string, looped: boolean): void;
   /** A member finds this ring quorate. */
   quorumHeard(ring: RingId): void;
   readonly shutdown: Cluster['shutdown'];
@@ -117,7 +117,7 @@ export function buildNode(
     watch,
     log: logs('ipc'),
   });
-  const { suspect, shutdown } = events;
+  const { suspect, shutdown, fail } = events;
   const composition = compose(opened, {
     ...offer,
     engineRouter,
@@ -128,6 +128,7 @@ export function buildNode(
     outboxes: new Set(),
     suspect,
     shutdown,
+    fail,
   });
   const { engines } = composition;
   describeServices(database, engines);

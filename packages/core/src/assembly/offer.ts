@@ -30,7 +30,9 @@ export interface Offer extends PluginOffer {
   readonly outboxes: Set<EngineOutbox>;
   readonly shutdown: Cluster['shutdown'];
   /** An engine threw in `where`, in code that runs on the other members too. */
-  suspect(running: RunningEngine, where: string): void;
+  suspect(running: RunningEngine, where: string, looped: boolean): void;
+  /** The node cannot go on. */
+  fail(error: unknown): void;
 }
 
 /** What engines are built from. */

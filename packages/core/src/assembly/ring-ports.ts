@@ -9,6 +9,7 @@ import {
 } from '@coterie/sdk';
 import { EngineAgreement } from '../engines/engine-agreement.js';
 import type { EngineCluster } from '../engines/engine-cluster.js';
+import { EngineAudit } from '../engines/engine-audit.js';
 import { EngineCustody } from '../engines/engine-custody.js';
 import { EngineDurability } from '../engines/engine-durability.js';
 import { EngineOutbox } from '../engines/engine-outbox.js';
@@ -19,7 +20,8 @@ import { EngineTime } from '../engines/engine-time.js';
 import type { Guard } from '../engines/guard.js';
 import type { Participation } from '../engines/participation.js';
 import type { RingFollower } from '../engines/ring-follower.js';
-import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
+import { FIRST_FOREIGN_SERVICE, FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
+import { describeBug } from '../engines/services.js';
 import type { Ports } from '../plugins/container.js';
 import type { EngineOffer } from './offer.js';
 
@@ -81,11 +83,19 @@ export function ringPorts(instance: Instance): { ports: Ports; followers: readon
     followers,
     time,
     custody,
+    audit: identity.service < FIRST_FREE_SERVICE ? undefined : auditOf(instance),
     durability,
     deliver,
     incomplete,
   });
   return { ports, followers };
+}
+
+function auditOf({ identity, guard, timers, offer }: Instance): EngineAudit {
+  const divergences = offer.counters.at(`stats.${identity.name}.divergences`);
+  return new EngineAudit(guard, timers, divergences, (how) =>
+    describeBug(offer.database, identity, 'diverged', how),
+  );
 }
 
 /** Undefined without a quorum provider: every ring accepts writes then. */

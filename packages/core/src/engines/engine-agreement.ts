@@ -1,5 +1,5 @@
 import type { Timers } from '@coterie/sdk';
-import type { CustodialAgreement, Custody } from '@coterie/sdk/internal';
+import type { Audit, CustodialAgreement, Custody } from '@coterie/sdk/internal';
 import { Backlog } from './backlog.js';
 import type { EngineDurability } from './engine-durability.js';
 import type { EngineTime } from './engine-time.js';
@@ -16,6 +16,7 @@ export interface AgreementPorts {
   readonly time: EngineTime;
   readonly durability: EngineDurability;
   readonly custody: Custody | undefined;
+  readonly audit?: Audit | undefined;
   readonly deliver: ConstructorParameters<typeof Backlog>[0];
   /** The engine gets its state later than the others, or has it now. */
   incomplete(is: boolean): void;
@@ -35,6 +36,10 @@ export class EngineAgreement implements CustodialAgreement {
 
   get custody(): Custody | undefined {
     return this.ports.custody;
+  }
+
+  get audit(): Audit | undefined {
+    return this.ports.audit;
   }
 
   reached(kept: boolean, time: number): void {

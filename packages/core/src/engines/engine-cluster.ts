@@ -98,6 +98,7 @@ export class EngineCluster implements Cluster {
     if (length > this.scratch.length) this.grow(length);
     this.scratchView.setUint32(0, messageId(this.identity.service, fn), true);
     this.scratchView.setInt32(8, length + (tail?.length ?? 0), true);
+    this.participation.callers?.stamp(this.scratchView);
     codec.encode(value, this.scratchView, MESSAGE_HEADER);
     if (this.header.length !== length) this.header = this.scratch.subarray(0, length);
     return this.sender.send(this.identity, fn, this.header, tail, safe);

@@ -23,7 +23,7 @@ export class EngineOutbox implements Outbox, RingFollower {
     const attempt = () => this.cluster.multicast(fn, codec, value, tail);
     if (this.waiting.length === 0 && !this.paused && attempt()) return;
     if (this.waiting.length >= MOST_WAITING) throw new RangeError(`${MOST_WAITING} messages wait already`);
-    this.waiting.push(attempt);
+    this.waiting.push(this.participation.callers?.bind(attempt) ?? attempt);
     this.filled.add(this);
   }
 

@@ -17,7 +17,7 @@ export class EngineTimers implements Timers {
   timer(expire: () => void): Timer {
     const over = () => this.ended;
     return new EngineTimer(this.source, this.running, over, () =>
-      this.guard.runReplicated('a timer', expire, undefined),
+      this.guard.runReplicated('a timer', expire, undefined, false),
     );
   }
 

@@ -1,4 +1,5 @@
-import type { Counter, Logger } from '@coterie/sdk';
+import { CoterieError, type Counter, type Logger } from '@coterie/sdk';
+import { LOOP, type Enclose } from '@coterie/sdk/internal';
 
 /**
  * Calls the code of one engine and catches what it throws. The failure is logged under the engine's name and counted,
@@ -8,19 +9,26 @@ import type { Counter, Logger } from '@coterie/sdk';
  * fails here, the state of this node's engine may differ from theirs, and the executive has to know.
  */
 export class Guard {
-  /** @param reportFailure called after replicated code has failed */
+  /** Puts a function of the engine under its supervisor, if it has one. */
+  enclose: Enclose = (_, handler) => handler;
+
+  /**
+   * @param reportFailure called after replicated code has failed, or any code has `looped`
+   * @param show gets a summary of each failure
+   */
   constructor(
     readonly log: Logger,
     readonly failures: Counter,
     /** Counts handlers that took too long. */
     readonly slow: Counter,
-    private readonly reportFailure: (where: string) => void,
+    private readonly reportFailure: (where: string, looped: boolean) => void,
+    private readonly show: (failure: string) => void = () => undefined,
   ) {}
 
   /** Runs local code and returns its result, or `fallback` if it throws. A promise that rejects later is caught too. */
   runLocal<T>(where: string, step: () => T, fallback: T): T {
     try {
-      const result = step();
+      const result = this.enclose(where, step, false)() as T;
       if (result instanceof Promise) result.catch((error: unknown) => this.failedLocally(where, error));
       return result;
     } catch (error) {
@@ -29,10 +37,10 @@ export class Guard {
     }
   }
 
-  /** As {@link runLocal}, for replicated code. */
-  runReplicated<T>(where: string, step: () => T, fallback: T): T {
+  /** As {@link runLocal}, for replicated code. @param agreed false if each member runs it at a time of its own */
+  runReplicated<T>(where: string, step: () => T, fallback: T, agreed = true): T {
     try {
-      const result = step();
+      const result = this.enclose(where, step, agreed)() as T;
       if (result instanceof Promise) result.catch((error: unknown) => this.failedReplicated(where, error));
       return result;
     } catch (error) {
@@ -43,15 +51,37 @@ export class Guard {
 
   /** Logs and counts a failure of local code. */
   failedLocally(where: string, error: unknown): void {
-    this.failures.value++;
-    this.log.error(
-      `${where} threw: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`,
-    );
+    this.note(where, error);
+    if (isLoop(error)) this.reportFailure(where, true);
   }
 
   /** Logs and counts a failure of replicated code, and reports it to the executive. */
   failedReplicated(where: string, error: unknown): void {
-    this.failedLocally(where, error);
-    this.reportFailure(where);
+    this.note(where, error);
+    this.reportFailure(where, isLoop(error));
+  }
+
+  private note(where: string, error: unknown): void {
+    this.failures.value++;
+    this.log.error(`${where} threw: ${(error instanceof Error && error.stack) || textOf(error)}`);
+    this.show(summary(where, error));
+  }
+}
+
+/** One line about a failure. */
+export function summary(where: string, error: unknown): string {
+  return isLoop(error) ? error.message : `${where} threw ${textOf(error).split('\n', 1)[0]!.slice(0, 500)}`;
+}
+
+function isLoop(error: unknown): error is CoterieError {
+  return error instanceof CoterieError && error.code === LOOP;
+}
+
+/** Anything can be thrown, also an object that has no string form. */
+function textOf(error: unknown): string {
+  try {
+    return String(error);
+  } catch {
+    return 'an object';
   }
 }

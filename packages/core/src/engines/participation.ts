@@ -1,6 +1,7 @@
 import type { NodeId } from '@coterie/sdk';
 import type { CustodyVerdict } from '@coterie/sdk/internal';
 import type { Backlog } from './backlog.js';
+import type { Callers } from './callers.js';
 import { HeldSteps } from './held-steps.js';
 import type { WireRange } from './wire-range.js';
 
@@ -22,6 +23,8 @@ export class Participation {
   speakers: readonly NodeId[] = [];
   /** Whether its replicated state accepts writes. Undefined: quorum alone decides that. */
   verdict: CustodyVerdict | undefined = undefined;
+  /** Undefined for the engines of Coterie, which do not leave a caller waiting. */
+  callers: Callers | undefined = undefined;
   /** What waits for a message with safe delivery. */
   readonly held = new HeldSteps();
 

@@ -5,6 +5,7 @@ import {
   type DeliveryHandler,
   type RequestHandler,
 } from '@coterie/sdk/host';
+import type { Handler } from '@coterie/sdk/internal';
 import type { Guard } from './guard.js';
 import type { Participation } from './participation.js';
 import type { RingFollower } from './ring-follower.js';
@@ -23,7 +24,7 @@ export interface RunningEngine {
 }
 
 export function runningEngine(
-  { onFailure: policy = 'continue', ...identity }: EngineOptions,
+  { onFailure: policy = 'continue', handlerTimeout: _, ...identity }: EngineOptions,
   engine: Engine,
   guard: Guard,
   participation: Participation,
@@ -42,11 +43,7 @@ export function runningEngine(
   };
 }
 
-/**
- * A handler may be asynchronous, although its type says otherwise. The routers do not wait for its promise, but a
- * rejection counts as a failure.
- */
-export type Handler = (value: unknown, about: unknown, stable?: boolean) => unknown;
+export type { Handler };
 
 /** The engine's method with this name, bound to the engine. */
 export function method(engine: Engine, name: string | symbol): Handler {

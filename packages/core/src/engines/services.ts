@@ -30,7 +30,17 @@ export function describeParticipation(
   { suspended, backlog }: Participation,
 ): void {
   const why = suspended ?? (backlog && 'it still gets its state from the other members');
-  const key = `runtime.services.${name}.held`;
+  describeBug(database, { name }, 'held', why);
+}
+
+/** Writes or deletes `runtime.services.NAME.KIND`. */
+export function describeBug(
+  database: Database,
+  { name }: Pick<EngineIdentity, 'name'>,
+  kind: 'held' | 'failure' | 'diverged',
+  why: string | undefined,
+): void {
+  const key = `runtime.services.${name}.${kind}`;
   if (why === undefined) database.delete(key);
   else database.set(key, value.string(why.replaceAll('\0', ' ').slice(0, LONGEST_REASON)));
 }

@@ -112,14 +112,17 @@ export class LocalClientRouter implements ClientRouter {
   }
 
   add(running: RunningEngine): void {
-    const { engine, identity, requests } = running;
+    const { engine, identity, requests, guard, participation } = running;
+    const { callers } = participation;
     this.services.set(identity.service, {
       running,
       clients: this.early.get(identity.service) ?? new EngineClients(),
       requests: new Map(
         requests.map((handler) => {
           const { id, method: name } = handler;
-          return [id, { handler, name: `request ${id} (${String(name)})`, run: method(engine, name) }];
+          const where = `request ${id} (${String(name)})`;
+          const run = guard.enclose(where, method(engine, name), false);
+          return [id, { handler, name: where, run: callers && !handler.oneWay ? callers.follow(run) : run }];
         }),
       ),
     });
@@ -197,7 +200,7 @@ export class LocalClientRouter implements ClientRouter {
       }
       client.sends(route.handler.paced?.(decoded.value) === false);
     }
-    if (!oneWay) client.answered = false;
+    if (!oneWay) client.expects();
     client.counts.requests++;
     client.asks();
     const before = this.ports.sent();
@@ -278,8 +281,8 @@ export class LocalClientRouter implements ClientRouter {
   }
 
   private threw(error: unknown, { client, service }: Connected, { name, handler }: Route): void {
-    service.running.guard.failedLocally(name, error);
     if (!client.answered && !handler.oneWay) client.respond(0, CsError.LIBRARY);
+    service.running.guard.failedLocally(name, error);
   }
 
   private goOn(client: LocalClient): void {

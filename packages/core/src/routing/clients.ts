@@ -2,12 +2,14 @@ import { ConnectionCounts, type CountedConnection } from '@coterie/observe';
 import {
   CsError,
   EVENT_QUEUE_LIMIT,
+  raw,
   type Client,
   type Clients,
   type Codec,
   type Connection,
   type Observations,
 } from '@coterie/sdk';
+import type { Answerable } from '../engines/callers.js';
 import { Backlog, RESERVE, type Borrower, type Reserve } from './backlog.js';
 import { Pace } from './pace.js';
 
@@ -18,7 +20,7 @@ const LONGEST_FRAME = 1024 * 1024 + 64 * 1024;
 const MIB = 1024 * 1024;
 
 /** One connection, as its engine uses it. */
-export class LocalClient implements Client, CountedConnection, Borrower {
+export class LocalClient implements Answerable, CountedConnection, Borrower {
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
@@ -30,6 +32,9 @@ export class LocalClient implements Client, CountedConnection, Borrower {
   awaiting = false;
   /** Why its connection ends: as in `Observations.disconnected`. */
   ending: keyof Observations['disconnected'] = 'left';
+  lastRequest = 0;
+  /** The reasons of requests that have failed while earlier ones wait for their answers. */
+  private failed: Map<number, string> | undefined;
   /** Requests that the engine has not refused, and events. */
   private dealings = 0;
   private open = true;
@@ -68,6 +73,26 @@ export class LocalClient implements Client, CountedConnection, Borrower {
     this.awaiting = false;
     if (error !== CsError.OK) this.dealings--;
     this.send('response', id, error, codec, value, tail);
+    if (this.failed !== undefined) this.answerFailed();
+  }
+
+  /** A request has come that needs an answer. Answers have no ids: they go out in the order of the requests. */
+  expects(): void {
+    this.answered = false;
+    this.lastRequest = Math.max(this.lastRequest, this.counts.responses) + 1;
+  }
+
+  fail(request: number, reason: string): void {
+    // A message has only the lower 32 bits of the number.
+    const number = this.lastRequest - ((this.lastRequest - request) >>> 0);
+    if (number > this.counts.responses) (this.failed ??= new Map()).set(number, reason);
+    this.answerFailed();
+  }
+
+  private answerFailed(): void {
+    const next = this.counts.responses + 1;
+    const reason = this.failed?.get(next);
+    if (this.failed?.delete(next)) this.respond(0, CsError.LIBRARY, raw, Buffer.from(reason!));
   }
 
   dispatch<T>(id: number, codec: Codec<T>, value: T, tail?: Uint8Array): boolean {

@@ -4,8 +4,9 @@ import type { Deliver, Totem } from '@coterie/totem';
 import type { HandlerWatch } from '../engines/handler-watch.js';
 import type { MessageSender } from '../engines/engine-cluster.js';
 import { copyOf, type KeptMessage } from '../engines/backlog.js';
-import type { Guard } from '../engines/guard.js';
-import { method, type RunningEngine } from '../engines/running-engine.js';
+import { summary, type Guard } from '../engines/guard.js';
+import type { Caller } from '../engines/callers.js';
+import { method, type Handler, type RunningEngine } from '../engines/running-engine.js';
 import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
 import { MESSAGE_HEADER, messageId } from '../engines/message-header.js';
 import type { Participation } from '../engines/participation.js';
@@ -86,13 +87,14 @@ export class EngineRouter implements MessageSender, EngineTraffic {
     };
     const { sync } = engine;
     for (const { fn, codec, method: name, when } of deliveries) {
-      const handle = method(engine, name);
+      const where = `delivery ${fn} (${String(name)})`;
+      const handle = guard.enclose(where, method(engine, name), true);
       const delivered: Route['deliver'] = (message, from, stable) => {
         sync?.delivered?.();
         return handle(message, from, stable);
       };
       const safe = when === 'safe';
-      route(fn, codec, sync?.delivered ? delivered : handle, `delivery ${fn} (${String(name)})`, { safe });
+      route(fn, codec, sync?.delivered ? delivered : handle, where, { safe });
     }
     for (const { fn, codec, deliver } of sync?.deliveries ?? [])
       route(fn, codec, deliver, `delivery ${fn} of synchronisation`, { waits: false });
@@ -179,18 +181,29 @@ export class EngineRouter implements MessageSender, EngineTraffic {
   ): void {
     const decoded = route.codec.decode(bytes, offset + MESSAGE_HEADER, length - MESSAGE_HEADER);
     if (!decoded.ok) return this.drop('malformed', from, bytes.getUint32(offset, true), decoded.reason);
+    const { callers } = route.participation;
+    const caller = callers?.of(from, bytes, offset);
     this.watch.begin();
     try {
-      const returned = route.deliver(decoded.value, from, stable);
-      if (returned instanceof Promise) this.await(returned, route);
+      const returned =
+        callers === undefined
+          ? route.deliver(decoded.value, from, stable)
+          : callers.run(caller, route.deliver as Handler, decoded.value, from, stable);
+      if (returned instanceof Promise) this.await(returned, route, caller);
     } catch (error) {
-      route.guard.failedReplicated(route.name, error);
+      this.threw(error, route, caller);
     }
     this.watch.end(route.guard, route.name);
   }
 
-  private await(handling: Promise<unknown>, { guard, name }: Route): void {
-    handling.catch((error: unknown) => guard.failedReplicated(name, error));
+  private await(handling: Promise<unknown>, route: Route, caller: Caller | undefined): void {
+    handling.catch((error: unknown) => this.threw(error, route, caller));
+  }
+
+  private threw(error: unknown, { guard, name, participation }: Route, caller: Caller | undefined): void {
+    // First, because the failure policy may disconnect the client.
+    if (caller !== undefined) participation.callers?.fail(caller, summary(name, error));
+    guard.failedReplicated(name, error);
   }
 
   private drop(why: keyof EngineRouter['dropped'], from: NodeId, id: number, reason?: string): void {

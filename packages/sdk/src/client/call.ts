@@ -34,6 +34,16 @@ export class Call<T> {
   /** Takes the response frame. */
   settle(view: DataView, offset: number, length: number): void {
     const error = view.getInt32(offset + ERROR_AT, true);
+    if (error === CsError.LIBRARY && length > RESPONSE_HEADER) {
+      // The executive answers for a delivery handler that has thrown, perhaps after it changed the state.
+      const why = Buffer.from(view.buffer, view.byteOffset + offset, length).toString(
+        'utf8',
+        RESPONSE_HEADER,
+      );
+      return this.fail(() =>
+        withEffect(new ServiceError('COTERIE_E_CLIENT_REQUEST', error, `${this.name}: ${why}`), true),
+      );
+    }
     if (error !== CsError.OK) {
       return this.fail(() => new ServiceError('COTERIE_E_CLIENT_REQUEST', error, this.name));
     }

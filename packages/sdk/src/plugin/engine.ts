@@ -79,6 +79,11 @@ export interface EngineOptions extends EngineIdentity {
    * Default `continue`. It does not apply to requests: an error there concerns the client that has sent the request.
    */
   readonly onFailure?: FailurePolicy;
+  /**
+   * Milliseconds of CPU time after which the watchdog stops a handler or callback as an endless loop. The engine is then
+   * disabled, unless `onFailure` is `restart` or `stop`. Default 10,000; `Infinity` turns it off.
+   */
+  readonly handlerTimeout?: number;
 }
 
 export interface RequestOptions<T = never> {
@@ -136,17 +141,22 @@ const DELIVERIES = Symbol.for('@coterie/sdk/deliveries@1');
 
 /** Services below this number are corosync's. Their synchronisation cannot say that an engine has started again. */
 const FIRST_RESTARTABLE = 64;
+/** Milliseconds. The watchdog cannot measure less. */
+const SHORTEST_TIMEOUT = 500;
 
 type Class = abstract new (...args: never[]) => unknown;
 
 /**
  * Marks a class as a service engine. Name and number are those in the package's manifest. The class may have any of
  * the members of {@link Engine}, or none: `object &` keeps TypeScript from taking that for a mistake.
- * @throws TypeError for a service below 64 with `onFailure: 'restart'`
+ * @throws TypeError for a service below 64 with `onFailure: 'restart'`, or a `handlerTimeout` below 500
  */
 export function ServiceEngine(identity: EngineOptions) {
   if (identity.onFailure === 'restart' && identity.service < FIRST_RESTARTABLE) {
     throw new TypeError(`${identity.name}: a service below ${FIRST_RESTARTABLE} cannot be restarted`);
+  }
+  if (!((identity.handlerTimeout ?? Infinity) >= SHORTEST_TIMEOUT)) {
+    throw new TypeError(`${identity.name}: handlerTimeout must be at least ${SHORTEST_TIMEOUT} ms`);
   }
   return (target: new (...args: never[]) => object & Engine): void => {
     Reflect.defineMetadata(ENGINE, identity, target);

@@ -9,6 +9,12 @@ export interface ReplicationOptions {
    * 64 on, and on several nodes a quorum provider or `merge`. See docs/durable.md.
    */
   readonly durable?: boolean;
+  /**
+   * Members compare digests of the state, and report a difference. False: they do not, for a state that may differ. A
+   * function returns the live state as plain data that has the same order on all members: a bounded sample of it is then
+   * compared, and nothing is encoded.
+   */
+  readonly compare?: boolean | (() => unknown);
 }
 
 export interface StateSynchroniser extends Synchroniser {

@@ -1,6 +1,7 @@
 import type { Codec } from '../codec/codec.js';
 import type { Agreement, Cluster, SyncDelivery, SyncView, Synchroniser } from '../ports/cluster.js';
 import { sameRing, type NodeId, type RingId, type View } from '../ring.js';
+import { Comparison } from './comparison.js';
 import { DurableState } from './durable-state.js';
 import { durably, type ReplicationOptions, type StateSynchroniser } from './durably.js';
 import { Announcement, Complete, Digests, MessageId, Missing, Parts, framed } from './entry-messages.js';
@@ -51,9 +52,9 @@ export interface ReplicatedEntries<T> {
 export function replicateEntries<T>(
   codec: StateCodec<T>,
   state: ReplicatedEntries<T>,
-  { durable = false }: ReplicationOptions = {},
+  { durable = false, compare }: ReplicationOptions = {},
 ): StateSynchroniser {
-  const replication = new EntryReplication(codec, state);
+  const replication = new EntryReplication(codec, state, compare);
   return durable ? durably(replication, replication.makeDurable()) : replication;
 }
 
@@ -83,7 +84,8 @@ class EntryReplication<T> implements Synchroniser {
     copy: () =>
       framed(agreedCodec(this.codecs, this.cluster), this.held?.entries ?? [...this.state.entries()]),
   });
-  readonly deliveries: readonly SyncDelivery[] = [
+  private readonly comparison: Comparison<T>;
+  readonly deliveries: SyncDelivery[] = [
     this.lineage.delivery,
     on(MessageId.announce, Announcement, (message, from) => this.announced(message, from)),
     on(MessageId.digests, Digests, (message, from) =>
@@ -126,7 +128,15 @@ class EntryReplication<T> implements Synchroniser {
   constructor(
     private readonly codecs: StateCodec<T>,
     private readonly state: ReplicatedEntries<T>,
-  ) {}
+    compare: ReplicationOptions['compare'],
+  ) {
+    const codec = () => agreedCodec(codecs, this.cluster);
+    this.comparison = new Comparison(
+      { codec, complete: () => this.held === undefined, parts: () => [...state.entries()], whole: false },
+      compare,
+    );
+    this.deliveries.push(...this.comparison.deliveries);
+  }
 
   /** @throws TypeError for a state without keys */
   makeDurable(): DurableState<T> {
@@ -154,16 +164,19 @@ class EntryReplication<T> implements Synchroniser {
     if (cluster.agreement === undefined)
       throw new TypeError('replicateEntries needs a service number from 64 on');
     this.cluster = cluster;
+    this.comparison.connect(cluster);
     this.lineage.connect(cluster, true);
   }
 
   delivered(): void {
+    this.comparison.changed = true;
     if (this.held === undefined) this.changed = true;
     else this.changedSince = true;
     this.lineage.delivered();
   }
 
   init(view: SyncView): void {
+    this.comparison.suspend();
     this.reset();
     this.endTransfer();
     this.view = view;
@@ -187,6 +200,7 @@ class EntryReplication<T> implements Synchroniser {
   activate(): void {
     const { view, announcements, cluster, lineage } = this;
     if (view === undefined) return;
+    this.comparison.resume(view.ring);
     this.reset();
     this.last = view;
     this.behind.clear();

@@ -4,6 +4,7 @@ import type { Codec, Infer } from '../codec/codec.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
 import { f64, safeU64, u32 } from '../codec/scalars.js';
 import { entryOf } from './durable-format.js';
+import { Comparison } from './comparison.js';
 import { DurableState } from './durable-state.js';
 import { durably, type ReplicationOptions, type StateSynchroniser } from './durably.js';
 import { encoded } from './entry-messages.js';
@@ -79,9 +80,9 @@ export type Piece = Infer<typeof Piece>;
 export function replicate<T>(
   codec: StateCodec<T>,
   state: ReplicatedState<T>,
-  { durable = false }: ReplicationOptions = {},
+  { durable = false, compare }: ReplicationOptions = {},
 ): StateSynchroniser {
-  const replication = new Replication(codec, state);
+  const replication = new Replication(codec, state, compare);
   return durable ? durably(replication, replication.makeDurable()) : replication;
 }
 
@@ -96,7 +97,8 @@ class Replication<T> implements Synchroniser {
     loading: () => [],
     copy: () => [this.encoded()],
   });
-  readonly deliveries: readonly SyncDelivery[] = [
+  private readonly comparison: Comparison<T>;
+  readonly deliveries: SyncDelivery[] = [
     this.lineage.delivery,
     {
       fn: ANNOUNCE,
@@ -130,7 +132,15 @@ class Replication<T> implements Synchroniser {
   constructor(
     private readonly codecs: StateCodec<T>,
     private readonly state: ReplicatedState<T>,
-  ) {}
+    compare: ReplicationOptions['compare'],
+  ) {
+    const codec = () => agreedCodec(codecs, this.cluster);
+    this.comparison = new Comparison(
+      { codec, complete: () => true, parts: () => [state.snapshot()], whole: true },
+      compare,
+    );
+    this.deliveries.push(...this.comparison.deliveries);
+  }
 
   /** Each commit stores a whole snapshot. It is encoded at once, because it may share objects with the state. */
   makeDurable(): DurableState<Uint8Array> {
@@ -154,15 +164,18 @@ class Replication<T> implements Synchroniser {
 
   connect(cluster: Cluster): void {
     this.cluster = cluster;
+    this.comparison.connect(cluster);
     this.lineage.connect(cluster, this.state.merge === undefined);
   }
 
   delivered(): void {
+    this.comparison.changed = true;
     this.changed = true;
     this.lineage.delivered();
   }
 
   init(view: SyncView): void {
+    this.comparison.suspend();
     this.reset();
     this.view = view;
     this.together = this.together.filter(
@@ -198,6 +211,7 @@ class Replication<T> implements Synchroniser {
   activate(): void {
     const { view } = this;
     if (view === undefined) return;
+    this.comparison.resume(view.ring);
     const counting = this.counting(this.lineage.unanimous ? 'stamp' : this.quorumKnown ? 'quorum' : 'size');
     this.reset();
     this.agreed = view.ring;

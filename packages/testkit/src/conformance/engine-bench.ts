@@ -125,6 +125,8 @@ export class EngineBench<E extends object> {
 
   /** All nodes that run the engine have the same state, which is the result. @throws AssertionError */
   agreed(cluster: SimulatedCluster, nodes: readonly NodeId[] = cluster.nodes.map(({ id }) => id)): unknown {
+    const lines = new Set(nodes.flatMap((id) => [...cluster.node(id).nondeterminism]));
+    assert.ok(lines.size === 0, `real members would diverge:\n${[...lines].join('\n')}`);
     const [first = 0, ...others] = nodes;
     const state = this.state(cluster, first);
     for (const other of others) {
@@ -144,6 +146,10 @@ export class EngineBench<E extends object> {
       const failures = node.executive.database.get(`stats.${this.identity.name}.failures`)?.value;
       const log = node.log.filter((line) => line.includes(' threw: '));
       assert.equal(Number(failures ?? 0), 0, `the engine threw on node ${id}:\n${log.join('\n')}`);
+      assert.deepEqual(
+        node.log.filter((line) => line.includes('state has diverged')),
+        [],
+      );
     }
   }
 }

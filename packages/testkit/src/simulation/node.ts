@@ -14,6 +14,7 @@ import {
 import type { RingIdStore, RingState, RingTimer } from '@coterie/totem';
 import type { Coverage } from '../trace/coverage.js';
 import type { Happening } from '../trace/event.js';
+import { DeterminismWatch } from './determinism.js';
 import { SimulatedDisk } from './disk.js';
 import { loaded, type SimulatedPlugin } from './plugins.js';
 import type { Prng } from './prng.js';
@@ -67,6 +68,9 @@ export class SimulatedNode {
   ending: Ending | undefined;
   /** The last lines at levels error to info. */
   readonly log: string[] = [];
+  private readonly determinism = new DeterminismWatch();
+  /** The lines at which replicated handlers have read the clock or the random numbers of the process. */
+  readonly nondeterminism: ReadonlySet<string> = this.determinism.found;
   private readonly file: SimulatedConfigurationFile;
   private readonly recent: RecentLines;
 
@@ -120,6 +124,7 @@ export class SimulatedNode {
       recentLog: this.recent,
       logs: () => log,
       startSeq,
+      supervisor: this.determinism,
       observer: this.observer(),
     });
     this.file.executive = this.executive;

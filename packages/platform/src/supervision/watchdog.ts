@@ -1,0 +1,82 @@
+// The thread of the watchdog. It sleeps until the watched thread burns CPU time without making progress.
+import { readFileSync } from 'node:fs';
+import { workerData } from 'node:worker_threads';
+import type { DebugSession } from './debug-session.js';
+import { BEAT, ENTRY, HOOK, LIMIT, type Interrupted, type WatchdogData } from './watchdog-protocol.js';
+
+/** Milliseconds between two samples, for one step of the debugger, and for a pause. */
+const SAMPLE = 500;
+const STEP = 500;
+const PAUSE = 5000;
+/** Steps out of calls that cannot be unwound. */
+const MOST_STEPS = 100;
+/** Milliseconds in a clock tick of /proc. */
+const TICK = 10;
+
+const { shared, threadId, stat } = workerData as WatchdogData;
+
+/** User time only: a thread that is stopped, starved or waiting for swapped pages uses none. */
+function cpuTime(): number {
+  if (stat === undefined) return process.cpuUsage().user / 1000;
+  const line = readFileSync(stat, 'latin1');
+  return Number(line.slice(line.lastIndexOf(')') + 2).split(' ')[11]) * TICK;
+}
+
+async function ask(session: DebugSession, what: keyof Interrupted, argument?: number): Promise<boolean> {
+  const expression = `process[Symbol.for('${HOOK}')].${what}(${argument ?? ''})`;
+  const answer = (await session.post('Runtime.evaluate', { expression })) as { result?: { value?: unknown } };
+  return answer?.result?.value === true;
+}
+
+/** Turns the endless call into an exception, which keeps the executive below it intact. False: V8 cannot do that here. */
+async function unwind(session: DebugSession, hasEnded: () => boolean): Promise<boolean> {
+  for (let steps = 0, late = 0; steps < MOST_STEPS && late < 2; steps++) {
+    // V8 crashes if it restarts a frame while the top one is optimised. The first step deoptimises that.
+    let frames = await session.pauseBy(steps === 0 ? 'Debugger.stepInto' : 'Debugger.stepOut', STEP);
+    if (frames === undefined) late++;
+    frames ??= await session.pauseBy('Debugger.pause', PAUSE);
+    if (hasEnded()) return true;
+    const entry = frames?.find(({ functionName }) => functionName === ENTRY);
+    if (entry === undefined) return false;
+    if (!entry.canBeRestarted || !(await ask(session, 'prepareUnwinding'))) continue;
+    const restart = { callFrameId: entry.callFrameId, mode: 'StepInto' };
+    if (await session.pauseBy('Debugger.restartFrame', PAUSE, restart)) return true;
+    await session.pauseBy('Debugger.pause', PAUSE);
+    return hasEnded();
+  }
+  return false;
+}
+
+async function interrupt(milliseconds: number, hasEnded: () => boolean): Promise<void> {
+  const session = new (await import('./debug-session.js')).DebugSession();
+  // The inspector's messages do not keep a thread alive.
+  const alive = setInterval(() => undefined, PAUSE);
+  try {
+    await session.open(threadId);
+    if (!(await session.pauseBy('Debugger.pause', PAUSE)) || hasEnded()) return;
+    if (!(await ask(session, 'isOverdue', milliseconds)) || (await unwind(session, hasEnded))) return;
+    if (!(await ask(session, 'prepareTermination'))) return;
+    await Promise.all([session.post('Runtime.terminateExecution'), session.post('Debugger.resume')]);
+  } finally {
+    clearInterval(alive);
+    session.close();
+  }
+}
+
+const asleep = new Int32Array(new SharedArrayBuffer(4));
+for (;;) {
+  const beat = Atomics.load(shared, BEAT);
+  const hasEnded = (): boolean => Atomics.load(shared, BEAT) !== beat;
+  let [used, asked, before] = [0, 0, cpuTime()];
+  for (;;) {
+    Atomics.wait(asleep, 0, 0, SAMPLE);
+    if (hasEnded()) break;
+    const now = cpuTime();
+    // A hypervisor's pause may be booked as CPU time, but it stops this thread too.
+    used += Math.min(now - before, SAMPLE);
+    before = now;
+    if (used - asked < shared[LIMIT]!) continue;
+    asked = used;
+    await interrupt(used, hasEnded);
+  }
+}

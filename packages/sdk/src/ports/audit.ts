@@ -1,0 +1,18 @@
+import type { Agreement } from './cluster.js';
+import type { Timer } from './runtime.js';
+
+/** What the SDK needs of the executive to report the bugs of an engine. Engines do not use it. */
+export interface Audit {
+  timer(expire: () => void): Timer;
+  /** The members' states differ as described. Undefined: they are equal again. */
+  diverged(how: string | undefined): void;
+  /** The state is no longer compared on this node. */
+  skipped(why: string): void;
+  /** The SDK has caught an exception of the engine's code. `onFailure` does not apply. */
+  threw(where: string, error: unknown): void;
+}
+
+export interface AuditedAgreement extends Agreement {
+  /** Undefined: the engine is one of Coterie's own, or the executive is of an earlier release. */
+  readonly audit?: Audit | undefined;
+}
