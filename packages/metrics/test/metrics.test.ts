@@ -71,6 +71,13 @@ describe('the metrics of a node', () => {
     assert.equal(after.get('coterie_token_lost_total{state="operational"}'), 1);
   });
 
+  it('count a forced ring under the label that it has always had', async () => {
+    const nodes = await observedCluster({ nodes: 3 });
+    nodes.node(1).executive.database.set('runtime.force_gather', value.string('yes'));
+    await nodes.run(1000);
+    assert.equal((await scrape(nodes)).get('coterie_membership_changes_total{reason="interface change"}'), 1);
+  });
+
   it('measure each rotation of the token', async () => {
     const nodes = await observedCluster({ nodes: 3 });
     const before = await scrape(nodes);

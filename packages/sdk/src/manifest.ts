@@ -39,6 +39,8 @@ export interface Manifest {
   readonly commands?: string;
   /** The module that exports `check` for `coterie doctor`: a path relative to the package. No daemon loads it. */
   readonly doctor?: string;
+  /** The name of the folder that the plugin keeps in the state folder. `coteried -t` warns if it cannot be written. */
+  readonly folder?: string;
 }
 
 /**
@@ -153,6 +155,11 @@ export const manifestSchema = {
       pattern: `^${RELATIVE}$`,
       description: 'the path of a folder within the package like "./dist/cli/commands"',
     },
+    folder: {
+      type: 'string',
+      pattern: '^[a-z][a-z0-9-]*$',
+      description: 'the name of a folder like "history"',
+    },
     doctor: {
       type: 'string',
       pattern: `^${RELATIVE}\\.[cm]?js$`,
@@ -232,6 +239,7 @@ export function validateManifest(
       config: written.config,
       ...(written.commands !== undefined && { commands: written.commands }),
       ...(written.doctor !== undefined && { doctor: written.doctor }),
+      ...(written.folder !== undefined && { folder: written.folder }),
     },
   };
 }

@@ -102,7 +102,7 @@ describe('validateManifest', () => {
 
   it('names the keys there are for one there is not', () => {
     assert.deepEqual(problems({ ...engine, servise: [] }), [
-      'coterie.servise is not known; known are manifest, kind, name, entry, sdk, service, services, transports, provides, requires, optional, config, commands, doctor',
+      'coterie.servise is not known; known are manifest, kind, name, entry, sdk, service, services, transports, provides, requires, optional, config, commands, folder, doctor',
     ]);
     assert.deepEqual(problems({ ...engine, service: { number: 3, id: 3 } }), [
       'coterie.service.id is not known; known are name, number, wire',

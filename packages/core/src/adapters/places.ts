@@ -10,12 +10,17 @@ export type Places = Pick<CommandLine, 'stateDir' | 'runDir' | 'trace'>;
 
 /**
  * Finds out whether the daemon can write its files and folders.
+ * @param folders those of the plugins, in the state folder
  * @param places undefined: only the paths that the configuration names
  */
-export function placeProblems(configuration: Configuration, places?: Places): readonly Problem[] {
+export function placeProblems(
+  configuration: Configuration,
+  folders: readonly string[],
+  places?: Places,
+): readonly Problem[] {
   return [
     ...logFileProblems(configuration),
-    ...stateProblems(configuration, places),
+    ...stateProblems(configuration, folders, places),
     ...(places === undefined ? [] : runProblems(configuration.file, places.runDir)),
     ...(places?.trace === undefined ? [] : traceProblems(configuration.file, places.trace)),
   ];
@@ -27,7 +32,11 @@ export function logFileProblems({ logging: { toLogfile, logfile }, file, lineOf 
   return problems(where, `cannot write the log file ${logfile}`, obstacleToFile(logfile, true));
 }
 
-function stateProblems({ system, file, lineOf }: Configuration, places: Places | undefined): Problem[] {
+function stateProblems(
+  { system, file, lineOf }: Configuration,
+  folders: readonly string[],
+  places: Places | undefined,
+): Problem[] {
   const named = places?.stateDir ?? system.stateDir;
   if (named === undefined && places === undefined) return [];
   const folder = named ?? defaultStateDir();
@@ -36,9 +45,11 @@ function stateProblems({ system, file, lineOf }: Configuration, places: Places |
   const obstacle = obstacleToFolder(folder);
   if (obstacle !== undefined)
     return problems(where, `cannot use the state folder ${folder}`, obstacle, named !== undefined);
-  // The daemon runs without a history.
-  const history = join(folder, 'history');
-  return problems(where, `cannot keep the history in ${history}`, obstacleToFolder(history), false);
+  // The daemon runs without them.
+  return folders.flatMap((name) => {
+    const path = join(folder, name);
+    return problems(where, `cannot keep the ${name} in ${path}`, obstacleToFolder(path), false);
+  });
 }
 
 function runProblems(file: string, runDir: string): Problem[] {

@@ -49,5 +49,6 @@ export async function rehearse(
     listener: undefined,
     uid: -1,
   });
-  return [...placeProblems(configuration, places), ...executive.check()];
+  const folders = plugins.flatMap(({ manifest }) => manifest.folder ?? []);
+  return [...placeProblems(configuration, folders, places), ...executive.check()];
 }

@@ -42,10 +42,13 @@ export class StateKeys {
 
   update(): void {
     const { database, state, engines } = this;
-    const reasons = engines.flatMap(whyNotReady);
-    if (state.synchronising || !state.open) reasons.splice(0, Infinity, 'the members are synchronising');
-    else if (!state.foundQuorate) reasons.splice(0, Infinity, 'this part of the cluster has no quorum');
+    const ofRing = whyRingNotReady(state);
+    const reasons = ofRing === undefined ? engines.flatMap(whyNotReady) : [ofRing];
+    const codes = engines.flatMap(({ participation: { suspended, verdict } }) =>
+      ofRing === undefined && suspended === undefined ? (verdict?.code ?? []) : [],
+    );
     const ready = Number(reasons.length === 0);
+    this.show('runtime.state.code', codes[0] ?? '');
     this.show('runtime.state.waiting', reasons.join('; '));
     if (database.get('runtime.state.ready')?.value !== ready)
       database.set('runtime.state.ready', value.u8(ready));
@@ -58,6 +61,11 @@ export class StateKeys {
     if (text === '') this.database.delete(key);
     else this.database.set(key, value.string(text));
   }
+}
+
+function whyRingNotReady({ synchronising, open, foundQuorate }: ClusterState): string | undefined {
+  if (synchronising || !open) return 'the members are synchronising';
+  return foundQuorate ? undefined : 'this part of the cluster has no quorum';
 }
 
 /** A suspended engine does not count: waiting does not help it, and the others work. */

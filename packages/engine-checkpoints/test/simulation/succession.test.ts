@@ -54,6 +54,7 @@ for (const folders of [false, true]) {
       d.c.restart(2);
       if (!folders) {
         await d.c.run(60_000);
+        assert.equal(d.key(1, 'state.code'), 'absentNodes');
         assert.equal(d.key(1, 'state.waiting'), 'checkpoints waits for node 3, which may have a later state');
         assert.equal(await d.write(1), false);
         d.force(2);

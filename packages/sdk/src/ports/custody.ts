@@ -7,6 +7,8 @@ export interface CustodyVerdict {
   /** `pending`: the members are about to decide, so requests wait. `waiting`: writes are refused, for the `reason`. */
   readonly kind: 'writable' | 'pending' | 'waiting';
   readonly reason: string;
+  /** `absentNodes`: only other nodes, or `coterie force`, can end the wait. */
+  readonly code?: 'absentNodes';
   /** The voters on which the members have agreed. */
   readonly voters: readonly NodeId[];
 }

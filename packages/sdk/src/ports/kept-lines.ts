@@ -23,7 +23,7 @@ export interface KeptLines {
   read(wanted: LinesWanted, bytes: number): Promise<LinePage>;
 }
 
-/** What the node has noted about its membership, quorum and links: a JSON object a line, as its files have them. */
+/** The history of the node's membership, quorum and links, as JSON lines. `@coterie/engine-history` provides it. */
 export const History = token<KeptLines>('History');
 
 /** The last lines of the node's log, each as a JSON object with `at` (milliseconds since 1970), `severity` and `text`. */

@@ -361,9 +361,13 @@ export class Lineage implements Custodian {
       };
     if (!succession.some(Flag.quorate)) return { kind: 'pending', reason: 'waits for quorum' };
     if (absent.length === 0)
-      return { kind: 'waiting', reason: 'waits for a node whose files are not damaged' };
+      return { kind: 'waiting', code: 'absentNodes', reason: 'waits for a node whose files are not damaged' };
     const why = standing === undefined ? 'a state already' : 'a later state';
-    return { kind: 'waiting', reason: `waits for ${named(absent)}, which may have ${why}` };
+    return {
+      kind: 'waiting',
+      code: 'absentNodes',
+      reason: `waits for ${named(absent)}, which may have ${why}`,
+    };
   }
 }
 
