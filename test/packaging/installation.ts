@@ -10,7 +10,12 @@ export interface PackageJson {
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly bin?: Readonly<Record<string, string>>;
   readonly exports: Readonly<Record<string, string | Readonly<Record<string, string>>>>;
-  readonly coterie?: { readonly entry: string; readonly config?: string };
+  readonly coterie?: {
+    readonly entry: string;
+    readonly config?: string;
+    readonly doctor?: string;
+    readonly commands?: string;
+  };
 }
 
 export interface Packed {

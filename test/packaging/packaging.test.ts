@@ -52,12 +52,17 @@ describe('The published packages', function () {
       const exported = Object.values(json.exports).flatMap((to) =>
         typeof to === 'string' ? to : Object.values(to),
       );
-      const { entry, config } = json.coterie ?? {};
-      const named = [...exported, ...Object.values(json.bin ?? {}), entry, config].filter(
+      const { entry, config, doctor, commands } = json.coterie ?? {};
+      const named = [...exported, ...Object.values(json.bin ?? {}), entry, config, doctor].filter(
         (path) => path !== undefined,
       );
       const missing = named.filter((path) => !files.includes(path.replace('./', '')));
       assert.deepEqual(missing, [], `${json.name} names files that it does not hold`);
+      if (commands !== undefined)
+        assert.ok(
+          files.some((path) => `./${path}`.startsWith(`${commands}/`)),
+          json.name,
+        );
       const odd = files.filter(
         (path) =>
           /\.map$|buildinfo$|\.tgz$/.test(path) ||

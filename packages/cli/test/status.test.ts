@@ -155,10 +155,10 @@ describe('The findings of status', () => {
     ]);
     const found = findings(snapshot(failing, ring([1, 2, 3], 4)));
     assert.deepEqual(
-      found.map(({ what, hint }) => `${what} ${hint.slice(0, 28)}`),
+      found.map(({ what, hint }) => `${what} ${hint.slice(0, 33)}`),
       [
-        'The program web keeps failing: it exited with code 127. The daemon restarts it after',
-        'The program mail keeps failing: it exited with code 127. The daemon no longer restarts it',
+        'The program web keeps failing: it exited with code 127. The daemon restarts it after 4 s.',
+        'The program mail keeps failing: it exited with code 127. The daemon no longer restarts it.',
       ],
     );
   });
@@ -314,7 +314,7 @@ describe('The live screen of status', () => {
     const whole = advice.map((line) => line.trim()).join(' ');
     assert.match(
       whole,
-      /Check whether the daemon runs there\. If it does, its log names the nodes that it reaches\./,
+      /Check whether the daemon is running there\. If it is, its log names the nodes that it can reach\./,
     );
   });
 

@@ -1,3 +1,4 @@
+import type { Finding } from '@coterie/cli-kit';
 import { connectionFindings, nodesApart } from './connection-findings.js';
 import { engineFindings } from './engine-findings.js';
 import { linkFindings, nodesWithOtherKey } from './link-findings.js';
@@ -6,12 +7,7 @@ import type { NodeStatus, Snapshot } from './snapshot.js';
 import { stallFindings } from './stall-findings.js';
 import { stateFindings } from './state-findings.js';
 
-/** A problem, and what to do about it. */
-export interface Finding {
-  readonly severity: 'error' | 'warning';
-  readonly what: string;
-  readonly hint: string;
-}
+export type { Finding };
 
 /** Finds the problems of a node and its ring, errors first. */
 export function findings(now: Snapshot): Finding[] {
@@ -25,7 +21,7 @@ export function findings(now: Snapshot): Finding[] {
   ) {
     found.push({
       severity: 'error',
-      what: 'This node cannot form a ring: it begins one membership round after another.',
+      what: 'This node cannot form a ring: it is stuck in the gather state.',
       hint: 'Check the network interface and the firewall: the ring needs its UDP port in both directions.',
     });
   }
@@ -33,7 +29,7 @@ export function findings(now: Snapshot): Finding[] {
     found.push({
       severity: 'error',
       what: `The engine ${engine} is suspended on this node: ${reason}.`,
-      hint: 'Programs cannot connect to it here. The log says more. Repair the cause or install the version of the other nodes, then restart the daemon.',
+      hint: 'Programs cannot connect to it here. The log says more. Fix the cause or install the version of the other nodes, then restart the daemon.',
     });
   }
   found.push(...engineFindings(now), ...programFindings(now.failing));
@@ -43,7 +39,7 @@ export function findings(now: Snapshot): Finding[] {
     found.push({
       severity: 'warning',
       what: `${missing.length === 1 ? 'A node is' : `${missing.length} nodes are`} not in the ring: ${names(missing)}.`,
-      hint: 'Check whether the daemon runs there. If it does, its log names the nodes that it reaches.',
+      hint: 'Check whether the daemon is running there. If it is, its log names the nodes that it can reach.',
     });
   }
   for (const { nodeId, address } of now.nodes.filter(({ votes }) => votes === undefined)) {
@@ -57,7 +53,7 @@ export function findings(now: Snapshot): Finding[] {
     found.push({
       severity: 'warning',
       what: 'Packets between the nodes are not encrypted: anyone on their network can read and forge them.',
-      hint: 'Type "coterie keygen", which makes a key and explains what to do with it. If you trust that network, write "crypto_cipher: none" into the section totem.',
+      hint: 'Run "coterie keygen", which generates a key and explains how to use it. If you trust that network, set "crypto_cipher: none" in the totem section.',
     });
   }
   return found.sort((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'));

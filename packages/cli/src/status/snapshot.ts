@@ -1,5 +1,8 @@
+import type { RingStatus, VoteStatus } from '@coterie/engine-quorum/internal';
 import { legacyGatherCode, legacyLinkCode } from '@coterie/engine-history/internal';
 import type { DatabaseValue, GatherReason, LinkDownReason } from '@coterie/sdk';
+
+export type { RingStatus, VoteStatus };
 
 export interface NodeStatus {
   readonly nodeId: number;
@@ -26,15 +29,6 @@ export interface RingChange {
   /** What ended the ring before, in the words of the log. */
   readonly reason: string;
   readonly code: GatherReason | undefined;
-}
-
-export interface VoteStatus {
-  readonly quorate: boolean;
-  readonly expected: number;
-  readonly total: number;
-  /** Votes that the ring needs to be quorate. */
-  readonly needed: number;
-  readonly flags: readonly string[];
 }
 
 export interface PluginStatus {
@@ -160,13 +154,6 @@ const LATEST = 8.64e15;
 
 /** Keys and values from the daemon's database. */
 export type Keys = ReadonlyMap<string, DatabaseValue>;
-
-export interface RingStatus {
-  readonly ring: string;
-  readonly members: readonly number[];
-  readonly quorate: boolean;
-  readonly votes: VoteStatus | undefined;
-}
 
 export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
   return {
