@@ -5,6 +5,7 @@ import {
   FileStorage,
   RecentLines,
   ReservedRingIds,
+  SESSIONS_ENDED,
   StoredRingId,
   SystemHttpListener,
   SystemTimers,
@@ -74,10 +75,11 @@ export class MemberNode {
     if (problems.length > 0) throw refused(problems.map(({ message }) => message).join('\n'));
     const recentLog = new RecentLines(systemClock);
     const logs = logsTo((level, message) => {
-      if (!options.listens && message.startsWith('metrics: metrics are at')) return;
+      // The plugin would announce an address on which nobody listens.
+      if (!options.listens && level === 'info' && message.startsWith('metrics:')) return;
       recentLog.add(level === 'warn' ? 'warning' : level, message);
       // That happens to every client that connects before the first quorum, and the client connects again by itself.
-      const apart = message.startsWith('ipc: client disconnected: this node was apart');
+      const apart = message.includes(SESSIONS_ENDED);
       outsideOfEngines(() => log(apart ? 'info' : level, message));
     });
     const storage = options.folder === undefined ? memory() : new FileStorage(options.folder);

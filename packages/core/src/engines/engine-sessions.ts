@@ -13,6 +13,9 @@ import {
 import type { Guard } from './guard.js';
 import type { RingFollower } from './ring-follower.js';
 
+/** Why clients are disconnected when their node comes back. */
+export const SESSIONS_ENDED = 'this node was apart from the cluster, which has ended its sessions';
+
 /** The function of the engine's service that says which sessions have ended. */
 const ENDED = 0xfffd;
 /**
@@ -68,8 +71,7 @@ export class EngineSessions implements Sessions, RingFollower {
     if (kept) return;
     this.introduced = false;
     // The other members have ended the sessions of this node when it was apart.
-    for (const client of [...this.clients.values()])
-      client.close('this node was apart from the cluster, which has ended its sessions');
+    for (const client of [...this.clients.values()]) client.close(SESSIONS_ENDED);
   }
 
   synchronised(): void {
