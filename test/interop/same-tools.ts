@@ -18,7 +18,7 @@ const missing = startsWith(
 );
 /** Keys that only coteried has: those of its plugins, of the links of udp, and of more services and counters. */
 const additional = startsWith(
-  'runtime\\.config\\.totem\\.accelerated_window ',
+  'runtime\\.config\\.totem\\.(accelerated_window|failure_timeout) ',
   'runtime\\.(plugins|links|ring|state)\\.',
   'runtime\\.force_state ',
   'runtime\\.services\\.(checkpoints|cluster-map|confdb|history|locks|reload|sam|store)\\.',

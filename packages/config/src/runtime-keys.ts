@@ -11,7 +11,7 @@ import { declaredSettings } from './capabilities.js';
 import { corosyncKeys, corosyncRuntimeKeys, withDeprecated } from './compatibility.js';
 import type { Configuration } from './configuration.js';
 import type { TotemSection } from './totem-section.js';
-import { checkTiming, deriveTiming, type TotemTiming } from './totem-timing.js';
+import { shortestToken, checkTiming, deriveTiming, type TotemTiming } from './totem-timing.js';
 
 type Read = (key: string) => DatabaseValue | undefined;
 
@@ -30,7 +30,7 @@ export function runtimeKeys(
   set('block_unlisted_ips', value.u32(isYes(read('totem.block_unlisted_ips'), 'yes') ? 1 : 0));
   set('cancel_token_hold_on_retransmit', value.u32(isYes(read(CANCEL_HOLD), 'no') ? 1 : 0));
   const links = declared?.links.map(({ link }) => link) ?? [0];
-  const settings = declaredSettings(corosyncKeys, section, links, timing.token);
+  const settings = declaredSettings(corosyncKeys, section, links, shortestToken(timing));
   for (const [name, held] of corosyncRuntimeKeys(settings, read)) set(name, held);
   return keys;
 }
@@ -56,6 +56,7 @@ export function totemSettings(
     join: timing.join,
     sendJoin: timing.send_join,
     consensus: timing.consensus,
+    failureTimeout: timing.failure_timeout,
     merge: timing.merge,
     failRecvConst: timing.fail_recv_const,
     seqnoUnchangedConst: timing.seqno_unchanged_const,
@@ -89,7 +90,10 @@ export function retune(configuration: Configuration, database: Pick<Database, 'g
   const faults = checkTiming(timing, (name) => (read(name) ?? 0) !== 0);
   if (faults.length > 0) return { faults: faults.map(({ message }) => message) };
   const get: Read = (key) => database.get(key);
-  const declared = transportSettings.declared && { ...transportSettings.declared, token: timing.token };
+  const declared = transportSettings.declared && {
+    ...transportSettings.declared,
+    token: shortestToken(timing),
+  };
   return {
     configuration: {
       ...configuration,

@@ -8,6 +8,7 @@ export interface TotemTiming {
   readonly join: number;
   readonly send_join: number;
   readonly consensus: number;
+  readonly failure_timeout: number;
   readonly merge: number;
   readonly downcheck: number;
   readonly fail_recv_const: number;
@@ -23,6 +24,8 @@ export interface TotemTiming {
 /** MINIMUM_TIMEOUT and MINIMUM_TIMEOUT_HOLD of totemconfig.c, in milliseconds. */
 const SHORTEST = 30;
 const SHORTEST_HOLD = 14;
+/** A fifteenth of the failure timeout is the longest hold. */
+const SHORTEST_FAILURE = 300;
 /** The longest timer there is, in milliseconds. */
 const LONGEST = 2 ** 31 - 1;
 
@@ -48,6 +51,7 @@ export function deriveTiming(read: (name: string) => number | undefined, nodes: 
     send_join: read('send_join') ?? 0,
     // corosync rounds to a float before it drops the fraction.
     consensus: nonZero('consensus', Math.trunc(Math.fround(1.2 * token))),
+    failure_timeout: read('failure_timeout') ?? 0,
     merge: nonZero('merge', 200),
     downcheck: nonZero('downcheck', 1000),
     fail_recv_const: nonZero('fail_recv_const', 2500),
@@ -60,6 +64,11 @@ export function deriveTiming(read: (name: string) => number | undefined, nodes: 
     // Members that request a message at the first visit without it would request each one that comes behind its token.
     accelerated_window: missCount < 2 ? 0 : (read('accelerated_window') ?? maxMessages),
   };
+}
+
+/** The token timeout that transports have to keep up with: a failover between links must not outlast the failure timeout. */
+export function shortestToken({ token, failure_timeout: failure }: TotemTiming): number {
+  return failure === 0 ? token : Math.min(token, Math.round(failure / 2));
 }
 
 /**
@@ -105,6 +114,11 @@ export function checkTiming(timing: TotemTiming, configured: (name: string) => b
         message: `totem.${name}, which follows from totem.${source}, is ${value} ms; ${range}`,
       });
     }
+  }
+  const failure = timing.failure_timeout;
+  if (failure !== 0 && (failure < SHORTEST_FAILURE || failure > LONGEST)) {
+    const message = `totem.failure_timeout is ${failure} ms; it must be 0 or in the range ${SHORTEST_FAILURE}..${LONGEST} ms.`;
+    faults.push({ name: 'failure_timeout', message });
   }
   if (timing.window_size > MOST_MESSAGES) {
     const message = `totem.window_size is ${timing.window_size}; at most ${MOST_MESSAGES}.`;

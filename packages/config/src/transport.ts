@@ -15,7 +15,7 @@ import { checkNodeLinks, linksOfAll } from './node-links.js';
 import type { ListedNode } from './nodes.js';
 import type { Problems } from './problems.js';
 import { shown } from './text.js';
-import type { TotemTiming } from './totem-timing.js';
+import { shortestToken, type TotemTiming } from './totem-timing.js';
 import type { TotemSection } from './totem-section.js';
 
 /** True: a plugin provides the transport. Otherwise this says so. */
@@ -113,7 +113,7 @@ export function transportSettings(
     windowSize: timing.window_size,
     downcheck: timing.downcheck,
     interface: linkInterface(section, local, family),
-    ...settingsByCapabilities(transport, section, links, timing.token),
+    ...settingsByCapabilities(transport, section, links, shortestToken(timing)),
   });
 }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { CsError, type Codec, type DatabaseValue, type NodeId } from '@coterie/sdk';
+import { CsError, type Codec, type DatabaseValue } from '@coterie/sdk';
 import { Adjust, Exchange, Key, MapRequest, SelectMap, Set as SetKey } from '@coterie/engine-confdb/messages';
 import type { SimulatedClient, SimulatedCluster, SimulatedNode } from '@coterie/testkit';
 
@@ -101,13 +101,14 @@ export function stamp(node: SimulatedNode): unknown {
 
 /** What is wrong with the order in which members saw changes: those of one ring must agree on it. */
 export function disorder(members: readonly MapMember[]): string | undefined {
-  const rings = new Map<string, Map<string, { at: number; by: NodeId }[]>>();
-  for (const { node, seen } of members) {
+  const rings = new Map<string, Map<string, { at: number; by: number }[]>>();
+  // Not by node: two programs of one node count their changes from different starts.
+  for (const [by, { seen }] of members.entries()) {
     seen.forEach(({ ring, what }, at) => {
       // Values are different, deletions all look alike.
       if (what.endsWith('=')) return;
-      const changes = rings.get(ring) ?? new Map<string, { at: number; by: NodeId }[]>();
-      rings.set(ring, changes.set(what, [...(changes.get(what) ?? []), { at, by: node.id }]));
+      const changes = rings.get(ring) ?? new Map<string, { at: number; by: number }[]>();
+      rings.set(ring, changes.set(what, [...(changes.get(what) ?? []), { at, by }]));
     });
   }
   for (const [ring, changes] of rings) {

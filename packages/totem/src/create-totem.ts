@@ -78,7 +78,7 @@ class ComposedTotem implements Totem {
   }
 
   reconfigure(settings: TotemSettings): void {
-    this.protocol.context.settings = settings;
+    this.protocol.context.failureTimeout.reconfigure(settings);
   }
 
   get state(): Totem['state'] {

@@ -11,6 +11,8 @@ export interface TotemSettings {
   readonly join: number;
   readonly sendJoin: number;
   readonly consensus: number;
+  /** If all members have it, a dead one costs about so long at any size of the ring. 0 or absent: `token` plus `consensus`. */
+  readonly failureTimeout?: number;
   readonly merge: number;
   readonly failRecvConst: number;
   readonly seqnoUnchangedConst: number;

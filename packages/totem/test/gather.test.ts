@@ -112,7 +112,7 @@ describe('a node in the gather state', () => {
   });
 
   it('adds the nodes whose rings it hears of, as many as a join can name', () => {
-    const { node, said } = gathering();
+    const { world, node, said } = gathering();
     const before = counter(node, 'gather_entered');
     node.receive(mergeDetectOf(1, 8));
     assert.equal(counter(node, 'gather_entered'), before, 'node 1 is known already');
@@ -120,7 +120,7 @@ describe('a node in the gather state', () => {
     assert.equal(counter(node, 'gather_entered'), before + 1);
     assert.deepEqual(said(), { proc: [1, 2, 3], failed: [] });
     for (let i = 0; i < MAX_NODES; i++) node.receive(mergeDetectOf(1000 + i, 8));
-    assert.equal(said().proc.length, MAX_NODES);
+    assert.ok(world.schedule.runUntil(() => said().proc.length === MAX_NODES, MAX_NODES / 8));
   });
 
   it('gives up waiting for the commit token of a representative that has agreed and crashed', () => {

@@ -14,7 +14,7 @@ export class PacketRing implements Protocol, GroupLayer {
   private readonly groups = new Map<string, Deliver>();
   private readonly pool = new SlabPool(4096, 64);
   private readonly ring: Ring;
-  private waiting = true;
+  synchronising = true;
 
   private constructor(settings: TotemSettings, ports: TotemPorts, upcalls: TotemUpcalls) {
     this.ring = new Ring(settings, ports, upcalls, this, new SlabPool(65536, 64));
@@ -25,7 +25,7 @@ export class PacketRing implements Protocol, GroupLayer {
   }
 
   get sendQueue(): PacketQueue {
-    return this.waiting ? this.trans : this.normal;
+    return this.synchronising ? this.trans : this.normal;
   }
 
   flush(): void {}
@@ -35,7 +35,7 @@ export class PacketRing implements Protocol, GroupLayer {
   }
 
   awaitSynchronised(): void {
-    this.waiting = true;
+    this.synchronising = true;
   }
 
   transitional(): void {}
@@ -69,7 +69,7 @@ export class PacketRing implements Protocol, GroupLayer {
   }
 
   synchronised(): void {
-    this.waiting = false;
+    this.synchronising = false;
     this.ring.messageQueued();
   }
 

@@ -2,6 +2,8 @@ import type { KnetLinkSettings } from '@coterie/sdk';
 
 /** The time in milliseconds between pings while a link comes up that is needed urgently. */
 const URGENT_INTERVAL = 50;
+/** The same for a member that no link reaches. The ping interval grows with the cluster, and would delay a merge by seconds. */
+const SEARCH_INTERVAL = 1000;
 /** The part of the timeout after which an unanswered ping makes a link doubtful. */
 const DOUBT = 1 / 8;
 const LEAST_DOUBT = 20;
@@ -135,7 +137,8 @@ export class Pings {
   private interval(alone: boolean): number {
     const { pingInterval } = this.settings;
     if (this.up) return this.doubtful ? Math.min(this.grace, pingInterval) : pingInterval;
-    return this.pongs > 0 && this.mayHurry(alone) ? Math.min(URGENT_INTERVAL, pingInterval) : pingInterval;
+    if (this.pongs > 0 && this.mayHurry(alone)) return Math.min(URGENT_INTERVAL, pingInterval);
+    return alone ? Math.min(SEARCH_INTERVAL, pingInterval) : pingInterval;
   }
 
   /** Whether to ping more often. A lost link must prove itself for longer if other links are up, or it would flap. */

@@ -28,6 +28,7 @@ totem {
   transport: ${transport}
   ${protection}
   token: 1000
+  failure_timeout: 3000
 }
 nodelist {
   # Only Coterie knows ringN_port, which lets several nodes share an address.

@@ -31,6 +31,9 @@ const NEAR_WRAP = 2 ** 32 - 5000;
 const WINDOWS = 0xacce1;
 /** The same for nodes that only receive or only send. */
 const ONE_WAY = 0xdeaf;
+/** The same for `totem.failure_timeout`, and its lowest value. */
+const FAILURE = 0xfa11;
+const SHORTEST_FAILURE = 300;
 /** A first sequence number from which 32-bit numbers wrap soon. */
 const NEAR_LAST_SEQ = 0xfffffe00;
 
@@ -62,6 +65,9 @@ export function plan(seed: number, random: Prng): Plan {
   const oneWay = new Prng(seed ^ ONE_WAY);
   if (oneWay.chance(0.3)) faults.push('mute');
   if (oneWay.chance(0.15)) faults.push('deafen');
+  const failure = new Prng(seed ^ FAILURE);
+  if (failure.chance(0.25))
+    totem.failure_timeout = Math.max(SHORTEST_FAILURE, Math.round(token * failure.between(1, 2)));
   return {
     ...(own.chance(0.5) ? { windows: Object.fromEntries(each) } : {}),
     ...(own.chance(0.3) ? { safe: own.pick([0.05, 0.5]) } : {}),

@@ -99,6 +99,33 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       });
     }
 
+    for (const [what, cut] of Object.entries(cuts)) {
+      // The ring of a deaf node ends the others' first one, which then wait for it again.
+      const limit = what === 'cannot receive' ? 6000 : 3750;
+      it(`does so within ${limit} ms of a failure timeout of 3000 if it ${what}`, async () => {
+        for (const nodes of [3, 5]) {
+          for (let id = 1; id <= nodes; id++) {
+            const config = { totem: { failure_timeout: 3000 } };
+            const trial = await new Watched({ nodes, seed: id, config, ...wiring }).form(id / 17);
+            cut(trial.world, id);
+            await trial.goesOnWithout([id], `node ${id} of ${nodes}`, limit / trial.token);
+          }
+        }
+      });
+    }
+
+    it('does so if it alone lacks the failure timeout, or has a longer one', async () => {
+      for (const failure_timeout of [0, 5000]) {
+        for (const id of [1, 2, 3]) {
+          const trial = new Watched({ nodes: 3, config: { totem: { failure_timeout: 1000 } }, ...wiring });
+          trial.world.write({ totem: { failure_timeout } }, id);
+          await trial.form();
+          cuts['is unplugged']!(trial.world, id);
+          await trial.goesOnWithout([id], `node ${id} with ${failure_timeout}`);
+        }
+      }
+    });
+
     it('does so while a member restarts, which knows nothing of its lease', async () => {
       const trial = await new Watched({ nodes: 3, ...wiring }).form();
       trial.world.partition([1], [2, 3]);

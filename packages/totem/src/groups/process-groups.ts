@@ -20,8 +20,7 @@ export class ProcessGroups implements GroupLayer {
   onDrop: (reason: string) => void = () => undefined;
   /** Called when a member sends the end of a message that began before this node came, and does not send it again. */
   onMissed: () => void = () => undefined;
-  /** The layer above has not yet synchronised the last ring. */
-  private synchronising = true;
+  synchronising = true;
   private readonly groups = new Groups();
   private readonly packer: Packer;
   private readonly assembler: Assembler;

@@ -5,6 +5,8 @@ import type { PacketQueue } from './packet-queue.js';
 export interface GroupLayer {
   /** Closes the packet that is being filled, so that it can be sent at this visit of the token. */
   flush(): void;
+  /** The layer above has not yet synchronised the last ring. */
+  readonly synchronising: boolean;
   /** The queue whose packets the token may send now. */
   readonly sendQueue: PacketQueue;
   /** Takes the next packet in the agreed order: `length` bytes at `offset`, without the ring's header. */

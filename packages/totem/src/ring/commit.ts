@@ -53,6 +53,7 @@ export function enterCommit(r: RingContext, token: CommitToken): void {
   const { timers } = r;
   r.membership.newMembers = nodeSet(token.members);
   r.membership.way = token.members;
+  r.failureTimeout.vote(token);
   fillEntry(r, token);
   keepCommitToken(r, token);
 
@@ -81,7 +82,7 @@ function passOn(r: RingContext, ring: RingId, error: Error | undefined): void {
     r.upcalls.fatal(error);
     return;
   }
-  r.timers.tokenRetransmit.start(r.settings.tokenRetransmit);
+  r.resend.quickly();
   r.transmitToken();
 }
 
@@ -109,7 +110,7 @@ export function keepCommitToken(r: RingContext, token: CommitToken): void {
   token.nodeId = r.me;
   token.tokenSeq = (token.tokenSeq + 1) >>> 0;
   const next = token.members[(token.members.indexOf(r.me) + 1) % token.members.length]!;
-  r.arena.reserve(commitTokenSize(token.members.length));
+  r.arena.reserve(commitTokenSize(token.members.length, token.failureTimeout));
   r.keepToken(next, encodeCommitToken(token, r.arena.slab.view, r.arena.offset));
   r.counters.memb_commit_token_tx++;
 }

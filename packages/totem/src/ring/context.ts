@@ -1,3 +1,4 @@
+import { FailureTimeout, tokenLossTimeout } from './failure-timeout.js';
 import type { GatherReason, NodeId, RingId, Slab, SlabPool, Timer } from '@coterie/sdk';
 import type { RingState, TotemUpcalls } from '../evs.js';
 import type { GroupLayer } from '../packets/group-layer.js';
@@ -15,6 +16,7 @@ import { seqAdd } from '../wire/sequence.js';
 import { RingCounters } from './counters.js';
 import { Disturbances } from './disturbances.js';
 import { Hearing } from './hearing.js';
+import { JoinPace } from './join-pace.js';
 import { LateToken } from './late-token.js';
 import { Lease } from './lease.js';
 import type { NodeSet } from './node-set.js';
@@ -22,6 +24,7 @@ import { Progress } from './progress.js';
 import { RingSequences } from './ring-sequences.js';
 import { Sides } from './sides.js';
 import { Strangers } from './strangers.js';
+import { TokenResend } from './token-resend.js';
 import { WayFinder } from './way.js';
 import { Withdrawal } from './withdrawal.js';
 
@@ -66,6 +69,9 @@ export class JoinState {
   ownDue = false;
   /** Joins have no effect before this time, in milliseconds of the clock. The pause detector sets it. */
   ignoredUntil = -Infinity;
+  /** When this process last noticed that it had been paused, and when the present round began, in milliseconds of the clock. */
+  pausedAt = -Infinity;
+  roundBegan = 0;
   /** When the log last named a node that uses the id of another, in milliseconds of the clock. */
   impostorLoggedAt = -Infinity;
 }
@@ -108,12 +114,14 @@ export class TokenState {
   aruCount = 0;
   /** The ring is idle, so its representative holds the token (my_token_held). Each visit decides anew. */
   held = false;
+  /** This node has asked for the held token since its last visit. */
+  wanted = false;
   /** A hold cancel still has an effect. Each visit sets it and the first hold cancel resets it, so a flood does nothing. */
   holdCancelDue = false;
   /** The token sent last (ORF or commit), for retransmission, and the member that it went to. */
   readonly sent = new PacketRef();
   sentTo: NodeId = 0;
-  /** How often this node has sent a token again because the next one did not come. */
+  /** How often this node has sent a token again because the next one did not come within `token_retransmit`. */
   resent = 0;
   /** When the token came last, in milliseconds of the clock; -1 before the first one. */
   lastAt = -1;
@@ -224,6 +232,9 @@ export class RingContext {
   readonly timers: Readonly<Record<RingTimer, Timer>>;
   readonly lateToken: LateToken;
   readonly lease: Lease;
+  readonly failureTimeout: FailureTimeout;
+  readonly resend = new TokenResend(this);
+  readonly joinPace = new JoinPace(this);
   readonly progress = new Progress(this);
   readonly withdrawal: Withdrawal;
   readonly counters = new RingCounters();
@@ -232,6 +243,7 @@ export class RingContext {
   readonly scratch = new Scratch();
 
   constructor(
+    /** Those in force, which {@link failureTimeout} derives from the configured ones. */
     public settings: TotemSettings,
     readonly ports: TotemPorts,
     readonly upcalls: TotemUpcalls,
@@ -259,6 +271,7 @@ export class RingContext {
       joinDelay: timers.timer(expire.joinDelay),
       consensus: timers.timer(expire.consensus),
     };
+    this.failureTimeout = new FailureTimeout(this, settings);
     this.lateToken = new LateToken(this);
     this.lease = new Lease(this);
     this.withdrawal = new Withdrawal(this);
@@ -268,12 +281,8 @@ export class RingContext {
     return this.ring.representative === this.me;
   }
 
-  /** Milliseconds without a token after which it counts as lost: the token timeout, or the heartbeat timeout if that is shorter. */
   get tokenLossTimeout(): number {
-    const { token, tokenRetransmit, heartbeatFailuresAllowed, maxNetworkDelay } = this.settings;
-    if (heartbeatFailuresAllowed === 0) return token;
-    const heartbeat = heartbeatFailuresAllowed * tokenRetransmit + maxNetworkDelay;
-    return heartbeat < token ? heartbeat : token;
+    return tokenLossTimeout(this.settings);
   }
 
   /** Makes the packet in the arena the token (ORF or commit) that goes to `target`, at once or later and again. */

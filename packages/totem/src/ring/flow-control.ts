@@ -13,8 +13,13 @@ export function sendQueueOf(r: RingContext): PacketQueue {
  * (Totem §7.4; totemsrp fcc_calculate). Also counts this node's backlog for {@link accountSent}.
  */
 export function transmitsAllowed(r: RingContext, token: OrfToken): number {
-  const { maxMessages, maxMessagesAlone = maxMessages, windowSize } = r.settings;
-  const { flow } = r;
+  const { maxMessages, maxMessagesAlone = maxMessages } = r.settings;
+  const { flow, groups, membership } = r;
+  // Each member has a packet or two for every step of a synchronisation.
+  const windowSize = Math.max(
+    r.settings.windowSize,
+    groups.synchronising ? 2 * membership.members.length : 0,
+  );
   const alone = token.fcc === flow.transmitCount && token.backlog === flow.previousBacklog;
   // Unsigned like totemsrp: a count above the window does not stop the ring.
   const free = (windowSize - token.fcc) >>> 0;

@@ -37,22 +37,26 @@ export function enterGather(r: RingContext, reason: GatherReason): void {
   r.counters.gather_entered++;
   r.counters.continuous_gather++;
   r.enter('gather', describeReason(reason), reason);
-  scheduleJoin(r);
+  scheduleJoin(r, true);
+  r.joins.roundBegan = r.ports.clock.now();
   timers.consensus.start(r.settings.consensus);
 }
 
 /** Sends a join now, or within `send_join`, which spreads the joins of nodes that start together. It may be longer than `join`. */
-export function scheduleJoin(r: RingContext): void {
-  const { sendJoin, join } = r.settings;
-  if (sendJoin === 0) broadcastJoin(r);
-  else if (!r.timers.joinDelay.running) r.timers.joinDelay.start(r.ports.random.below(sendJoin));
-  r.timers.join.start(join);
+export function scheduleJoin(r: RingContext, news: boolean): void {
+  const { sendJoin } = r.settings;
+  const { wait } = r.joinPace;
+  if (sendJoin === 0 && wait <= 0) broadcastJoin(r);
+  else if (!r.timers.joinDelay.running)
+    r.timers.joinDelay.start(Math.max(wait, sendJoin && r.ports.random.below(sendJoin)));
+  r.timers.join.start(r.joinPace.next(news));
 }
 
 export function broadcastJoin(r: RingContext): void {
   const join = ownJoin(r);
   r.sides.refusals.told(r.me, join.unlisted ?? []);
   sendJoin(r, join);
+  r.joinPace.sent();
   r.joins.ownDue = true;
 }
 
@@ -155,7 +159,9 @@ export function consensusTimedOut(r: RingContext): void {
     r.timers.tokenLoss.start(r.settings.token);
     return;
   }
-  const silent = without(membership.proc, membership.failed).filter((id) => !membership.consensus.has(id));
+  const missing = without(membership.proc, membership.failed).filter((id) => !membership.consensus.has(id));
+  const silent = r.failureTimeout.overdue(missing, r.ports.clock.now() - r.joins.roundBegan);
+  if (silent.length === 0 && missing.length > 0) return r.timers.consensus.start(r.settings.token / 4);
   // A join has begun this round, so a member that is cut off may not even have missed the token yet.
   const lease = r.lease.protects(silent);
   if (lease > 0) return r.timers.consensus.start(lease);

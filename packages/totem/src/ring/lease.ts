@@ -52,7 +52,7 @@ export class Lease {
   protects(nodes: NodeSet): number {
     const { membership, token, ports } = this.r;
     if (this.quorum === undefined || !nodes.some((id) => membership.members.includes(id))) return 0;
-    return token.lastAt + this.duration - ports.clock.now();
+    return token.lastAt + this.r.failureTimeout.longestLease - ports.clock.now();
   }
 
   /**

@@ -13,6 +13,9 @@ import { deliver } from './operational.js';
 import { noteRecovered } from './recovery.js';
 import { advanceAru } from './token.js';
 
+/** Milliseconds between two announcements of a ring that lacks listed nodes. */
+const ANNOUNCE_INTERVAL = 500;
+
 /**
  * A message packet (totemsrp message_handler_mcast) takes its place in the order, or shows that there is another ring.
  * @param sender the node that has the address from which the packet came; 0 if the transport does not know it
@@ -139,4 +142,8 @@ export function announceRing(r: RingContext): void {
     ),
   );
   r.counters.memb_merge_detect_tx++;
+  // Otherwise the next visit of the token starts the timer, and a large ring holds the token for seconds.
+  const { hold, merge, votes } = r.settings;
+  const interval = Math.max(merge, ANNOUNCE_INTERVAL);
+  if (hold > 2 * interval && r.membership.members.length < (votes?.size ?? 0)) r.timers.merge.start(interval);
 }

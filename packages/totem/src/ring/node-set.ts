@@ -4,19 +4,32 @@ import type { NodeId } from '@coterie/sdk';
 export type NodeSet = readonly NodeId[];
 
 export function nodeSet(ids: Iterable<NodeId>): NodeSet {
-  return [...new Set(ids)].sort((a, b) => a - b);
+  const all = [...ids];
+  // The lists in joins are mostly sets already.
+  if (all.every((id, i) => i === 0 || id > all[i - 1]!)) return all;
+  return all.sort((a, b) => a - b).filter((id, i) => id !== all[i - 1]);
 }
 
 export function union(a: NodeSet, b: NodeSet): NodeSet {
   return nodeSet([...a, ...b]);
 }
 
+/** Above so many nodes, a hash set is faster than a search of the list. */
+const FEW = 16;
+
+function lookup(nodes: NodeSet): (id: NodeId) => boolean {
+  if (nodes.length <= FEW) return (id) => nodes.includes(id);
+  const set = new Set(nodes);
+  return (id) => set.has(id);
+}
+
 export function without(a: NodeSet, b: NodeSet): NodeSet {
-  return a.filter((id) => !b.includes(id));
+  const isIn = lookup(b);
+  return a.filter((id) => !isIn(id));
 }
 
 export function isSubset(part: NodeSet, whole: NodeSet): boolean {
-  return part.every((id) => whole.includes(id));
+  return sameSet(part, whole) || part.every(lookup(whole));
 }
 
 export function sameSet(a: NodeSet, b: NodeSet): boolean {

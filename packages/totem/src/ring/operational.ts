@@ -60,6 +60,7 @@ function startRing(r: RingContext, recovery: Recovery): void {
   r.strangers.ringFormed(membership.newMembers);
   r.sides.clear();
   r.lease.end();
+  r.failureTimeout.installed();
   membership.proc = membership.newMembers;
   membership.failed = [];
   r.oldRing = r.ring;

@@ -30,6 +30,7 @@ export class PauseDetector {
     const now = this.r.ports.clock.now();
     const { token, join } = this.r.settings;
     if (now - this.last > token / 2 + this.interval) {
+      this.r.joins.pausedAt = now;
       this.r.joins.ignoredUntil = now + join;
       this.r.ports.log.warn('this process was paused', { milliseconds: Math.round(now - this.last) });
     }

@@ -80,7 +80,7 @@ export class Progress {
   /** The nodes that keep a membership round from ending. None as long as sound nodes may not have answered yet. */
   private undecided(now: number): readonly NodeId[] {
     const { membership, disturbances, settings, me } = this.r;
-    const patience = SILENT_JOINS * settings.join + settings.sendJoin;
+    const patience = SILENT_JOINS * this.r.joinPace.longest + settings.sendJoin;
     if (now - this.gatheringSince < patience) return [];
     const alive = without(membership.proc, [me, ...membership.failed]);
     const silent = alive.filter((id) => !disturbances.isHeard(id, now, patience));

@@ -16,6 +16,7 @@ import { nodeSet, union, without } from './node-set.js';
  * send it again (Totem §7; totemsrp memb_state_recovery_enter).
  */
 export function enterRecovery(r: RingContext, token: CommitToken): void {
+  r.failureTimeout.agreed(token);
   keepCommitToken(r, token);
   if (r.isRepresentative) r.ways.cameRound(token.members);
   const { members } = r.membership;
@@ -35,7 +36,7 @@ export function enterRecovery(r: RingContext, token: CommitToken): void {
   r.enter('recovery', stateReasons.recovery);
   r.transmitToken();
   r.timers.tokenLoss.start(r.tokenLossTimeout);
-  r.timers.tokenRetransmit.start(r.settings.tokenRetransmit);
+  r.resend.quickly();
 }
 
 function isFromOldRing(r: RingContext, entry: CommitEntry): boolean {
@@ -122,6 +123,7 @@ export function originateToken(r: RingContext, recovery: Recovery): void {
   r.keepToken(nextMember(r), encodeOrfToken(token, r.arena.slab.view, r.arena.offset));
   r.counters.orf_token_tx++;
   r.transmitToken();
+  r.resend.quickly();
 }
 
 /** The member that gets the token from this node. */

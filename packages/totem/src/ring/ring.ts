@@ -18,7 +18,7 @@ import { PauseDetector } from './pause.js';
 import { broadcastLeave } from './send-join.js';
 import { enterRecovery } from './recovery.js';
 import { ignoresTokens, receiveToken } from './token.js';
-import { cancelHold, releaseHeldToken, resendToken } from './token-hold.js';
+import { cancelHold, endHold, releaseHeldToken, resendToken } from './token-hold.js';
 
 /** LEAVEs that can wait until this node has passed the token on. */
 const MAX_DEFERRED = 16;
@@ -59,15 +59,13 @@ export class Ring {
       {
         tokenLoss: timed('tokenLoss', tokenLost),
         tokenRetransmit: timed('tokenRetransmit', (ring) => {
-          ring.token.resent++;
+          if (ring.resend.slow) ring.token.resent++;
           resendToken(ring);
         }),
-        hold: timed('hold', (ring) => {
-          if (ring.state === 'operational') resendToken(ring);
-        }),
+        hold: timed('hold', endHold),
         merge: timed('merge', announceRing),
         join: timed('join', (ring) => {
-          if (ring.state === 'gather') scheduleJoin(ring);
+          if (ring.state === 'gather') scheduleJoin(ring, false);
         }),
         joinDelay: timed('joinDelay', (ring) => {
           if (ring.state === 'gather') broadcastJoin(ring);

@@ -90,9 +90,9 @@ export function chooseSide(r: RingContext, join: Join): void {
  * then all choose between the two in the same way.
  */
 export function isDoubtful(r: RingContext, id: NodeId, by: NodeId): boolean {
-  const { disturbances, ports, settings, membership } = r;
+  const { disturbances, ports, membership } = r;
   if (id === by || membership.failed.includes(id)) return false;
-  if (!disturbances.isHeard(id, ports.clock.now(), 3 * settings.join)) return false;
+  if (!disturbances.isHeard(id, ports.clock.now(), 3 * r.joinPace.longest)) return false;
   const preference = new Preference(r);
   return !preference.isCertain || membership.members.includes(id);
 }

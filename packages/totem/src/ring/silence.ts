@@ -57,7 +57,6 @@ export class Silence {
   }
 
   private get gap(): number {
-    const { join, sendJoin } = this.r.settings;
-    return MISSED_JOINS * join + sendJoin;
+    return MISSED_JOINS * this.r.joinPace.longest + this.r.settings.sendJoin;
   }
 }

@@ -8,31 +8,51 @@ export function tokenIsHeld(r: RingContext): boolean {
   return r.isRepresentative ? seqUnchanged > seqnoUnchangedConst : seqUnchanged >= seqnoUnchangedConst;
 }
 
-/** This node has a message to send: it asks the representative for the token, once. */
+/** This node has a message to send: it asks the representative for the token. */
 export function cancelHold(r: RingContext): void {
   if (!r.token.held || r.state !== 'operational') return;
   r.token.held = false;
+  r.token.wanted = true;
+  broadcastHoldCancel(r);
+  // A node does not hear its own multicast.
+  if (r.isRepresentative) releaseHeldToken(r);
+  else r.resend.quickly();
+}
+
+function broadcastHoldCancel(r: RingContext): void {
   r.arena.reserve(HOLD_CANCEL_SIZE);
   const { representative, sequence } = r.ring;
   const cancel = { nodeId: r.me, representative, ringSequence: sequence };
   r.broadcast(encodeHoldCancel(cancel, r.arena.slab.view, r.arena.offset));
   r.counters.token_hold_cancel_tx++;
-  // The representative does not hear its own multicast.
-  if (r.isRepresentative) releaseHeldToken(r);
 }
 
-/** Sends the held token, at most once in a rotation: a flood of hold cancels must not multiply tokens. */
+/**
+ * A member wants the token: the representative sends it, and all expect it soon. This happens at most once in a rotation, because a
+ * flood of hold cancels must not multiply tokens.
+ */
 export function releaseHeldToken(r: RingContext): void {
   r.token.seqUnchanged = 0;
-  if (!r.isRepresentative || !r.token.holdCancelDue) return;
+  if (!r.token.holdCancelDue || r.state === 'gather') return;
   r.token.holdCancelDue = false;
-  r.timers.hold.stop();
-  resendToken(r);
+  if (r.isRepresentative) {
+    r.timers.hold.stop();
+    r.transmitToken();
+  }
+  if (r.state === 'operational') r.resend.quickly();
 }
 
-/** Retransmits the last token. In the gather state there is none. */
+/** The ring is still idle when the hold is over. */
+export function endHold(r: RingContext): void {
+  if (r.state !== 'operational') return;
+  r.transmitToken();
+  r.resend.slowly();
+}
+
+/** Retransmits the last token, and the hold cancel, which may be what got lost. In the gather state there is none. */
 export function resendToken(r: RingContext): void {
   if (r.state === 'gather' || r.left) return;
   r.transmitToken();
-  r.timers.tokenRetransmit.start(r.settings.tokenRetransmit);
+  if (r.token.wanted && r.state === 'operational') broadcastHoldCancel(r);
+  r.resend.again();
 }

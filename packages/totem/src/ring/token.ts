@@ -27,6 +27,7 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
   noteIdle(r, token);
   r.token.held = tokenIsHeld(r);
   r.token.holdCancelDue = true;
+  r.token.wanted = false;
   if (r.state === 'operational') releaseMessages(r, token);
   r.groups.flush();
 
@@ -79,6 +80,7 @@ function noteRotation(r: RingContext): void {
   if (state.lastAt >= 0) {
     const rotation = now - state.lastAt;
     state.meanRotation += (rotation - state.meanRotation) / 16;
+    if (!state.held && !state.wanted) r.resend.rotated(rotation);
   }
   r.lease.renew(state.lastAt);
   state.lastAt = now;
@@ -268,6 +270,7 @@ function forward(r: RingContext, token: OrfToken): void {
   // All of this leaves before the layer above works on what is delivered.
   r.ports.transport.flush();
   r.timers.tokenLoss.start(r.tokenLossTimeout);
-  r.timers.tokenRetransmit.start(r.settings.tokenRetransmit);
+  if (r.token.held) r.resend.slowly();
+  else r.resend.quickly();
   if (held) r.timers.hold.start(r.settings.hold);
 }

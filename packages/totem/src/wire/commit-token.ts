@@ -5,6 +5,9 @@ import { RING_ID_SIZE, readRingSequence, writeRing } from './ring-id.js';
 
 const FIXED_SIZE = 41;
 const ENTRY_SIZE = RING_ID_SIZE + 12;
+/** "Fail", then the failure timeout. */
+const FAILURE_MARK = 0x6c696146;
+const FAILURE_SIZE = 8;
 
 /** What a member has of its old ring. All fields are 0 until the commit token has come to that member. */
 export interface CommitEntry {
@@ -32,6 +35,8 @@ export interface CommitToken {
   readonly members: readonly NodeId[];
   /** One entry for each member, in the same order. */
   readonly entries: readonly CommitEntry[];
+  /** Coterie's addition behind the entries, in milliseconds; 0 or absent: none. Other nodes pass the token on without it. */
+  failureTimeout?: number;
 }
 
 export type DecodedCommitToken =
@@ -39,8 +44,8 @@ export type DecodedCommitToken =
   | { readonly token?: never; readonly reason: DropReason };
 
 /** The size of a commit token in bytes. */
-export function commitTokenSize(memberCount: number): number {
-  return FIXED_SIZE + (4 + ENTRY_SIZE) * memberCount;
+export function commitTokenSize(memberCount: number, failureTimeout = 0): number {
+  return FIXED_SIZE + (4 + ENTRY_SIZE) * memberCount + (failureTimeout > 0 ? FAILURE_SIZE : 0);
 }
 
 /** Reads a packet that `checkHeader` says is a commit token. */
@@ -66,6 +71,9 @@ export function decodeCommitToken(view: DataView, offset: number, length: number
     members,
     entries,
   };
+  const end = commitTokenSize(count);
+  if (length >= end + FAILURE_SIZE && view.getUint32(offset + end, true) === FAILURE_MARK)
+    token.failureTimeout = view.getUint32(offset + end + 4, true);
   const reason = checkCommitToken(token);
   return reason === undefined ? { token } : { reason };
 }
@@ -92,7 +100,7 @@ function checkCommitToken(token: CommitToken): DropReason | undefined {
 
 /** Writes the packet and returns its size. */
 export function encodeCommitToken(token: CommitToken, view: DataView, offset: number): number {
-  const { members, entries } = token;
+  const { members, entries, failureTimeout = 0 } = token;
   writeHeader(view, offset, PacketType.commitToken, 0, token.nodeId);
   view.setUint32(offset + 13, token.tokenSeq, true);
   writeRing(view, offset + 17, token.representative, token.ringSequence);
@@ -103,7 +111,12 @@ export function encodeCommitToken(token: CommitToken, view: DataView, offset: nu
     view.setUint32(offset + FIXED_SIZE + 4 * i, members[i]!, true);
     writeEntry(view, offset + FIXED_SIZE + 4 * members.length + ENTRY_SIZE * i, entries[i]!);
   }
-  return commitTokenSize(members.length);
+  if (failureTimeout > 0) {
+    const end = offset + commitTokenSize(members.length);
+    view.setUint32(end, FAILURE_MARK, true);
+    view.setUint32(end + 4, failureTimeout, true);
+  }
+  return commitTokenSize(members.length, failureTimeout);
 }
 
 function writeEntry(view: DataView, offset: number, entry: CommitEntry): void {

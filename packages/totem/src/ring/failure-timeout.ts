@@ -1,0 +1,98 @@
+import type { NodeId } from '@coterie/sdk';
+import type { TotemSettings } from '../settings.js';
+import type { CommitToken } from '../wire/commit-token.js';
+import type { RingContext } from './context.js';
+import type { NodeSet } from './node-set.js';
+
+/**
+ * Shortens the timeouts of a ring whose members all have `failure_timeout` (F), whatever its size. The token counts as lost after
+ * F / 2, and the lease ends after F + F / 7, so a node that is cut off still resigns first, after about F.
+ *
+ * The members agree in the commit token. One without the setting would learn too late that it is cut off, so it restores the long
+ * timeouts for all. Between two rings, a node resigns early if either has agreed on F, and evicts early only if both have.
+ */
+export class FailureTimeout {
+  /** Of the installed ring and of all attempts to recover since. Infinity: none. */
+  private shortest = Infinity;
+  private longest = Infinity;
+  /** This node's value in the last attempt, and the agreed one. */
+  private voted = 0;
+  private latest = Infinity;
+  /** Milliseconds of the lease that other members may count on. */
+  longestLease = 0;
+
+  constructor(
+    private readonly r: RingContext,
+    private configured: TotemSettings,
+  ) {
+    this.apply();
+  }
+
+  reconfigure(settings: TotemSettings): void {
+    this.configured = settings;
+    this.apply();
+  }
+
+  /** This node's part of the first rotation of the commit token: the largest value, if all have one. */
+  vote(token: CommitToken): void {
+    const own = (this.voted = this.configured.failureTimeout ?? 0);
+    const others = token.membIndex === 0 ? own : (token.failureTimeout ?? 0);
+    token.failureTimeout = own === 0 || others === 0 ? 0 : Math.max(own, others);
+  }
+
+  /** The commit token has come a second time. Its value cannot be lower than this node's vote. */
+  agreed({ failureTimeout = 0 }: CommitToken): void {
+    this.latest = this.voted === 0 || failureTimeout < this.voted ? Infinity : failureTimeout;
+    this.shortest = Math.min(this.shortest, this.latest);
+    this.longest = Math.max(this.longest, this.latest);
+    this.apply();
+  }
+
+  installed(): void {
+    this.shortest = this.longest = this.latest;
+    this.apply();
+  }
+
+  /**
+   * Those of the nodes without consensus that are given up after `waited` milliseconds. A node that is heard but disagrees has the
+   * configured consensus timeout.
+   */
+  overdue(nodes: NodeSet, waited: number): NodeSet {
+    const { r, configured, shortest } = this;
+    if (r.settings.consensus === configured.consensus) return nodes;
+    const now = r.ports.clock.now();
+    // After its own pause, a node listens before it accuses anybody.
+    if (now - r.joins.pausedAt < shortest / 2) return [];
+    const isSilent = (id: NodeId): boolean => !r.disturbances.isHeard(id, now, shortest / 2);
+    return waited >= configured.consensus ? nodes : nodes.filter(isSilent);
+  }
+
+  private apply(): void {
+    this.r.settings = shortened(this.configured, this.shortest);
+    const lenient = shortened(this.configured, this.longest);
+    this.longestLease = tokenLossTimeout(lenient) + lenient.consensus;
+  }
+}
+
+/** Milliseconds without a token after which it counts as lost: the token timeout, or the heartbeat timeout if that is shorter. */
+export function tokenLossTimeout(settings: TotemSettings): number {
+  const { token, tokenRetransmit, heartbeatFailuresAllowed, maxNetworkDelay } = settings;
+  if (heartbeatFailuresAllowed === 0) return token;
+  return Math.min(token, heartbeatFailuresAllowed * tokenRetransmit + maxNetworkDelay);
+}
+
+function shortened(settings: TotemSettings, failure: number): TotemSettings {
+  if (failure === Infinity) return settings;
+  const atMost = (value: number, share: number): number => Math.min(value, Math.round(failure * share));
+  const token = atMost(settings.token, 1 / 2);
+  return {
+    ...settings,
+    token,
+    tokenWarning: (settings.tokenWarning * token) / settings.token,
+    tokenRetransmit: atMost(settings.tokenRetransmit, 1 / 10),
+    hold: atMost(settings.hold, 1 / 15),
+    join: atMost(settings.join, 1 / 20),
+    sendJoin: atMost(settings.sendJoin, 1 / 20),
+    consensus: Math.min(settings.consensus, Math.round((failure * 8) / 7) - token),
+  };
+}
