@@ -333,10 +333,16 @@ async function recoverAgain(): Promise<void> {
       if (event.state === 'gather' && before === 'recovery') failed++;
       before = event.state;
     });
+    const passes = new Map<string, boolean>();
     c.network.filter = (_, to, bytes) => {
       // Some tokens get through: messages are recovered, and then the ring fails.
       const cut = failed < failures && c.alive(to)?.state === 'recovery';
-      return !cut || tokenIn(bytes) === undefined || c.random.chance(0.3);
+      const token = tokenIn(bytes);
+      if (!cut || token === undefined) return true;
+      // A token shares its fate with its retransmissions.
+      const name = `${token.ringSequence}.${token.tokenSeq}`;
+      if (!passes.has(name)) passes.set(name, c.random.chance(0.8));
+      return passes.get(name)!;
     };
     await settle(c);
     assert.ok(failed >= failures, `recovery failed ${failed} times, not ${failures}`);
