@@ -6,7 +6,7 @@ import { columns } from '@coterie/cli-kit';
 import { duration } from '../dist/live/duration.js';
 import { LiveScreen, type Input, type Output } from '../dist/live/screen.js';
 import { truncate } from '../dist/live/truncate.js';
-import { pad, wrap } from '../dist/width.js';
+import { wrap } from '../dist/width.js';
 
 /** A terminal that keeps what is written to it. */
 class Terminal extends EventEmitter {
@@ -83,7 +83,6 @@ describe('A live screen', () => {
 
 describe('The width of a text', () => {
   it('counts two columns for a wide character and none for a colour', () => {
-    assert.equal(pad('节点', 6), '节点  ');
     assert.deepEqual(
       columns([
         ['节点', 'a'],

@@ -1,4 +1,5 @@
 import type { TotemTransportSettings } from '@coterie/sdk';
+import { automaticGroup } from '@coterie/sdk/transport';
 import { parseAddress } from './address.js';
 import type { NodeSettings } from './configuration.js';
 import type { Interpreted } from './interpret.js';
@@ -14,7 +15,8 @@ export function linkInterface(
 ): TotemTransportSettings['interface'] {
   const link = linkSection(section, 0);
   const broadcast = link.broadcast === 'yes';
-  const mcastaddr = link.mcastaddr ?? automaticGroup(section.cluster_name ?? '', family);
+  const name = section.cluster_name;
+  const mcastaddr = link.mcastaddr ?? (name && family ? automaticGroup(name, family) : undefined);
   return {
     bindnetaddr: local.address,
     mcastaddr: broadcast ? '255.255.255.255' : mcastaddr,
@@ -59,13 +61,4 @@ export function checkGroup(
 
 function isMulticast({ number, text }: { number: number | undefined; text: string }): boolean {
   return number === undefined ? text.startsWith('ff') : number >= 0xe000_0000 && number < 0xf000_0000;
-}
-
-/** The same as get_cluster_mcast_addr of totemconfig.c, with its remainder by 255. */
-function automaticGroup(clusterName: string, family: 4 | 6 | undefined): string | undefined {
-  if (clusterName === '' || family === undefined) return undefined;
-  let id = 0;
-  for (const byte of Buffer.from(clusterName)) id = (id * 2 + ((byte << 24) >> 24)) & 0xffff;
-  if (family === 6) return `ff15::${id.toString(16)}`;
-  return `239.192.${id >> 8}.${id % 0xff}`;
 }

@@ -1,5 +1,6 @@
 /** For tests in other packages, and for the build. These exports are not public. */
 export { compileSchema, coreSchemas, textOf } from '@coterie/config';
+export { isDatabaseKey } from '@coterie/sdk/internal';
 export { rehearse } from './adapters/rehearsal.js';
 export { MAX_FRAME } from './ipc/stream-connection.js';
 export { StreamServer, type StreamServerPorts } from './ipc/stream-server.js';

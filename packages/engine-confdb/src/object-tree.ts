@@ -116,15 +116,6 @@ export class ObjectTree {
     return { object: this.at(key.slice(0, Math.max(0, end))), name: key.slice(end + 1) };
   }
 
-  /** The objects above the one at `path`. The nearest comes first and the root last. */
-  *above({ parent, path }: TreeObject): Iterable<TreeObject> {
-    for (let at = path === '' ? undefined : parent; at !== undefined;) {
-      const object = this.at(at);
-      yield object;
-      at = at === '' ? undefined : object.parent;
-    }
-  }
-
   /** Whether a program has created the object, or one below it. It then exists without keys. */
   isCreated(path: string): boolean {
     if (this.created.has(path)) return true;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { RecentLines } from '@coterie/core';
+import { RecentLines } from '../dist/logging/recent-lines.js';
 import type { LinesWanted } from '@coterie/sdk';
 
 const clock = { now: () => 1, wall: () => 1000 };

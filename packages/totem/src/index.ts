@@ -1,3 +1,4 @@
+export type { TokenTrail } from '@coterie/sdk';
 export * from './create-totem.js';
 export * from './evs.js';
 export * from './settings.js';

@@ -16,7 +16,7 @@ import {
   type TransportEvents,
 } from '@coterie/sdk';
 import { Complaints, EVERY_PEER, SelfDelivery, SendQueue } from '@coterie/sdk/transport';
-import { Counters, type OpenSocket } from '@coterie/udp-sockets';
+import { Counters, type OpenSocket, Strangers, warnOfSmallBuffers } from '@coterie/udp-sockets';
 import { Arrivals } from './arrivals.js';
 import { Compression } from './compression.js';
 import { Drops } from './drops.js';
@@ -83,7 +83,7 @@ export class Knet implements Transport {
   private readonly greetTimer: Timer | undefined;
   private settings: KnetSettings;
   private lastCheck = 0;
-  private strangersReported = 0;
+  private readonly strangers = new Strangers();
   private events: TransportEvents | undefined;
   private closed = false;
 
@@ -168,7 +168,8 @@ export class Knet implements Transport {
       throw error;
     }
     if (this.closed) return;
-    this.reportSmallBuffers();
+    const buffers = [...this.table.links.values()].filter((link) => link.isOpen).map((link) => link.buffer);
+    warnOfSmallBuffers(this.log, buffers, BUFFER_SIZE, SMALL_BUFFER);
     this.greetTimer?.start(0);
     this.checkTimer.start(this.context.totem.downcheck);
   }
@@ -387,33 +388,11 @@ export class Knet implements Transport {
   private check(): void {
     for (const link of this.table.links.values()) link.retryNames();
     void this.table.retry();
-    this.reportStrangers();
+    this.strangers.report(this.complaints, this.tally.get('rx_dropped.unlisted'), this.table.links.values());
     this.reportOtherKeys();
     this.reportOtherClusters();
     this.lastCheck = this.clock.now();
     this.checkTimer.start(this.context.totem.downcheck);
-  }
-
-  private reportSmallBuffers(): void {
-    for (const { isOpen, buffer } of this.table.links.values()) {
-      if (!isOpen || buffer >= SMALL_BUFFER) continue;
-      this.log.warn(
-        `The receive buffer has ${buffer} bytes instead of ${BUFFER_SIZE}, so packets may be dropped under load. ` +
-          `Raise the limit with: sysctl -w net.core.rmem_max=${BUFFER_SIZE}`,
-      );
-      return;
-    }
-  }
-
-  private reportStrangers(): void {
-    const dropped = this.tally.get('rx_dropped.unlisted');
-    if (dropped === this.strangersReported) return;
-    const strangers = Array.from(this.table.links.values(), (link) => link.stranger());
-    const said = this.complaints.warn(
-      `Packets from addresses that are not in the nodelist were dropped: ${dropped} so far, the last from ${strangers.find((one) => one !== undefined)}`,
-      'strangers',
-    );
-    if (said) this.strangersReported = dropped;
   }
 
   private reportOtherClusters(): void {

@@ -16,7 +16,7 @@ import {
   type Machine,
   type OpenSocket,
   plain,
-  type Source,
+  sourcesOf,
   type UdpSocket,
 } from '@coterie/udp-sockets';
 import { CoterieError, type NodeId } from '@coterie/sdk';
@@ -278,14 +278,4 @@ export class Link {
     if (this.probing) this.probeRefused ||= code === 'EMSGSIZE';
     else this.owner.refused(this, code);
   }
-}
-
-/** The addresses that may send, without duplicates. Several nodes may share one. */
-function sourcesOf(members: readonly ResolvedMember[]): Source[] {
-  const nodes = new Map<string, NodeId>();
-  for (const member of members) {
-    const address = plain(member.address);
-    nodes.set(address, nodes.has(address) ? 0 : member.nodeId);
-  }
-  return [...nodes].map(([address, nodeId]) => ({ address, nodeId }));
 }

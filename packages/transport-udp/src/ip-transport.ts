@@ -4,7 +4,6 @@ import {
   type CoterieError,
   type LinkStatus,
   type Logger,
-  type Member,
   type NodeId,
   type Slab,
   type Timer,
@@ -31,7 +30,9 @@ import {
   isLinkLocal,
   type Machine,
   plain,
-  type Source,
+  sourcesOf,
+  Strangers,
+  warnOfSmallBuffers,
   type UdpSocket,
 } from '@coterie/udp-sockets';
 import { Fallback, Mode } from './fallback.js';
@@ -83,7 +84,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
   private downReason: string | undefined = 'not open';
   private checking = false;
   private lastCheck = -Infinity;
-  private strangersReported = 0;
+  private readonly strangers = new Strangers();
   /** The settings since the last reload. Those of {@link Site} are from the start. */
   private settings: TransportContext['totem'];
   private fallback: Fallback | undefined;
@@ -213,7 +214,8 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     await this.bringUp(this.site);
     this.waiting = false;
     this.applyMembers();
-    this.reportSmallBuffers();
+    const buffers = this.sockets?.receivers.map((receiver) => receiver.buffers.receive) ?? [];
+    warnOfSmallBuffers(this.log, buffers, BUFFER_SIZE, SMALL_BUFFER);
   }
 
   /** During boot, the address and the name of this node may come later than the daemon. */
@@ -323,7 +325,11 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     if (this.closed) return;
     this.book?.retry();
     this.checkMtu();
-    this.reportStrangers();
+    this.strangers.report(
+      this.complaints,
+      this.tally.get('rx_dropped.unlisted'),
+      this.sockets?.receivers ?? [],
+    );
     this.checkTimer.start(this.settings.downcheck);
   }
 
@@ -368,39 +374,4 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     this.applyMembers();
     this.events!.linkChanged(true);
   }
-
-  private reportSmallBuffers(): void {
-    for (const receiver of this.sockets?.receivers ?? []) {
-      const { receive } = receiver.buffers;
-      if (receive >= SMALL_BUFFER) continue;
-      this.log.warn(
-        `The receive buffer has ${receive} bytes instead of ${BUFFER_SIZE}, so packets may be dropped under load. ` +
-          `Raise the limit with: sysctl -w net.core.rmem_max=${BUFFER_SIZE}`,
-      );
-      return;
-    }
-  }
-
-  private reportStrangers(): void {
-    const dropped = this.tally.get('rx_dropped.unlisted');
-    if (dropped === this.strangersReported) return;
-    const stranger = this.sockets?.receivers
-      .map((socket) => socket.stranger())
-      .find((one) => one !== undefined);
-    const said = this.complaints.warn(
-      `Packets from addresses that are not in the nodelist were dropped: ${dropped} so far, the last from ${stranger}`,
-      'strangers',
-    );
-    if (said) this.strangersReported = dropped;
-  }
-}
-
-/** The addresses that may send, without duplicates. Several nodes may share one. */
-function sourcesOf(members: readonly Pick<Member, 'nodeId' | 'address'>[]): Source[] {
-  const nodes = new Map<string, NodeId>();
-  for (const member of members) {
-    const address = plain(member.address);
-    nodes.set(address, nodes.has(address) ? 0 : member.nodeId);
-  }
-  return [...nodes].map(([address, nodeId]) => ({ address, nodeId }));
 }

@@ -8,3 +8,5 @@ export { type Machine, thisMachine } from './machine.js';
 export { NativeSocket } from './native-socket.js';
 export { chooseSockets, explainOpenError } from './open-socket.js';
 export * from './socket.js';
+export { sourcesOf } from './sources.js';
+export { Strangers, warnOfSmallBuffers } from './warnings.js';

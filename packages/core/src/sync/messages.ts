@@ -1,4 +1,5 @@
 import type { RingId } from '@coterie/sdk';
+import { writeRingId } from '@coterie/totem/internal';
 import type { StableLine } from './stable-messages.js';
 import type { WireOffer } from './wire.js';
 
@@ -57,7 +58,7 @@ export function encodeQuorum(ring: RingId): Uint8Array {
 /** Says up to which message of the former ring this node knows that every member has them. */
 export function encodeStable(ring: RingId, { ring: former, seq }: StableLine): Uint8Array {
   const { bytes, view } = header(STABLE, STABLE_SIZE, ring);
-  writeRing(view, FORMER, former);
+  writeRingId(view, FORMER, former);
   view.setUint32(FORMER + 12, seq, true);
   return bytes;
 }
@@ -128,14 +129,8 @@ function header(id: number, size: number, ring: RingId) {
   const view = new DataView(bytes.buffer);
   view.setInt32(0, id, true);
   view.setInt32(8, size, true);
-  writeRing(view, RING, ring);
+  writeRingId(view, RING, ring);
   return { bytes, view };
-}
-
-function writeRing(view: DataView, at: number, { representative, sequence }: RingId): void {
-  view.setUint32(at, representative, true);
-  view.setUint32(at + 4, sequence % 2 ** 32, true);
-  view.setUint32(at + 8, Math.floor(sequence / 2 ** 32), true);
 }
 
 function readRing(view: DataView, at: number): RingId {

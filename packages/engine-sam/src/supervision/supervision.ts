@@ -83,10 +83,6 @@ export class Supervision {
     return this.group;
   }
 
-  get requiresQuorum(): boolean {
-    return this.terms.requiresQuorum;
-  }
-
   start(): void {
     // The program is about to end. It is started again after that.
     if (this.phase === 'ending' && !this.wanted) return this.renew(this.terms);

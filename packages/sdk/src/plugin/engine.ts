@@ -88,7 +88,7 @@ export interface EngineOptions extends EngineIdentity {
 
 export interface RequestOptions<T = never> {
   /**
-   * The request needs room in the send queue. While there is none, or synchronisation runs, the client has to wait
+   * Applies backpressure: the request needs room in the send queue. While there is none, or synchronisation runs, the client has to wait
    * (or gets TRY_AGAIN). Default false.
    */
   readonly flowControl?: boolean;
@@ -98,7 +98,7 @@ export interface RequestOptions<T = never> {
    */
   readonly oneWay?: boolean;
   /**
-   * Decides whether a request that needs room waits for its turn while the client is slow to read. Default: `oneWay`
+   * Decides whether a request that needs room is throttled while the client is slow to read. Default: `oneWay`
    * requests do. A client that waits for an answer may be unable to read anything else until it has it.
    */
   readonly paced?: (request: T) => boolean;

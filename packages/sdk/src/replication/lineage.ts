@@ -18,7 +18,7 @@ import {
 import { Succession, type Winner } from './succession.js';
 
 /** Milliseconds that requests wait for the disks of the members, before they are refused. */
-const DISK_PATIENCE = 5000;
+const DISK_TIMEOUT_MS = 5000;
 /** Milliseconds after which a file that could not be saved, and a report without room in the queue, are tried again. */
 const SAVE_AGAIN = 1000;
 const SEND_AGAIN = 10;
@@ -288,7 +288,7 @@ export class Lineage implements Custodian {
     else if (ground === 'lost' && used) this.custody!.lost(`no member has its latest state: ${rest}`);
     if (used && !empty) this.flags |= Flag.used;
     else this.flags &= ~Flag.used;
-    this.timers.disks.start(DISK_PATIENCE);
+    this.timers.disks.start(DISK_TIMEOUT_MS);
   }
 
   private hold(holding: Holding | undefined): void {
@@ -307,7 +307,7 @@ export class Lineage implements Custodian {
     if (holds.generation < stamp.generation && holds.epoch > (theirs?.fork ?? 0))
       return `the others have gone on without its state of epoch ${holds.epoch}`;
     if (this.changedInMinority && !standing?.members.some((node) => theirs?.members.includes(node)))
-      return 'both sides of a partition had quorum';
+      return 'split brain: both sides of a partition had quorum';
     return undefined;
   }
 
