@@ -119,6 +119,11 @@ describe('the values of a defined engine', () => {
       '["BigInt","18446744073709551616"],[-3,-6],["Set",3],[10,12],["Leaf",11],"BaGk=",["Leaf",13],"UAQ=="]';
     assert.equal(writeState(state), text);
     assert.deepEqual(readState(text), state);
+    assert.deepEqual([undefined, ['a', { b: 1 }], [1n]].map(writeValue), [
+      '',
+      'j["a",{"b":1}]',
+      '[[1],["BigInt","1"]]',
+    ]);
   });
 
   it('are plain data within the limits', () => {
@@ -157,6 +162,11 @@ describe('the values of a defined engine', () => {
   };
   for (const [what, value] of Object.entries(hostile))
     it(`are refused with ${what}`, () => assert.throws(() => readValue(JSON.stringify(value))));
+
+  it('are refused in JSON with deep nesting or a prototype', () => {
+    assert.throws(() => readValue(`j${'['.repeat(200_000)}${']'.repeat(200_000)}`), RangeError);
+    assert.throws(() => readValue('j{"__proto__":{}}'), /__proto__/);
+  });
 });
 
 describe('the timers of a defined engine', () => {

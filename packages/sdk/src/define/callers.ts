@@ -8,6 +8,7 @@ const MOST_ABSENT = 10_000;
 const MOST_KEPT = 4 * 1024 * 1024;
 const MOST_KEPT_ABSENT = 64 * 1024 * 1024;
 
+const NOBODY: readonly string[] = [];
 const DROPPED = failure({ kind: 'UNANSWERED', message: 'it has taken effect, but its answer was not kept' });
 
 /** What all members know of a client. */
@@ -95,12 +96,13 @@ export class Callers {
   /** Returns the callers for which `gone` runs now. Their absence counts from here, because a session ends without a time. */
   takeGone(now: number): readonly string[] {
     const { absent } = this;
+    if (absent.size === 0 && this.gone.length === 0) return NOBODY;
     const gone = this.gone.splice(0);
     for (const id of gone) {
       const record = absent.get(id);
       if (record !== undefined) record.left = now;
     }
-    if (absent.size === 0) return gone;
+
     for (const { id, left } of absent.values()) {
       const crowded = absent.size > MOST_ABSENT || this.absentSize > MOST_KEPT_ABSENT;
       if (!crowded && now < left + REMEMBERED_FOR) break;
@@ -140,8 +142,7 @@ export function kept({ answers, last }: CallerRecord, number: number): string {
 }
 
 function drop(record: CallerRecord, count: number): void {
-  for (let left = Math.min(count, record.answers.length); left > 0; left--)
-    record.size -= record.answers.shift()!.length;
+  if (count > 0) for (const answer of record.answers.splice(0, count)) record.size -= answer.length;
 }
 
 function keyOf({ node, life, client }: Session): string {

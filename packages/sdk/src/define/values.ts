@@ -38,36 +38,70 @@ export function readState(text: string, mostBytes = Infinity): unknown {
   return parse(text, { Leaf, Date: refuse, ArrayBuffer: refuse });
 }
 
+/** In front of a value that JSON holds exactly. Most do, and JSON is much faster. */
+const PLAIN = 'j';
+
 /** Arguments, an answer or an event, as one line of text. @throws Error unless it is plain data within the limits */
 export function writeValue(value: unknown): string {
-  measure(value, 0, MOST_BYTES);
-  const text = writeState(value);
+  if (value === undefined) return '';
+  const text = inspect(value) ? PLAIN + JSON.stringify(value) : writeState(value);
   if (text.length > MOST_BYTES / 3 && Buffer.byteLength(text) > MOST_BYTES) throw tooLarge();
   return text;
 }
 
 /** For hostile text: time and memory are linear, also for whoever walks the value. @throws Error as {@link writeValue} */
 export function readValue(text: string): unknown {
-  const value = readState(text, 2 * MOST_BYTES);
-  measure(value, 0, MOST_BYTES);
+  if (text === '') return undefined;
+  const value: unknown = text[0] === PLAIN ? JSON.parse(text.slice(1)) : readState(text, 2 * MOST_BYTES);
+  inspect(value);
   return value;
 }
 
-/** Returns what is left of `budget`. What a value shares counts each time, so a cycle is refused, too. */
-function measure(value: unknown, depth: number, budget: number): number {
-  let left = budget - 1;
-  if (typeof value === 'string') left -= value.length;
+interface Walk {
+  /** Each part takes a byte at least. What a value shares counts each time. */
+  left: number;
+  isJson: boolean;
+}
+
+/** Checks the limits. True: JSON holds the value exactly. */
+function inspect(value: unknown): boolean {
+  const walk = { left: MOST_BYTES, isJson: true };
+  visit(value, 0, walk);
+  return walk.isJson;
+}
+
+function visit(value: unknown, depth: number, walk: Walk): void {
+  walk.left -= typeof value === 'string' ? value.length + 1 : 1;
+  if (walk.left < 0) throw tooLarge();
+  if (typeof value === 'string' || typeof value === 'boolean' || value === null) return;
+  if (typeof value === 'number') walk.isJson &&= Number.isFinite(value) && !Object.is(value, -0);
+  else if (typeof value === 'object') visitParts(value, depth + 1, walk);
   else if (typeof value === 'function' || typeof value === 'symbol') throw notData(value);
-  else if (typeof value === 'object' && value !== null) {
-    if (depth > MOST_DEPTH) throw new RangeError(`a value is cyclic, or more than ${MOST_DEPTH} levels deep`);
-    if (value instanceof Uint8Array) left -= value.length;
-    else if (isContainer(value)) {
-      const parts = Symbol.iterator in value ? (value as Iterable<unknown>) : Object.entries(value).flat();
-      for (const part of parts) left = measure(part, depth + 1, left);
-    } else if (!(value instanceof Date)) throw notData(value);
+  else {
+    walk.isJson = false;
+    if (typeof value === 'bigint') visit(value.toString(16), depth, walk);
   }
-  if (left < 0) throw tooLarge();
-  return left;
+}
+
+function visitParts(value: object, depth: number, walk: Walk): void {
+  if (depth > MOST_DEPTH) throw new RangeError(`a value is cyclic, or more than ${MOST_DEPTH} levels deep`);
+  const prototype: unknown = Object.getPrototypeOf(value);
+  if (prototype === Array.prototype) {
+    for (const item of value as unknown[]) visit(item, depth, walk);
+    return;
+  }
+  walk.isJson &&= prototype === Object.prototype;
+  if (prototype === Object.prototype || prototype === null) {
+    for (const key of Object.keys(value)) {
+      // A handler that copies such a key would change a prototype, and a state with it cannot be serialised.
+      if (key === '__proto__') throw new TypeError('the key __proto__ is not plain data');
+      walk.left -= key.length;
+      visit((value as Record<string, unknown>)[key], depth, walk);
+    }
+  } else if (isContainer(value)) for (const part of value as Iterable<unknown>) visit(part, depth, walk);
+  else if (value instanceof Uint8Array) walk.left -= value.length;
+  else if (!(value instanceof Date)) throw notData(value);
+  if (walk.left < 0) throw tooLarge();
 }
 
 const containers = new Set<unknown>([Object.prototype, Array.prototype, Map.prototype, Set.prototype, null]);

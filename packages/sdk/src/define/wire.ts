@@ -24,22 +24,31 @@ export const WINDOW = 1024;
 /** Characters from which on further lines go into another message. */
 export const BATCH = 16 * 1024;
 
+/** Messages come in a few blocks of pooled memory. */
+const buffers = new WeakMap<DataView, Buffer>();
+
+function bufferOf(view: DataView): Buffer {
+  let buffer = buffers.get(view);
+  if (buffer === undefined)
+    buffers.set(view, (buffer = Buffer.from(view.buffer, view.byteOffset, view.byteLength)));
+  return buffer;
+}
+
 /** The fields of `head`, and then UTF-8 to the end of the message. */
 function withText<H extends object>(head: Codec<H>, blank: H): Codec<H & { readonly text: string }> {
   const size = head.size(blank);
-  const bytes = (view: DataView, offset: number, length: number): Buffer =>
-    Buffer.from(view.buffer, view.byteOffset + offset, length);
+
   return {
     size: ({ text }) => size + Buffer.byteLength(text),
     encode(value, into, offset) {
       const at = head.encode(value, into, offset);
-      return at + bytes(into, at, into.byteLength - at).write(value.text);
+      return at + bufferOf(into).write(value.text, at);
     },
     decode(from, offset, length) {
       const decoded = head.decode(from, offset, length);
       if (!decoded.ok) return decoded;
       const value = decoded.value as H & { text: string };
-      value.text = bytes(from, offset + size, length - size).toString();
+      value.text = bufferOf(from).toString('utf8', offset + size, offset + length);
       return { ok: true, value };
     },
   };

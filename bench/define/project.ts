@@ -1,0 +1,33 @@
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { SERVICE } from './decorated.js';
+import { inMemory, onDisk } from './short.js';
+
+/** Makes `folder` the project of a daemon with the plugins of the repository at `root`, and with the three limiters. */
+export function writeProject(folder: string, root: string): void {
+  const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+    dependencies: Record<string, string>;
+  };
+  const decorated = { manifest: 1, kind: 'engine', name: 'decorated', service: { number: SERVICE } };
+  for (const [module, exported, manifest] of [
+    ['decorated.js', 'decorated', decorated],
+    ['short.js', 'inMemory', inMemory.manifest],
+    ['short.js', 'onDisk', onDisk.manifest],
+  ] as const) {
+    const { name } = manifest;
+    const place = join(folder, 'node_modules', name);
+    mkdirSync(place, { recursive: true });
+    const coterie = { ...manifest, entry: './plugin.js', sdk: '^0.1.0' };
+    writeFileSync(
+      join(place, 'package.json'),
+      JSON.stringify({ name, version: '1.0.0', type: 'module', coterie }),
+    );
+    writeFileSync(
+      join(place, 'plugin.js'),
+      `export { ${exported} as plugin } from '${new URL(module, import.meta.url).href}';`,
+    );
+    dependencies[name] = '1.0.0';
+  }
+  symlinkSync(join(root, 'node_modules/@coterie'), join(folder, 'node_modules/@coterie'));
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ private: true, dependencies }));
+}
