@@ -55,6 +55,7 @@ export { parseScheduleName, scheduleName } from './campaign/schedule-name.js';
 export { describeFault, type Fault } from './campaign/fault.js';
 export { Coverage, impossible, ringEvents, ringStates } from './trace/coverage.js';
 export type { Plan } from './campaign/plan.js';
+export type { DefinitionSubject } from './conformance/definition-subject.js';
 export type { Demand } from './conformance/demand.js';
 export { engineConformance, type EngineSubject } from './conformance/engine.js';
 export { pluginIn } from './conformance/package-under-test.js';

@@ -5,12 +5,14 @@ import type { SimulatedClient } from '../simulation/client.js';
 import { SimulatedCluster, type ClusterOptions } from '../simulation/cluster.js';
 import type { Settings } from '../simulation/configuration.js';
 import type { SimulatedPlugin } from '../simulation/plugins.js';
-import { packageUnderTest, pluginIn } from './package-under-test.js';
+import { pluginIn } from './package-under-test.js';
 
 /** An engine whose members keep a state that they agree on. */
 export interface EngineSubject<E extends object> {
   /** Of the plugin's package; what is tried is what its manifest names, so it has to be built. */
-  readonly folder: string | URL;
+  readonly folder?: string | URL;
+  /** In place of `folder`, for an engine without a package. */
+  readonly plugin?: SimulatedPlugin;
   /** The class that the built package exports, not a copy compiled for the tests. */
   readonly engine: Injectable<E>;
   /**
@@ -52,12 +54,13 @@ export class EngineBench<E extends object> {
   }
 
   static async of<E extends object>(subject: EngineSubject<E>): Promise<EngineBench<E>> {
-    const { found, loaded } = await packageUnderTest(subject.folder);
+    const { folder, engine } = subject;
+    const plugin = folder === undefined ? subject.plugin : await pluginIn(folder);
+    assert.ok(plugin, 'the subject needs a "folder" or a "plugin"');
     assert.ok(
-      loaded.plugin.engines.includes(subject.engine),
-      `the entry of ${found.packageName} has no ${subject.engine.name}, or another copy of it: import it from the built package`,
+      plugin.plugin.engines.includes(engine),
+      `the plugin ${plugin.name} has no ${engine.name}, or another copy of it: import it from the built package`,
     );
-    const plugin = await pluginIn(subject.folder);
     const { min = 1 } = plugin.wire ?? {};
     const earlier =
       subject.earlier === undefined

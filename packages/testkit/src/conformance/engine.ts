@@ -15,7 +15,9 @@ import {
   type Plugin,
 } from '@coterie/sdk';
 import { deliveryHandlers, requestHandlers } from '@coterie/sdk/host';
+import type { EngineDefinition } from '@coterie/sdk/define';
 import { Prng } from '../simulation/prng.js';
+import { subjectOf, type DefinitionSubject } from './definition-subject.js';
 import type { Demand } from './demand.js';
 import { EngineBench, type EngineSubject } from './engine-bench.js';
 import { longMessagesDuringJoin, operations, quorateSideWins, survives } from './operations.js';
@@ -34,16 +36,45 @@ const UNREST = 5;
  *
  * @example for (const { title, run } of engineConformance(subject)) it(title, run);
  */
-export function engineConformance<E extends object>(subject: EngineSubject<E>): readonly Demand[] {
+export function engineConformance<D extends EngineDefinition>(
+  subject: DefinitionSubject<D>,
+): readonly Demand[];
+export function engineConformance<E extends object>(subject: EngineSubject<E>): readonly Demand[];
+export function engineConformance(
+  subject: DefinitionSubject<EngineDefinition> | EngineSubject<object>,
+): readonly Demand[] {
+  if (!('definition' in subject)) return demandsOn(subject);
+  const errors: unknown[] = [];
+  return demandsOn(subjectOf(subject, (error) => errors.push(error))).map(({ title, run }) => ({
+    title,
+    run: async () => {
+      errors.length = 0;
+      try {
+        await run();
+      } catch (error) {
+        errors.push(error);
+      }
+      // A call that has failed explains best why a demand was not met.
+      if (errors.length > 0) throw errors[0];
+    },
+  }));
+}
+
+function demandsOn<E extends object>(subject: EngineSubject<E>): readonly Demand[] {
+  const { folder } = subject;
   const on = (title: string, run: (bench: EngineBench<E>) => Promise<void>): Demand => ({
     title,
     run: async () => run(await EngineBench.of(subject)),
   });
   return [
-    {
-      title: 'passes the checks that a daemon makes before it runs a plugin',
-      run: async () => void (await packageUnderTest(subject.folder)),
-    },
+    ...(folder === undefined
+      ? []
+      : [
+          {
+            title: 'passes the checks that a daemon makes before it runs a plugin',
+            run: async () => void (await packageUnderTest(folder)),
+          },
+        ]),
     on('does the same on every member, in the same order', sameEverywhere),
     on('lets members that were apart agree again', healed),
     on('gives a node that starts what the others have', restarted),

@@ -7,8 +7,10 @@ import {
   type Connection,
   type Peer,
 } from '@coterie/sdk';
+import { clientOn, type EngineClient, type EngineDescription, type UseOptions } from '@coterie/sdk/define';
 import { Arena } from './arena.js';
 import type { SimulatedProcess } from './process.js';
+import { ProgramHost } from './program-host.js';
 
 const REQUEST_HEADER = 16;
 const HEADER = 24;
@@ -78,6 +80,13 @@ export class SimulatedClient {
     codec.encode(value, view, offset + REQUEST_HEADER);
     if (tail !== undefined) new Uint8Array(view.buffer).set(tail, offset + head);
     this.post({ view, offset, length });
+  }
+
+  /** The typed calls of a defined engine on this one connection, while the test lets time pass. Most tests want `cluster.use`. */
+  use<D extends EngineDescription>(engine: D, options?: UseOptions): EngineClient<D> {
+    const { schedule } = this.process;
+    const ports = { schedule, connect: () => this, waiting: () => undefined };
+    return clientOn(engine, new ProgramHost(ports), options);
   }
 
   /** Sends any bytes as one request, to test what a broken program might send. */

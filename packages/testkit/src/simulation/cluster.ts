@@ -83,8 +83,7 @@ export class SimulatedCluster {
   private readonly configurations = new Map<NodeId, Configuration>();
   private unsettled = false;
   private settledAt = 0;
-  /** The programs of {@link use}: how many there have been, and those that wait for an answer. */
-  private callers = 0;
+  /** The programs of {@link use} that wait for an answer. */
   private readonly calling = new Set<ProgramHost>();
   private driving = false;
   /** Calls of {@link runUntil} that have not returned. */
@@ -156,7 +155,7 @@ export class SimulatedCluster {
     const host: ProgramHost = new ProgramHost({
       schedule: this.schedule,
       connect: () => this.alive(node)?.connect(engine.service),
-      id: () => `program-${++this.callers}`,
+
       waiting: (calls) => {
         // The test may go on from an answer.
         this.unsettled = true;

@@ -8,10 +8,12 @@ export interface ProgramPorts {
   readonly schedule: EventQueue;
   /** Undefined: the node is down. */
   connect(): SimulatedClient | undefined;
-  id(): string;
   /** Hears how many calls wait. */
   waiting(calls: number): void;
 }
+
+/** The number of ids that each simulation has given out. */
+const callers = new WeakMap<EventQueue, number>();
 
 /** Runs the real client of a defined engine on simulated connections and virtual time. */
 export class ProgramHost implements ClientHost {
@@ -39,7 +41,10 @@ export class ProgramHost implements ClientHost {
   }
 
   id(): string {
-    return this.ports.id();
+    const { schedule } = this.ports;
+    const number = (callers.get(schedule) ?? 0) + 1;
+    callers.set(schedule, number);
+    return `program-${number}`;
   }
 
   waiting(calls: number): void {

@@ -1,0 +1,39 @@
+import type { EngineClient, EngineDefinition } from '@coterie/sdk/define';
+import type { Settings } from '../simulation/configuration.js';
+import type { EngineSubject } from './engine-bench.js';
+
+/** An engine that `defineEngine` has made. */
+export interface DefinitionSubject<D extends EngineDefinition> {
+  readonly definition: D;
+  /** Makes calls that change the state for good; `n` is another number each time, from 1. */
+  change(client: EngineClient<D>, n: number): unknown;
+  /** Of its package, if it has one. The suite then loads that as a daemon would: import the definition from the built package. */
+  readonly folder?: string | URL;
+  readonly settings?: Settings;
+}
+
+/** Virtual milliseconds. A call that a node refuses must not take effect in a later part of a test. */
+const TIMEOUT = 200;
+/** The suite calls on nodes without quorum, and on nodes that it kills. */
+const EXPECTED = /^COTERIE_E_(CLIENT_|CALL_TIMEOUT|CALL_UNANSWERED)/;
+
+/** @param failed hears what a change has thrown, unless a fault of the suite explains it */
+export function subjectOf<D extends EngineDefinition>(
+  subject: DefinitionSubject<D>,
+  failed: (error: unknown) => void,
+): EngineSubject<{ readonly state: unknown }> {
+  const { definition, folder, settings } = subject;
+  return {
+    ...(folder === undefined ? { plugin: definition } : { folder }),
+    ...(settings && { settings }),
+    engine: definition.engine,
+    state: ({ state }) => state,
+    change(program, n) {
+      Promise.resolve(subject.change(program.use(definition, { timeout: TIMEOUT }), n)).catch(
+        (error: unknown) => {
+          if (!EXPECTED.test(`${(error as { code?: string } | undefined)?.code}`)) failed(error);
+        },
+      );
+    },
+  };
+}
