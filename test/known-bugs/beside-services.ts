@@ -127,7 +127,7 @@ export const rows: readonly KnownBug[] = [
     finds: ['546aea23-read-only-adjusted'],
   }),
   found('805a0f3c', 'Trackers received values that had not changed.', {
-    file: `${core}/database/database.test.ts`,
+    file: 'packages/observe/test/database.test.ts',
     test: 'tells changes to exact and prefix trackers, and nothing when the value is the same',
     property: 'Setting the same value again is not a change.',
     finds: ['805a0f3c-same-value-told'],

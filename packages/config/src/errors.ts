@@ -1,6 +1,5 @@
 import { declareErrors } from '@coterie/sdk';
 
-/** The codes that the executive has added to those of the SDK. */
 export const errors = declareErrors({
   COTERIE_E_CONFIG_CRYPTO_HASH: {
     meaning:
@@ -77,40 +76,6 @@ export const errors = declareErrors({
     meaning:
       'A setting has a value that is not allowed. The daemon starts and interprets the value as corosync does.',
     remedy: 'Write one of the values that the message allows.',
-  },
-  COTERIE_E_ENGINE_LOOP: {
-    meaning:
-      'The watchdog has stopped a handler or callback of an engine that exceeded its CPU time. The engine is suspended or restarted, and the other engines continue.',
-    remedy:
-      'Fix the loop at the line that the log names, and restart the daemon. If the job is legitimate, split it up, or raise `handlerTimeout` of the engine.',
-  },
-  COTERIE_E_STATE_DIVERGED: {
-    meaning:
-      'Members have different digests of the replicated state of an engine after the same messages: a handler is not deterministic.',
-    remedy:
-      'Remove Math.random, Date.now and local data from the handlers; the lint and the testkit name the line. A node that you restart takes the state of the others.',
-  },
-  COTERIE_W_STATE_WAITS: {
-    meaning:
-      'The ring has quorum, but cannot know that it has the latest state of an engine. The engine refuses writes until the named nodes are back.',
-    remedy:
-      'Start these nodes. If they are lost for good, run `coterie force`, and give up what only they had.',
-  },
-  COTERIE_W_STATE_LOST: {
-    meaning:
-      'An engine goes on without its latest state: all nodes that had it in memory have restarted, or the ring was forced on.',
-    remedy:
-      'Restart one node at a time, and wait until it is ready. Make state durable that must survive a full stop.',
-  },
-  COTERIE_E_STATE_DISCARDED: {
-    meaning:
-      'Two parts of the cluster have accepted writes without knowing of each other, and the state of this node has lost.',
-    remedy:
-      'Write again what is missing: the message names the copy in the state folder. `quorum.founding_timeout: 0` prevents a second founding.',
-  },
-  COTERIE_W_STATE_HANDOVER: {
-    meaning: 'The node has stopped while another member was still getting the replicated state from it.',
-    remedy: 'Wait until a node is ready before you stop the next one, or raise `quorum.handover_timeout`.',
   },
 });
 

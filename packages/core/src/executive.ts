@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { sameKey, type Configuration, type Problem, type Reload } from '@coterie/config';
-import { describeNode } from '@coterie/observe';
+import { describeNode, type MemoryDatabase } from '@coterie/observe';
 import {
   CoterieError,
   CsError,
@@ -11,13 +11,13 @@ import {
   type Transport,
 } from '@coterie/sdk';
 import type { Configuration as RingConfiguration } from '@coterie/totem';
+import './errors.js';
 import { EngineFailures } from './assembly/engine-failures.js';
 import { EngineSet } from './assembly/engine-set.js';
 import { buildNode, type NodeParts } from './assembly/node.js';
 import { SilentMembers } from './assembly/silent-members.js';
 import { StartedParts } from './assembly/started-parts.js';
 import { members, sealedContext, transportContext } from './assembly/transport-context.js';
-import type { MemoryDatabase } from './database/database.js';
 import { closeFollowers, loadFollowers, type RunningEngine } from './engines/running-engine.js';
 import type { Ending, ExecutivePorts } from './executive-ports.js';
 import type { LoadedPlugin } from './plugins/plugin-package.js';

@@ -1,7 +1,6 @@
 export { defaultStateDir } from '@coterie/sdk/internal';
 export { hostSdk, projectAround, readPlugins, type Place } from './adapters/installation.js';
 export { packageFiles } from './adapters/package-files.js';
-export { MemoryDatabase } from './database/database.js';
 export { SESSIONS_ENDED } from './engines/engine-sessions.js';
 export { Executive } from './executive.js';
 export type { Ending, ExecutivePorts, Logs, RingObserver } from './executive-ports.js';
@@ -48,6 +47,7 @@ export {
 /** @deprecated Import these from `@coterie/observe`. */
 export {
   hashPacket,
+  MemoryDatabase,
   parseRingLine,
   ringDetails,
   traceLine,

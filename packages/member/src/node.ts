@@ -2,23 +2,26 @@ import { pathToFileURL } from 'node:url';
 import { planReload, type Configuration } from '@coterie/config';
 import {
   Executive,
-  FileStorage,
-  RecentLines,
-  ReservedRingIds,
   SESSIONS_ENDED,
-  StoredRingId,
-  SystemHttpListener,
-  SystemTimers,
   loadPlugins,
-  systemClock,
-  systemProcesses,
-  systemRandom,
   type Ending,
   type ExecutivePorts,
   type StreamListener,
 } from '@coterie/core';
+import {
+  FileStorage,
+  RecentLines,
+  ReservedRingIds,
+  StoredRingId,
+  SystemSupervisor,
+  outsideOfEngines,
+  SystemHttpListener,
+  SystemTimers,
+  systemClock,
+  systemProcesses,
+  systemRandom,
+} from '@coterie/platform';
 import { HistoryFiles, HistoryStore, MemoryHistory } from '@coterie/engine-history/internal';
-import { SystemSupervisor, outsideOfEngines } from '@coterie/platform';
 import type { Logger, NodeId, Storage } from '@coterie/sdk';
 import type { MemberConfiguration } from './configuration.js';
 import { configure } from './configure.js';

@@ -1,6 +1,7 @@
 export { ConnectionCounts, ConnectionKeys, type CountedConnection } from './connections.js';
 export { CounterRegistry } from './counters.js';
 export type { EngineTraffic, Traffic } from './counts.js';
+export { MemoryDatabase } from './database/database.js';
 export { describeNode } from './description.js';
 export { watchDisk } from './disk-watch.js';
 export { MirroredKeys } from './mirrored-keys.js';

@@ -134,7 +134,7 @@ export const knownBesideServiceBugs: readonly PlantedBug[] = [
     name: '805a0f3c-same-value-told',
     what: 'the same value again is a change',
     row: '805a0f3c',
-    file: 'core/dist/database/database.js',
+    file: 'observe/dist/database/database.js',
     find: 'else if (sameValue(old, value))',
     replace: 'else if (false)',
   },

@@ -1,5 +1,12 @@
 import type { Configuration } from '@coterie/config';
-import { ConnectionKeys, CounterRegistry, Monitor, NodeObservations, watchDisk } from '@coterie/observe';
+import {
+  ConnectionKeys,
+  CounterRegistry,
+  MemoryDatabase,
+  Monitor,
+  NodeObservations,
+  watchDisk,
+} from '@coterie/observe';
 import type { Cluster, FrontEnd, GatherRequest, Logger, NodeEvent, RingId, Transport } from '@coterie/sdk';
 import {
   createTotem,
@@ -10,7 +17,6 @@ import {
 import { describeServices } from '../engines/services.js';
 import { gatherOnDemand } from './force-gather.js';
 import { followTiming } from './live-timing.js';
-import { MemoryDatabase } from '../database/database.js';
 import { ClusterState } from '../engines/cluster-state.js';
 import { HandlerWatch } from '../engines/handler-watch.js';
 import type { RunningEngine } from '../engines/running-engine.js';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
+import { MemoryDatabase } from '@coterie/observe';
 import { value } from '@coterie/sdk';
 import { RecordedLog } from '@coterie/test-support';
 import { followTiming } from '../../dist/assembly/live-timing.js';
-import { MemoryDatabase } from '../../dist/database/database.js';
 import { loaded, threeNodes, totemWith } from '../../../config/dist-test/files.js';
 
 describe('the timing of the ring', () => {

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { ConnectionKeys } from '@coterie/observe';
+import { ConnectionKeys, MemoryDatabase } from '@coterie/observe';
 import { BEHIND, CsError, value, type DatabaseValue, type Peer } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
 import { ManualTime, RecordedLog } from '@coterie/test-support';
-import { MemoryDatabase } from '../../dist/database/database.js';
 import { LocalClientRouter } from '../../dist/routing/client-router.js';
 import { ClusterState } from '../../dist/engines/cluster-state.js';
 import { Guard } from '../../dist/engines/guard.js';

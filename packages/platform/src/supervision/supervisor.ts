@@ -5,6 +5,7 @@ import { Worker, threadId } from 'node:worker_threads';
 import { CoterieError, type Logger } from '@coterie/sdk';
 import { LOOP, type Enclose, type Handler, type Supervised, type Supervisor } from '@coterie/sdk/internal';
 import type { Manifest } from '@coterie/sdk/manifest';
+import '../errors.js';
 import { below, currentFrames, framesOf, isExecutiveAlone, originOf } from './frames.js';
 import { BEAT, ENTRY, HOOK, LIMIT, type Interrupted, type WatchdogData } from './watchdog-protocol.js';
 

@@ -1,0 +1,37 @@
+import { declareErrors } from '@coterie/sdk';
+
+export const errors = declareErrors({
+  COTERIE_E_STATE_DIVERGED: {
+    meaning:
+      'Members have different digests of the replicated state of an engine after the same messages: a handler is not deterministic.',
+    remedy:
+      'Remove Math.random, Date.now and local data from the handlers; the lint and the testkit name the line. A node that you restart takes the state of the others.',
+  },
+  COTERIE_W_STATE_WAITS: {
+    meaning:
+      'The ring has quorum, but cannot know that it has the latest state of an engine. The engine refuses writes until the named nodes are back.',
+    remedy:
+      'Start these nodes. If they are lost for good, run `coterie force`, and give up what only they had.',
+  },
+  COTERIE_W_STATE_LOST: {
+    meaning:
+      'An engine goes on without its latest state: all nodes that had it in memory have restarted, or the ring was forced on.',
+    remedy:
+      'Restart one node at a time, and wait until it is ready. Make state durable that must survive a full stop.',
+  },
+  COTERIE_E_STATE_DISCARDED: {
+    meaning:
+      'Split brain: two partitions have accepted writes without knowing of each other, and the state of this node has lost.',
+    remedy:
+      'Write again what is missing: the message names the copy in the state folder. `quorum.founding_timeout: 0` prevents a second founding.',
+  },
+  COTERIE_W_STATE_HANDOVER: {
+    meaning: 'The node has stopped while another member was still getting the replicated state from it.',
+    remedy: 'Wait until a node is ready before you stop the next one, or raise `quorum.handover_timeout`.',
+  },
+});
+
+type Codes = typeof errors;
+declare module '@coterie/sdk' {
+  interface DeclaredErrors extends Codes {}
+}
