@@ -10,6 +10,7 @@ export * from '@coterie/engine-sam/client';
 export * from '@coterie/member';
 export { CoterieError, CsError } from '@coterie/sdk';
 export { ServiceError } from '@coterie/sdk/client';
+export { defineEngine, event, use, type EngineClient } from '@coterie/sdk/define';
 export { json } from '@coterie/sdk/json';
 // Types of these names are in two packages.
 export type { Change } from '@coterie/engine-checkpoints/client';

@@ -28,7 +28,7 @@ describe('An engine of a third party, installed from its tarball', function () {
 
   before(async () => {
     workshop = new Workshop();
-    const engine = workshop.generate('engine', '@acme/board');
+    const engine = workshop.generate('engine', '@acme/board', true);
     workshop.run(engine, 'tsc', '-b', '.');
     execFileSync('npm', ['pack', '--ignore-scripts', '--silent'], { cwd: engine });
     execFileSync('tar', ['xzf', 'acme-board-0.1.0.tgz'], { cwd: engine });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Injectable, Member } from '@coterie/sdk';
@@ -20,7 +21,7 @@ describe('A generated project', function () {
 
   before(() => {
     workshop = new Workshop();
-    engine = workshop.generate('engine', '@acme/my-board');
+    engine = workshop.generate('engine', '@acme/my-board', true);
     transport = workshop.generate('transport', 'my-loop');
     for (const project of [engine, transport]) workshop.run(project, 'tsc', '-b', '.', 'test');
   });
@@ -46,6 +47,17 @@ describe('A generated project', function () {
       );
     });
   }
+
+  it('builds, lints and passes its tests without changes: an engine in the short form', () => {
+    const short = workshop.generate('engine', '@acme/rate-limiter');
+    const manifest = readFileSync(join(short, 'package.json'), 'utf8');
+    workshop.run(short, 'tsc', '-b', '.', 'test');
+    workshop.run(short, 'coterie', 'generate', 'manifest');
+    assert.equal(readFileSync(join(short, 'package.json'), 'utf8'), manifest);
+    workshop.run(short, 'oxlint');
+    const { passes, ...others } = tested(short);
+    assert.deepEqual([passes > 10, others], [true, { failures: 0, pending: 0 }]);
+  });
 
   it('builds, lints and passes its tests without changes: a transport', () => {
     workshop.run(transport, 'oxlint');

@@ -88,7 +88,7 @@ describeWith([program('setpriv')], 'a generated engine whose messages change', f
 });
 
 function generated(workshop: Workshop, directory: string): string {
-  const command = ['generate', 'engine', '@acme/my-board', '--yes', '--directory', directory];
+  const command = ['generate', 'engine', '@acme/my-board', '--low-level', '--yes', '--directory', directory];
   workshop.run(workshop.folder, 'coterie', ...command);
   return join(workshop.folder, directory);
 }

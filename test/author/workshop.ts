@@ -16,8 +16,8 @@ export class Workshop {
   }
 
   /** Generates a project and returns its folder. */
-  generate(kind: Kind, packageName: string): string {
-    return generate({ kind, packageName }, this.folder).project.directory;
+  generate(kind: Kind, packageName: string, lowLevel = false): string {
+    return generate({ kind, packageName, lowLevel }, this.folder).project.directory;
   }
 
   /** Runs a program of node_modules/.bin in a project and returns its output. @throws Error with the output if the program fails */

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Counter } from '@acme/counter/client';
-import { Lock } from '@acme/locks/client';
-import { WorkQueue } from '@acme/queue/client';
+import { limiter } from '@acme/limiter';
+import { presence } from '@acme/presence';
+import { queue } from '@acme/queue';
+import { use } from '@coterie/sdk/define';
 import { describeWith, program } from '@coterie/test-support';
 import type { Cluster } from '../interop/cluster.js';
 import { project } from '../interop/nodes.js';
@@ -12,6 +14,7 @@ import { RunningProgram } from './running-program.js';
 import { endRing, startRing } from './with-ring.js';
 
 const PATIENCE = 30_000;
+const HOUR = 3_600_000;
 const NODES = [1, 2, 3];
 
 describeWith([program('setpriv')], 'the examples on a cluster of three', function () {
@@ -61,66 +64,54 @@ describeWith([program('setpriv')], 'the examples on a cluster of three', functio
     for (const counter of counters) await counter.close();
   });
 
-  it('leader: a killed leader gets a successor, and without quorum there is none', async () => {
-    const one = example('leader', 1);
-    await one.says(/^I lead$/);
-    const two = example('leader', 2);
-    const three = example('leader', 3);
-    for (const each of [two, three]) await each.says(RegExp(`^process ${one.pid} on node 1 leads$`));
+  it('limiter: all nodes have one budget, and a window ends although its node was killed', async () => {
+    const clients = NODES.map((id) => use(limiter, on(id)));
+    const calls = clients.flatMap((client) => Array.from({ length: 20 }, () => client.take('a', 25, HOUR)));
+    assert.equal((await Promise.all(calls)).filter(Boolean).length, 25);
 
-    await cluster.node(1).kill();
-    await one.says(/^nobody leads$/);
-    assert.equal(await one.ended(), 1);
-    await two.says(/^I lead$/);
-    await three.says(RegExp(`^process ${two.pid} on node 2 leads$`));
-
-    await cluster.node(2).kill();
-    await three.says(/^nobody leads$/);
-    assert.deepEqual(three.lines(/^I lead$/), []);
-    three.interrupt();
-    assert.equal(await three.ended(), 0);
+    assert.equal(await clients[2]!.take('b', 1, 2000), true);
+    await cluster.node(3).kill();
+    await until('a new window', PATIENCE, async () =>
+      (await clients[0]!.take('b', 1, HOUR)) ? undefined : 'refused',
+    );
+    await whole();
+    assert.equal(await clients[2]!.take('a', 60, HOUR), false);
+    assert.equal(await clients[2]!.take('a', 62, HOUR), true);
+    for (const client of clients) await client.close();
   });
 
-  it('locks: one program at a time has the lock, and the next one gets it when the node is killed', async () => {
-    const users = NODES.map((id) => example('locks', id));
-    for (const user of users) assert.equal(await user.ended(), 0);
-    for (const [i, user] of users.entries()) {
-      const turn = [`node ${i + 1} has the printer`, `node ${i + 1} lets go`];
-      const said = [1, 2, 3].flatMap((n) => [`${turn[0]}, turn ${n}`, turn[1]!]);
-      assert.deepEqual(user.lines(/./), said);
-    }
-
-    const held = await Lock.acquire('printer', on(3));
-    let next: Lock | undefined;
-    const waiting = Lock.acquire('printer', on(1)).then((lock) => (next = lock));
-    await using other = await Lock.acquire('scanner', on(1));
-    assert.equal(other.nodeId, 1);
-    assert.equal(next, undefined, 'two programs have one lock');
+  it('queue: a job comes back after its visibility timeout, and outlives all nodes', async () => {
+    await using near = use(queue, on(1));
+    await using far = use(queue, on(3));
+    assert.deepEqual([await near.add('wash'), await near.add('dry')], [1, 2]);
+    assert.deepEqual(await far.take(1000), { id: 1, body: 'wash', receipt: 1 });
+    const dry = await near.take(HOUR);
+    assert.equal(dry?.body, 'dry');
     await cluster.node(3).kill();
-    assert.equal((await held.lost)?.code, 'COTERIE_E_CLIENT_LOST');
-    assert.equal((await waiting).nodeId, 1);
-    await next!.release();
+    await until('the job', PATIENCE, async () => ((await near.size()).ready === 1 ? undefined : 'hidden'));
+    await assert.rejects(near.done(1), /receipt 1 has expired/);
+    await near.done(dry.receipt);
+
+    for (const id of [1, 2]) await cluster.node(id).kill();
+    await whole();
+    assert.deepEqual(await far.take(HOUR), { id: 1, body: 'wash', receipt: 3 });
+    assert.equal(await far.take(HOUR), undefined);
   });
 
-  it('queue: another worker repeats the task of a worker whose node was killed', async () => {
-    const put = example('queue', 1, 'one', 'two', 'three', 'four');
-    assert.equal(await put.ended(), 0);
-    assert.deepEqual(
-      put.lines(/./),
-      [1, 2, 3, 4].map((id) => `task ${id} is in the queue`),
-    );
-
-    await using far = await retry(() => WorkQueue.connect(on(3)));
-    const begun = await far.tasks().next();
-    assert.deepEqual(begun.value, { id: 1, text: 'one' });
-    const worker = example('queue', 2);
-    await worker.says(/^task 2 begins: two$/);
+  it('presence: a program leaves the list with its connection, or with its node', async () => {
+    await using ann = use(presence, on(1));
+    await using bob = use(presence, on(2));
+    await using cat = use(presence, on(3));
+    const left: string[] = [];
+    ann.on('left', (name) => left.push(name));
+    await ann.join('ann');
+    await bob.join('bob');
+    await cat.join('cat');
+    assert.deepEqual(await cat.list(), ['ann', 'bob', 'cat']);
+    await bob.close();
     await cluster.node(3).kill();
-    await worker.says(/^task \d is done$/, 4);
-    assert.deepEqual(
-      worker.lines(/begins/).sort(),
-      [...['task 1 begins: one', 'task 2 begins: two', 'task 3 begins: three', 'task 4 begins: four']].sort(),
-    );
+    await until('two events', PATIENCE, () => (left.length === 2 ? undefined : left.join()));
+    assert.deepEqual([left.sort(), await ann.list()], [['bob', 'cat'], ['ann']]);
   });
 
   it('resume: the program goes on, on another node, where it was killed', async () => {

@@ -26,8 +26,8 @@ describe('From an empty folder and a registry', function () {
     walkthrough = new Walkthrough(page, release.empty, release.environment);
     typed = await walkthrough.walk();
     await walkthrough.end();
-    await release.type(join(release.empty, 'my-daemon'), 'npm uninstall @acme/locks');
-    await release.type(join(release.empty, 'locks'), 'npm publish');
+    await release.type(join(release.empty, 'my-daemon'), 'npm uninstall limiter');
+    await release.type(join(release.empty, 'limiter'), 'npm publish');
   });
 
   after(async () => {
@@ -40,25 +40,27 @@ describe('From an empty folder and a registry', function () {
     const installs = typed.filter(({ commands }) => /npm install/.test(commands));
     const all = seconds(typed);
     const others = all - seconds(installs);
-    console.log(`      ${all.toFixed(1)} s, ${others.toFixed(1)} s of them without the blocks that install`);
+    console.log(
+      `      ${all.toFixed(1)} s, ${others.toFixed(1)} s of them without the blimiter that install`,
+    );
     assert.ok(all < 15 * 60, `${all} s`);
     assert.ok(others < 3 * 60, `${others} s`);
 
-    const tests = typed.filter(({ output }) => / passing \(/.test(output));
-    assert.equal(tests.length, 2);
-    for (const { output } of tests) assert.doesNotMatch(output, / (failing|pending)/);
-    const [installed] = typed.filter(({ commands }) => commands.includes('plugins --installed'));
-    assert.match(installed!.output, /^locks +engine +0\.1\.0 +@acme\/locks +locks@1 /m);
-    const { output } = typed.at(-1)!;
-    assert.match(output, /^locks +engine +0\.1\.0 +@acme\/locks +locks@1 /m);
-    takesTurns(output);
+    const printed = (command: string): string =>
+      typed.find(({ commands }) => commands.includes(command))!.output;
+    assert.equal(printed('take client-7'), 'true\n');
+    assert.equal(printed('used ann'), 'true\ntrue\nfalse\n3\n');
+    assert.match(printed('npm test'), / passing \(/);
+    assert.doesNotMatch(printed('npm test'), / (failing|pending)/);
+    assert.match(printed('plugins --installed'), /^limiter +engine +0\.1\.0 +limiter /m);
+    assert.equal(printed('node app.mjs'), 'true 1\nfalse 2\n');
   });
 
   /** Ways to install an engine in the project of a daemon, apart from the tarball of the tutorial, and the problems that they cause. */
   const ways: [string, string, string[]][] = [
-    ['a registry', 'npm install @acme/locks', []],
-    ['a folder', 'npm install --install-links ../locks', []],
-    ['a link to a folder', 'npm install ../locks', ['COTERIE_W_SDK_DUPLICATE']],
+    ['a registry', 'npm install limiter', []],
+    ['a folder', 'npm install --install-links ../limiter', []],
+    ['a link to a folder', 'npm install ../limiter', ['COTERIE_W_SDK_DUPLICATE']],
   ];
   for (const [what, command, problems] of ways) {
     it(`a daemon runs a plugin from ${what}, and works without it after its removal`, async () => {
@@ -73,7 +75,7 @@ describe('From an empty folder and a registry', function () {
         problems,
       );
       await runs(daemon);
-      await release.type(daemon, 'npm uninstall @acme/locks');
+      await release.type(daemon, 'npm uninstall limiter');
       assert.equal(found(await installed(daemon)), undefined);
     });
   }
@@ -81,8 +83,8 @@ describe('From an empty folder and a registry', function () {
   it('a daemon runs a plugin of its workspace', async () => {
     const root = join(release.empty, 'workspace');
     mkdirSync(root);
-    writeFileSync(join(root, 'package.json'), '{ "private": true, "workspaces": ["locks", "my-daemon"] }');
-    for (const each of ['locks', 'my-daemon']) {
+    writeFileSync(join(root, 'package.json'), '{ "private": true, "workspaces": ["limiter", "my-daemon"] }');
+    for (const each of ['limiter', 'my-daemon']) {
       cpSync(join(release.empty, each), join(root, each), {
         recursive: true,
         filter: (source) => !/\/(node_modules|package-lock\.json|\.coterie)$/.test(source),
@@ -91,11 +93,11 @@ describe('From an empty folder and a registry', function () {
     const daemon = join(root, 'my-daemon');
     const file = join(daemon, 'package.json');
     const json = JSON.parse(readFileSync(file, 'utf8')) as { dependencies: Record<string, string> };
-    json.dependencies['@acme/locks'] = '^0.1.0';
+    json.dependencies['limiter'] = '^0.1.0';
     writeFileSync(file, JSON.stringify(json));
     await release.type(root, 'npm install');
     const after = await installed(daemon);
-    assert.deepEqual([found(after)?.directory, after.problems], [join(root, 'locks'), []]);
+    assert.deepEqual([found(after)?.directory, after.problems], [join(root, 'limiter'), []]);
     await runs(daemon);
   });
 
@@ -104,16 +106,13 @@ describe('From an empty folder and a registry', function () {
   }
 
   function found({ plugins }: Installed): Installed['plugins'][number] | undefined {
-    return plugins.find(({ name }) => name === 'locks');
+    return plugins.find(({ name }) => name === 'limiter');
   }
 
-  /** Checks that a program gets its lock three times from a cluster of one daemon. */
+  /** Checks that the engine answers in a cluster of one daemon. */
   async function runs(daemon: string): Promise<void> {
     const page = join(daemon, 'walk.md');
-    const example = 'npx coterie exec --node 1 -- node node_modules/@acme/locks/dist/example.js';
-    const program = daemon.includes('/workspace/')
-      ? example.replace('node_modules', '../node_modules')
-      : example;
+    const program = 'npx coterie call limiter take ann 1 1000';
     writeFileSync(
       page,
       `\`\`\`sh\nnpx coterie dev --nodes 1 --no-demo\n\`\`\`\n\`\`\`sh\n${program}\n\`\`\`\n`,
@@ -121,31 +120,9 @@ describe('From an empty folder and a registry', function () {
     const walk = new Walkthrough(page, daemon, release.environment);
     try {
       const [, answered] = await walk.walk();
-      assert.equal(answered!.output.match(/^node 1 has the printer/gm)?.length, 3, answered!.output);
+      assert.equal(answered!.output, 'true\n');
     } finally {
       await walk.end();
     }
   }
 });
-
-/** Checks that each of three nodes had the printer three times, and never two at the same time. */
-function takesTurns(output: string): void {
-  const told = Array.from(output.matchAll(/^node (\d) (has the printer|lets go)/gm), ([, node, what]) => [
-    node,
-    what,
-  ]);
-  const turns: string[] = [];
-  for (let i = 0; i < told.length; i += 2) {
-    const [node] = told[i]!;
-    assert.deepEqual(
-      told.slice(i, i + 2),
-      [
-        [node, 'has the printer'],
-        [node, 'lets go'],
-      ],
-      output,
-    );
-    turns.push(node!);
-  }
-  assert.deepEqual(turns.sort(), ['1', '1', '1', '2', '2', '2', '3', '3', '3']);
-}

@@ -1,7 +1,8 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
+import { until } from '@coterie/test-support';
 
 /** A code block of a page: commands to type, or a file to write. */
 interface Step {
@@ -21,6 +22,8 @@ export interface Typed {
 const PATIENCE = 240_000;
 /** What a command prints when it is ready but keeps running. */
 const STAYS_UP = /The cluster stays up/;
+/** What `coterie dev --watch` prints when a save has taken effect. */
+const RESTARTED = /Saved: [^]*Ready in /;
 
 /** Follows a page like a reader who copies its blocks one after the other. */
 export class Walkthrough {
@@ -28,13 +31,18 @@ export class Walkthrough {
   /** Commands that still run, each as in its own terminal. */
   private readonly terminals: ChildProcess[] = [];
 
+  /** The folder that a `coterie dev --watch` watches, and what it has printed. */
+  private watcher: { readonly folder: string; output(): string } | undefined;
+
+  /** @param user who types; by default this process's user */
   constructor(
     page: string,
     private folder: string,
     private readonly environment: NodeJS.ProcessEnv,
+    private readonly user: { readonly uid?: number; readonly gid?: number } = {},
   ) {
     const text = readFileSync(page, 'utf8');
-    this.steps = Array.from(text.matchAll(/```(sh|ts)\n([^]*?)```/g), ([, language, block]): Step => {
+    this.steps = Array.from(text.matchAll(/```(sh|ts|js)\n([^]*?)```/g), ([, language, block]): Step => {
       if (language === 'sh') return { kind: 'commands', path: '', text: block! };
       const [, path] = /^\/\/ (\S+)\n/.exec(block!) ?? [];
       if (path === undefined) throw new Error(`a file without its path:\n${block}`);
@@ -47,10 +55,7 @@ export class Walkthrough {
     const typed: Typed[] = [];
     for (const { kind, path, text } of this.steps) {
       if (kind === 'commands') typed.push(await this.type(text));
-      else {
-        mkdirSync(dirname(join(this.folder, path)), { recursive: true });
-        writeFileSync(join(this.folder, path), text);
-      }
+      else await this.save(join(this.folder, path), text);
     }
     return typed;
   }
@@ -65,6 +70,20 @@ export class Walkthrough {
     }
   }
 
+  /** A reader sees the nodes restart before the next command. */
+  private async save(path: string, text: string): Promise<void> {
+    const { watcher } = this;
+    const seen = watcher?.output().length;
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, text);
+    if (watcher === undefined || !path.startsWith(`${watcher.folder}/`)) return;
+    await until(
+      () => RESTARTED.test(watcher.output().slice(seen)),
+      () => `a restart in:\n${watcher.output()}`,
+      PATIENCE,
+    );
+  }
+
   private async type(commands: string): Promise<Typed> {
     const began = performance.now();
     const where = join(this.folder, '.where');
@@ -75,11 +94,14 @@ export class Walkthrough {
       env: this.environment,
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: true,
+      ...this.user,
     });
     this.terminals.push(shell);
     let output = '';
     for (const stream of [shell.stdout, shell.stderr])
       stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
+    const [, watched] = /coterie dev --watch (\S+)/.exec(commands) ?? [];
+    if (watched !== undefined) this.watcher = { folder: resolve(this.folder, watched), output: () => output };
     const closed = once(shell, 'close');
     const patience = setTimeout(() => process.kill(-shell.pid!, 'SIGKILL'), PATIENCE);
     try {

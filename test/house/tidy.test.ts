@@ -80,12 +80,12 @@ describe('The repository', function () {
     });
   });
 
-  it('has the lock service of the tutorial among the examples', () => {
-    const blocks = text('docs/tutorial.md').matchAll(/^```ts\n\/\/ (\S+)\n([^]*?)^```$/gm);
-    const stale = Array.from(blocks, ([, path, block]) => [`examples/locks/${path}`, block] as const)
-      .filter(([path, block]) => text(path) !== block)
-      .map(([path]) => path);
-    assert.deepEqual(stale, []);
+  it('has examples of defineEngine within their limits of lines', () => {
+    for (const [name, limit] of Object.entries({ limiter: 20, queue: 60, presence: 30 })) {
+      assert.equal(files(new RegExp(`^examples/${name}/src/`)).length, 1, name);
+      const lines = text(`examples/${name}/src/${name}.ts`).trimEnd().split('\n').length;
+      assert.ok(lines <= limit, `${name} has ${lines} lines`);
+    }
   });
 
   it('has lock files without the addresses of registries', () => {

@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { freeUdpPort } from '@coterie/test-support';
 import { MemberProject } from '../e2e/member-program.js';
+import { Walkthrough } from '../e2e/walkthrough.js';
 import { files, root, text } from '../house/sources.js';
 import { User } from './user.js';
 
@@ -57,13 +58,34 @@ describe('A user without privileges, with a clone and without a registry that ha
     await user.type(daemon, 'npm install', 'npx coterie generate engine another --yes');
   });
 
-  it('installs the git URL of the clone elsewhere, runs a cluster and generates an engine that works', async () => {
+  it('gets from an empty folder and the git URL to a method on three nodes with four commands', async () => {
     const project = user.folder('from-git');
-    assert.match(await user.type(project, `npm install git+file://${clone}`, DEMONSTRATION), SHOWN);
+    const [, beginning = ''] = /^## 1\. Four commands\n([^]*?)^## /m.exec(text('docs/tutorial.md')) ?? [];
+    const page = join(user.home, 'four-commands.md');
+    writeFileSync(page, beginning.replace('git+URL', `git+file://${clone}`));
+    const walk = new Walkthrough(page, project, user.environment, user.identity);
+    try {
+      const typed = await walk.walk();
+      const commands = typed.flatMap(({ commands }) => commands.trim().split('\n'));
+      assert.equal(commands.length, 4);
+      assert.equal(typed.at(-1)!.output, 'true\n');
+      for (const node of [2, 3])
+        assert.equal(
+          await user.type(project, `npx coterie call limiter take a 1 600000 --node ${node}`),
+          `${node === 2}\n`,
+        );
+    } finally {
+      await walk.end();
+    }
+  });
+
+  it('has a whole installation there: a cluster, members, and a generated engine that passes its tests', async () => {
+    const project = join(user.home, 'from-git');
+    assert.match(await user.type(project, DEMONSTRATION), SHOWN);
     await assertDurable(project);
     await assertFailover(project);
-    const next = named(await user.type(project, 'npx coterie generate engine my-engine --yes'));
-    assert.match(await user.type(project, next), / passing \(/);
+    await assertLocalEngine(project);
+    assert.match(await user.type(project, 'cd limiter', 'npm test'), / passing \(/);
   });
 
   it('installs the git URL with pnpm, after adding the lines that it prints', async () => {
@@ -96,6 +118,24 @@ await member.close();`;
       await life.says(new RegExp(`^found ${entries}$`, 'm'));
       assert.equal(await life.ended(), 0, life.said);
     }
+  } finally {
+    await app.remove();
+  }
+}
+
+/** Runs the engine of docs/member.md, which imports from the root package. */
+async function assertLocalEngine(project: string): Promise<void> {
+  const app = new MemberProject(project);
+  const [, engine, program] = /^```js\n(\/\/ tally\.mjs\n[^]*?)^```\n\n```js\n([^]*?)^```$/m.exec(
+    text('docs/member.md'),
+  )!;
+  try {
+    writeFileSync(join(app.folder, 'tally.mjs'), engine!);
+    const options = `const members = ['127.0.0.1:${await freeUdpPort()}'], key = false;\n`;
+    writeFileSync(join(app.folder, 'app.mjs'), `${options}${program}await member.close();`);
+    const life = app.run(process.execPath, 'app.mjs');
+    assert.equal(await life.ended(), 0, life.said);
+    assert.match(life.said, /^5$/m);
   } finally {
     await app.remove();
   }

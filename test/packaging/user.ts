@@ -12,8 +12,8 @@ const NOBODY = 65_534;
 export class User {
   readonly home = mkdtempSync(join(tmpdir(), 'coterie-user-'));
   /** Only root can become somebody else; anybody else has no privileges already. */
-  private readonly identity = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : {};
-  private readonly environment: NodeJS.ProcessEnv;
+  readonly identity = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : {};
+  readonly environment: NodeJS.ProcessEnv;
 
   constructor() {
     this.own(this.home);

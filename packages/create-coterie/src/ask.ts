@@ -16,10 +16,11 @@ export async function askFor(wanted: Wanted, ask: Asker | undefined = terminal()
   const question = wanted.yes ? undefined : ask;
   const kind = wanted.kind ?? (await choose(question));
   const packageName = wanted.packageName ?? (await chooseName(question, kind));
-  const service =
-    wanted.service ?? (kind === 'engine' ? await chooseService(question, packageName) : undefined);
-  const { directory, encrypt } = wanted;
-  return { kind, packageName, service, directory, encrypt };
+  const { directory, encrypt, lowLevel } = wanted;
+  // Callers of the short form use its name, so its number is no reason to begin a dialogue.
+  const numbered = kind === 'engine' && (lowLevel === true || wanted.packageName === undefined);
+  const service = wanted.service ?? (numbered ? await chooseService(question, packageName) : undefined);
+  return { kind, packageName, service, directory, encrypt, lowLevel };
 }
 
 async function choose(ask: Asker | undefined): Promise<Kind> {

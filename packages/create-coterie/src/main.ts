@@ -9,6 +9,7 @@ const USAGE = `Usage: create-coterie [${KINDS.join('|')}] [NAME] [options]
 Writes an engine, a transport or a daemon of Coterie to begin with.
 
       --service N      number of an engine's service, 1024 to 65535; one follows from the name
+      --low-level      an engine with decorators and fixed layouts, as programs in C need it
       --directory DIR  where the files go; a folder by the name
       --no-encrypt     a daemon whose nodes talk in clear, without a key
   -y, --yes            ask nothing
@@ -57,6 +58,7 @@ function wantedBy(
     service: service === undefined ? undefined : Number(service),
     directory,
     yes,
+    lowLevel: values['low-level'],
     encrypt: !values['no-encrypt'],
   };
 }
@@ -70,6 +72,7 @@ function parse(args: readonly string[]) {
         service: { type: 'string' },
         directory: { type: 'string' },
         yes: { type: 'boolean', short: 'y', default: false },
+        'low-level': { type: 'boolean', default: false },
         'no-encrypt': { type: 'boolean', default: false },
         'dry-run': { type: 'boolean', default: false },
         help: { type: 'boolean', short: 'h', default: false },

@@ -1,4 +1,5 @@
 import { basename, resolve } from 'node:path';
+import { Script } from 'node:vm';
 import { CoterieError } from '@coterie/sdk';
 
 export const KINDS = ['engine', 'transport', 'daemon'] as const;
@@ -16,6 +17,8 @@ export interface Project {
   readonly directory: string;
   /** For a daemon: whether packets between its nodes are encrypted, with a new key. */
   readonly encrypt: boolean;
+  /** For an engine: decorators and fixed layouts in place of `defineEngine`. */
+  readonly lowLevel: boolean;
 }
 
 /** The name of the key file in the folder of a daemon. */
@@ -29,6 +32,8 @@ export interface Wishes {
   readonly directory?: string | undefined;
   /** For a daemon; true by default. */
   readonly encrypt?: boolean | undefined;
+  /** For an engine; false by default. */
+  readonly lowLevel?: boolean | undefined;
 }
 
 /** Third parties can use numbers from 1024 on. */
@@ -38,7 +43,7 @@ const PACKAGE_NAME = /^(?:@[a-z0-9][a-z0-9._-]*\/)?([a-z][a-z0-9-]{1,39})$/;
 
 /** @throws CoterieError COTERIE_E_GENERATE_NAME */
 export function decide(
-  { kind, packageName, service, directory, encrypt = true }: Wishes,
+  { kind, packageName, service, directory, encrypt = true, lowLevel = false }: Wishes,
   from: string,
 ): Project {
   const name = nameOf(packageName);
@@ -59,6 +64,7 @@ export function decide(
     service: service ?? serviceOf(packageName),
     directory: resolve(from, directory ?? name),
     encrypt: encrypt && kind === 'daemon',
+    lowLevel: lowLevel && kind === 'engine',
   };
 }
 
@@ -81,6 +87,20 @@ export function serviceOf(packageName: string): number {
 /** Returns `MyEngine` for `my-engine`. */
 export function className(name: string): string {
   return name.replace(/(?:^|-)([a-z0-9]?)/g, (_, letter: string) => letter.toUpperCase());
+}
+
+/** Returns `myEngine` for `my-engine`, and `classEngine` for a name that cannot be declared, such as `class`. */
+export function variableName(name: string): string {
+  const variable = name.charAt(0) + className(name).slice(1);
+  try {
+    // The templates declare and import these names themselves.
+    new Script(
+      `'use strict'; let plugin, cluster, assert, defineEngine, engineConformance, describe, it, ${variable};`,
+    );
+    return variable === 'await' ? 'awaitEngine' : variable;
+  } catch {
+    return `${variable}Engine`;
+  }
 }
 
 /** The name that `npm pack` gives to the tarball. Its version is that of the template. */

@@ -1,7 +1,8 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { KEY, className, folderOf, tarball, type Project } from './project.js';
+import { serviceOf } from '@coterie/sdk/define';
+import { KEY, className, folderOf, tarball, variableName, type Project } from './project.js';
 import { unitValues } from './unit.js';
 
 /** A file of the project, with its path in the folder. */
@@ -24,7 +25,7 @@ const { version } = JSON.parse(readFileSync(new URL('../package.json', import.me
 
 /** The files of the template for this kind of project, with the names filled in. */
 export function filesOf(project: Project): readonly File[] {
-  const root = join(folder, project.kind);
+  const root = join(folder, project.kind === 'engine' && !project.lowLevel ? 'engine-short' : project.kind);
   const fill = filler(project);
   return readdirSync(root, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -45,8 +46,10 @@ function filler(project: Project): (text: string) => string {
     version,
     package: packageName,
     Name: className(name),
+    variable: variableName(name),
     ...unitValues(project),
     service: `${service}`,
+    serviceLine: service === serviceOf(name) ? '' : `\n  service: ${service},`,
     folder: folderOf(project),
     tarball: tarball(packageName, '0.1.0'),
     protection: protection(project).join('\n  '),

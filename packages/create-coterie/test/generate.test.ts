@@ -82,6 +82,14 @@ describe('generate', () => {
     assert.equal(again.project.service, numbers[0]);
   });
 
+  it('names the definition after the engine, unless that name cannot be declared', () => {
+    const declared = ['rate-limiter', 'class', 'plugin', 'await'].map((packageName) => {
+      const { directory } = generate({ kind: 'engine', packageName }, folder).project;
+      return /const (\w+) = defineEngine/.exec(readFileSync(join(directory, 'src/engine.ts'), 'utf8'))?.[1];
+    });
+    assert.deepEqual(declared, ['rateLimiter', 'classEngine', 'pluginEngine', 'awaitEngine']);
+  });
+
   it('only lists the files on a dry run', () => {
     const { files } = generate({ kind: 'engine', packageName: 'my-engine', dryRun: true }, folder);
     assert.ok(files.includes('src/engine.ts'));
@@ -203,6 +211,7 @@ describe('askFor', () => {
     const none = answering();
     await askFor({ kind: 'engine', packageName: 'my-engine', service: 2000 }, none);
     await askFor({ kind: 'engine', packageName: 'my-engine', yes: true }, none);
+    await askFor({ kind: 'engine', packageName: 'my-engine' }, none);
     assert.deepEqual(none.asked, []);
     await assert.rejects(askFor({ kind: 'engine', yes: true }, none), /the name of the engine/);
   });
@@ -225,7 +234,12 @@ describe('The program create-coterie', () => {
     assert.equal(status, 0);
     const next = ['cd my-engine', 'npm install', 'npm test'];
     assert.ok(stdout.endsWith(`\nNext:\n${next.map((line) => `  ${line}\n`).join('')}`), stdout);
-    assert.match(readFileSync(join(folder, 'my-engine/src/messages.ts'), 'utf8'), /SERVICE = 1027;/);
+    assert.match(
+      readFileSync(join(folder, 'my-engine/src/engine.ts'), 'utf8'),
+      /myEngine = defineEngine[^]*service: 1027,/,
+    );
+    assert.equal(create('engine', 'board', '--low-level', '--service', '1028').status, 0);
+    assert.match(readFileSync(join(folder, 'board/src/messages.ts'), 'utf8'), /SERVICE = 1028;/);
   });
 
   it('prints a cd command that works in a shell for every folder', () => {

@@ -1,5 +1,6 @@
 import { hkdfSync } from 'node:crypto';
 import { LARGEST_SIZE } from './discovery/roster.js';
+import { localEnginesOf, type LocalEngine } from './local-engines.js';
 import { nodelistOf, ownNodes, type Host, type ListedNode } from './nodelist.js';
 import type { Discover, DiscoverOptions, JoinOptions, Settings } from './options.js';
 import { refused } from './refused.js';
@@ -24,7 +25,9 @@ export interface MemberConfiguration {
   readonly key: Uint8Array | undefined;
   /** The node ids that this program may have. Empty: the executive finds it by the host. */
   readonly candidates: readonly string[];
+  /** Names of packages. */
   readonly engines: readonly string[];
+  readonly localEngines: readonly LocalEngine[];
   /** Where the engines are looked for, beside this package. */
   readonly from: string;
   readonly folder: string | undefined;
@@ -66,7 +69,9 @@ export function configurationOf(
   };
   for (const [name, more] of Object.entries(settings)) sections[name] = { ...sections[name], ...more };
   return {
-    ...{ cluster, port, nodes, discover, key, engines, from, history, runDir },
+    ...{ cluster, port, nodes, discover, key, from, history, runDir },
+    engines: engines.filter((engine) => typeof engine === 'string'),
+    localEngines: localEnginesOf(options),
     folder: listed?.folder,
     sections,
     candidates: listed === undefined ? [] : ownNodes(listed, nodes, host),

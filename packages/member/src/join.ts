@@ -1,8 +1,10 @@
 import { hostname, networkInterfaces } from 'node:os';
 import { join as path } from 'node:path';
+import { workerData } from 'node:worker_threads';
 import { configurationOf } from './configuration.js';
 import { ended } from './ended.js';
 import { LOCALHOST, freePorts } from './free-ports.js';
+import { lacks, needsOwnModule } from './local-engines.js';
 import { attention } from './log.js';
 import { Member } from './member.js';
 import { mistakesIn } from './mistakes.js';
@@ -10,6 +12,7 @@ import type { Host } from './nodelist.js';
 import type { DiscoverOptions, JoinOptions } from './options.js';
 import { refuseBundle } from './refuse-bundle.js';
 import { seatInWorker } from './seat-in-worker.js';
+import type { ThreadData } from './thread.js';
 
 /**
  * Makes this program a member of a cluster, without a daemon. Resolves when it is on a ring, alone or with others: ask the
@@ -22,6 +25,8 @@ export async function join(options: JoinOptions | DiscoverOptions): Promise<Memb
   const { thread = 'worker', signal, log = attention } = options;
   signal?.throwIfAborted();
   refuseBundle();
+  if ((workerData as Partial<ThreadData> | null)?.isCoterieMember)
+    throw needsOwnModule('the module of an engine');
   const configuration = configurationOf(options, thisHost(), process.cwd());
   for (const warning of mistakesIn(options)) log('warn', warning);
   // A program with a thread for its member does not load the executive a second time.
@@ -32,7 +37,7 @@ export async function join(options: JoinOptions | DiscoverOptions): Promise<Memb
       signal?.removeEventListener('abort', abort);
       resolve(member);
     });
-    const member = new Member(seat);
+    const member = new Member(seat, (name) => lacks(options, name));
     const abort = (): void => {
       seat.leave('the join was aborted');
       reject(signal?.reason as Error);

@@ -1,9 +1,11 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import type { CoterieError, NodeId } from '@coterie/sdk';
 import type { StreamSocket } from '@coterie/sdk/client';
+import { use, type EngineClient, type EngineDescription } from '@coterie/sdk/define';
 import { ended } from './ended.js';
 import { askMonitor } from './monitor-client.js';
 import { PortStream } from './port-stream.js';
+import { refused } from './refused.js';
 import { force, valuesOf } from './state-client.js';
 
 /** Milliseconds. Kubernetes and Prometheus wait as long by default. */
@@ -39,14 +41,19 @@ export class Member implements AsyncDisposable {
 
   private end: CoterieError | undefined;
   private readonly ending = new AbortController();
+  private readonly clients = new Map<EngineDescription, EngineClient>();
   private becomingReady: Promise<void> | undefined;
 
-  /** Programs get a member from `join`. */
-  constructor(private readonly seat: Seat) {
+  /** Programs get a member from `join`. @param lacks true for the name of an engine that it surely does not have */
+  constructor(
+    private readonly seat: Seat,
+    private readonly lacks: (engine: string) => boolean = () => false,
+  ) {
     this.closed = seat.left.then((reason) => {
       this.end =
         reason?.code === 'COTERIE_E_MEMBER_ENDED' ? reason : ended(reason?.message ?? 'it was closed');
       this.ending.abort();
+      for (const client of this.clients.values()) void client.close();
       return reason;
     });
   }
@@ -66,6 +73,28 @@ export class Member implements AsyncDisposable {
       throw this.end!;
     })();
     return this.becomingReady;
+  }
+
+  /**
+   * The typed client of an engine that is among the `engines` of `join`. It is the same one each time, and so one caller, until
+   * it is closed. It ends with the member.
+   *
+   * @example await member.use(limiter).take('client-7', 100, 60_000);
+   * @throws CoterieError COTERIE_E_MEMBER_OPTIONS
+   */
+  use<D extends EngineDescription>(engine: D): EngineClient<D> {
+    if (!this.clients.has(engine)) {
+      if (this.lacks(engine.name))
+        throw refused(`this member does not run the engine ${engine.name}: add it to "engines" of join`);
+      const inner: EngineClient = use<EngineDescription>(engine, { open: this.open });
+      const close = (): Promise<void> => {
+        if (this.clients.get(engine) === client) this.clients.delete(engine);
+        return inner.close();
+      };
+      const client = { ...inner, close, [Symbol.asyncDispose]: close };
+      this.clients.set(engine, client);
+    }
+    return this.clients.get(engine) as EngineClient<D>;
   }
 
   /** Goes on with the best state that the present members have, after others are lost for good. Their last writes are lost too. */

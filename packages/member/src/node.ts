@@ -1,4 +1,3 @@
-import { pathToFileURL } from 'node:url';
 import { planReload, type Configuration } from '@coterie/config';
 import {
   Executive,
@@ -68,10 +67,10 @@ export class MemberNode {
     listener: StreamListener,
     log: Log,
   ): Promise<MemberNode> {
-    const plan = planOf(options);
+    const plan = await planOf(options);
     const { configuration, read } = await configure(options, node, plan, log);
     const { plugins, problems } = await loadPlugins(plan.order, {
-      importModule: (path) => import(pathToFileURL(path).href) as Promise<unknown>,
+      importModule: plan.importModule,
       timers,
       clock: systemClock,
     });

@@ -1,3 +1,4 @@
+import type { EngineDefinition } from '@coterie/sdk/define';
 import type { Log } from './log.js';
 
 /** Settings of a section of corosync.conf, by their names there. A list holds subsections. */
@@ -42,8 +43,11 @@ export interface JoinOptions {
   readonly node?: number | undefined;
   /** The UDP port of the members. Default 5405. */
   readonly port?: number;
-  /** Names of npm packages with further engines, as the program itself would import them. */
-  readonly engines?: readonly string[];
+  /**
+   * Further engines: definitions from `defineEngine`, URLs of modules that export such definitions, or names of npm packages. The
+   * member's thread imports the module of a definition, so that module must not be the program itself.
+   */
+  readonly engines?: readonly (EngineDefinition | URL | string)[];
   /** A folder for the state that outlives the program. Without it, the number of a ring begins with the time of day. */
   readonly folder?: string | undefined;
   /** A folder of this member alone, which keeps its history for `coterie why`. Without it, the history is in memory. */

@@ -1,13 +1,17 @@
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import {
   findPackage,
   hostSdk,
   packageFiles,
   planPlugins,
   type ListedPackage,
+  type PluginPackage,
   type PluginPlan,
 } from '@coterie/core';
+import type { EngineDefinition } from '@coterie/sdk/define';
 import type { MemberConfiguration } from './configuration.js';
+import { definitionsOf } from './local-engines.js';
 import { refused } from './refused.js';
 
 /** The engines of every member, besides those that the program names. */
@@ -23,8 +27,13 @@ const ENGINES = [
   '@coterie/transport-knet',
 ];
 
+export interface MemberPlan extends PluginPlan {
+  /** Gives the module of a plugin's entry. */
+  readonly importModule: (entry: string) => Promise<unknown>;
+}
+
 /** Finds and checks the plugins of a member. @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
-export function planOf({ engines, from }: MemberConfiguration): PluginPlan {
+export async function planOf({ engines, localEngines, from }: MemberConfiguration): Promise<MemberPlan> {
   const sdk = hostSdk();
   const packages = [...ENGINES, ...engines].map((packageName): ListedPackage => {
     const directory =
@@ -34,20 +43,37 @@ export function planOf({ engines, from }: MemberConfiguration): PluginPlan {
     return { packageName, directory };
   });
   // The manifest is not in package.json, because the engine is not for daemons.
-  const own: ListedPackage = {
-    packageName: '@coterie/member',
+  const listed = (packageName: string, manifest: object): ListedPackage => ({
+    packageName,
     directory: join(import.meta.dirname, '..'),
-    manifest: {
-      manifest: 1,
-      kind: 'engine',
-      name: 'member',
-      entry: './dist/plugin.js',
-      sdk: `^${sdk.version}`,
-      service: { number: 85 },
-    },
-  };
-  const plan = planPlugins([own, ...packages], sdk, packageFiles);
+    manifest: { ...manifest, entry: './dist/plugin.js', sdk: `^${sdk.version}` },
+  });
+  const own = listed('@coterie/member', {
+    manifest: 1,
+    kind: 'engine',
+    name: 'member',
+    service: { number: 85 },
+  });
+  // Definitions get the checks of packages in the guise of this one, and then their own entries and schemas.
+  const definitions = (await definitionsOf(localEngines)).map(
+    (each) => [`engine ${each.name}`, each] as const,
+  );
+  const local = definitions.map(([name, { manifest }]) => listed(name, manifest));
+  const plan = planPlugins([own, ...packages, ...local], sdk, packageFiles);
   const errors = plan.problems.filter(({ severity }) => severity === 'error');
   if (errors.length > 0) throw refused(errors.map(({ message }) => message).join('\n'));
-  return plan;
+  const defined = new Map<string, EngineDefinition>(definitions);
+  const unmask = (found: PluginPackage): PluginPackage => {
+    const definition = defined.get(found.packageName);
+    return definition === undefined
+      ? found
+      : { ...found, entry: found.packageName, schema: definition.schema };
+  };
+  return {
+    found: plan.found.map(unmask),
+    order: plan.order.map(unmask),
+    problems: plan.problems,
+    importModule: async (entry) =>
+      defined.get(entry) ?? ((await import(pathToFileURL(entry).href)) as unknown),
+  };
 }

@@ -11,7 +11,7 @@ import type { FromThread, ThreadData, ToThread } from './thread.js';
 export function seatInWorker(options: MemberConfiguration, log: Log, joined: () => void): Seat {
   const running = new SharedArrayBuffer(4);
   const worker = new Worker(new URL('./worker.js', import.meta.url), {
-    workerData: { options, running } satisfies ThreadData,
+    workerData: { isCoterieMember: true, options, running } satisfies ThreadData,
     name: 'coterie member',
     // A thread refuses some flags of its process, such as --input-type.
     execArgv: process.execArgv.some((flag) => flag.startsWith('--input-type')) ? [] : undefined,

@@ -4,6 +4,8 @@ import type { Log } from './log.js';
 
 /** What the thread of a member is started with. */
 export interface ThreadData {
+  /** Tells `join` that the module of an engine has called it in this thread. */
+  readonly isCoterieMember: true;
   readonly options: MemberConfiguration;
   /** For `Leavable.running`. */
   readonly running: SharedArrayBuffer;

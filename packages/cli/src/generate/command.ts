@@ -19,6 +19,8 @@ interface Options {
   readonly service?: number | undefined;
   /** Only for a daemon. */
   readonly encrypt?: boolean | undefined;
+  /** Only for an engine. */
+  readonly lowLevel?: boolean | undefined;
   readonly flags: { directory?: string | undefined; yes: boolean; 'dry-run': boolean };
 }
 
@@ -26,13 +28,17 @@ interface Options {
 export abstract class GenerateCommand extends Command {
   static override enableJsonFlag = true;
 
-  protected async write(kind: Kind, { packageName, service, encrypt, flags }: Options): Promise<Generated> {
+  protected async write(
+    kind: Kind,
+    { packageName, service, encrypt, lowLevel, flags }: Options,
+  ): Promise<Generated> {
     const { directory, yes, 'dry-run': dryRun } = flags;
     const answers = await askFor({
       kind,
       service,
       directory,
       encrypt,
+      lowLevel,
       yes,
       ...(packageName ? { packageName } : {}),
     });

@@ -1,1 +1,0 @@
-export { campaign, type Leadership } from './campaign.js';

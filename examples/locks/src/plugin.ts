@@ -1,5 +1,0 @@
-import { definePlugin } from '@coterie/sdk';
-import { LocksEngine } from './engine.js';
-
-/** The export that the manifest in package.json refers to. */
-export const plugin = definePlugin({ engines: [LocksEngine] });

@@ -1,5 +1,0 @@
-import { definePlugin } from '@coterie/sdk';
-import { QueueEngine } from './engine.js';
-
-/** The export that the manifest in package.json refers to. */
-export const plugin = definePlugin({ engines: [QueueEngine] });

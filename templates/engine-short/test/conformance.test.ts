@@ -1,0 +1,12 @@
+import { engineConformance } from '@coterie/testkit';
+import { __variable__ } from '__package__';
+
+/** Partitions, crashes, restarts and malformed input: the nodes have to agree after all of them. */
+describe('__name__ as an engine', function () {
+  this.timeout(60_000);
+  const demands = engineConformance({
+    definition: __variable__,
+    change: (client, n) => client.take(`key ${n}`, 1, 3_600_000),
+  });
+  for (const { title, run } of demands) it(title, run);
+});

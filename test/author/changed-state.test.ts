@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { limiter } from '@acme/limiter';
+import { use } from '@coterie/sdk/define';
+import { describeWith, program } from '@coterie/test-support';
+import { withRing } from '../e2e/with-ring.js';
+import { until } from '../interop/until.js';
+import { DaemonFolder } from './daemon-folder.js';
+import { ROOT, Workshop } from './workshop.js';
+
+const NODES = [1, 2, 3];
+const PATIENCE = 60_000;
+const HOUR = 3_600_000;
+const FIRST = join(ROOT, 'examples/limiter');
+
+/** The second version counts refusals too, so a number in a Map becomes an object. */
+const SECOND = `import { defineEngine } from '@coterie/sdk/define';
+import { limiter } from './limiter.js';
+
+export const plugin = defineEngine({
+  name: 'limiter',
+  state: () => ({ keys: new Map() }),
+  upgrade: {
+    from: limiter,
+    migrate: (old) => ({ keys: new Map([...old].map(([key, used]) => [key, { used, refused: 0 }])) }),
+  },
+  commands: {
+    take({ state, after }, key, limit, ms) {
+      if (!state.keys.has(key)) {
+        state.keys.set(key, { used: 0, refused: 0 });
+        after(ms, 'forget', key);
+      }
+      const counts = state.keys.get(key);
+      if (counts.used++ < limit) return true;
+      counts.refused++;
+      return false;
+    },
+    forget: ({ state }, key) => state.keys.delete(key),
+    counts: ({ state }, key) => state.keys.get(key),
+  },
+});
+`;
+
+describeWith([program('setpriv')], 'The limiter of the examples on three daemons', function () {
+  this.timeout(240_000);
+  let workshop: Workshop;
+  before(() => (workshop = new Workshop()));
+  after(() => workshop.remove());
+
+  it('is upgraded node by node to a changed state, while every call counts once', async () => {
+    const second = join(workshop.folder, 'second');
+    mkdirSync(second);
+    cpSync(join(FIRST, 'dist'), join(second, 'dist'), { recursive: true });
+    writeFileSync(join(second, 'dist/second.js'), SECOND);
+    const json = readFileSync(join(FIRST, 'package.json'), 'utf8');
+    writeFileSync(join(second, 'package.json'), json.replaceAll('dist/limiter.js', 'dist/second.js'));
+    workshop.run(second, 'coterie', 'generate', 'manifest');
+    const daemons = NODES.map((id) => new DaemonFolder(join(workshop.folder, `daemon-${id}`)));
+    for (const daemon of daemons) daemon.install(FIRST);
+
+    await withRing({ nodes: 3, token: 1000, project: (id) => daemons[id - 1]!.folder }, async (cluster) => {
+      const clients = cluster.nodes.map(({ runDir }) => use(limiter, { runDir }, { timeout: PATIENCE }));
+      let [calls, calling] = [0, true];
+      const callers = Promise.all(
+        clients.map(async (client) => {
+          for (; calling; calls++) {
+            assert.equal(await client.take('ann', 1e9, HOUR), true);
+            await new Promise((resolve) => setTimeout(resolve, 10));
+          }
+        }),
+      );
+      callers.catch(() => undefined);
+      try {
+        for (const id of [3, 1, 2]) {
+          const before = calls;
+          await until('calls', PATIENCE, () => (calls > before + 10 ? undefined : `${calls}`));
+          // Until the last node has the second version, all run the first.
+          await assert.rejects(clients[2]!.call('counts', 'ann'), /counts/);
+          await cluster.node(id).stop();
+          daemons[id - 1]!.install(second);
+          await cluster.start(id);
+          await cluster.agree(NODES, PATIENCE);
+        }
+        calling = false;
+        await callers;
+        assert.equal(await clients[0]!.take('ann', calls, HOUR), false);
+        for (const client of clients)
+          assert.deepEqual(await client.call('counts', 'ann'), { used: calls + 1, refused: 1 });
+      } finally {
+        calling = false;
+        await Promise.all(clients.map((client) => client.close()));
+      }
+    });
+  });
+});

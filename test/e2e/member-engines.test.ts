@@ -1,0 +1,103 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { freePorts } from './loopback.js';
+import { MemberProject, joining, onPorts, type MemberProgram } from './member-program.js';
+
+const EXAMPLES = `import { limiter } from '@acme/limiter';
+import { presence } from '@acme/presence';
+import { queue } from '@acme/queue';
+`;
+/** An engine in plain JavaScript. */
+const TALLY = `import { defineEngine } from '@coterie/sdk/define';
+export const tally = defineEngine({ name: 'tally', state: () => ({ sum: 0 }), commands: { add: ({ state }, n) => (state.sum += n) } });
+`;
+/** Evaluates each line of the standard input, and prints its number and its result. */
+const PROMPT = `console.log('joined');
+let asked = 0;
+for await (const line of (await import('node:readline')).createInterface(process.stdin))
+  console.log('answer', ++asked, JSON.stringify(await eval(line)) ?? null);`;
+
+describe('Members with engines from local modules', function () {
+  this.timeout(180_000);
+  let app: MemberProject;
+  beforeEach(() => (app = new MemberProject()));
+  afterEach(() => app.remove());
+
+  it('run the limiter, the queue and the presence list, and go on when a replica is killed', async () => {
+    const members = onPorts(await freePorts(3));
+    const [one, two, three] = (await Promise.all(
+      [1, 2, 3].map((node) =>
+        replica(EXAMPLES, '[limiter, presence, queue]', { members, node, folder: `state-${node}` }),
+      ),
+    )) as [MemberProgram, MemberProgram, MemberProgram];
+    const taken: unknown[] = [];
+    for (const each of [one, two, three])
+      taken.push(await ask(each, `member.use(limiter).take('a', 2, 600000)`));
+    assert.deepEqual(taken, [true, true, false]);
+    await ask(one, `member.use(presence).on('left', (name) => console.log(name, 'has left'))`);
+    await ask(one, `member.use(presence).join('ann')`);
+    await ask(three, `member.use(presence).join('cat')`);
+    assert.deepEqual(await ask(three, 'member.use(presence).list()'), ['ann', 'cat']);
+    await ask(two, `member.use(queue).on('ready', (id) => console.log('ready', id))`);
+    assert.equal(await ask(two, `member.use(queue).add('wash')`), 1);
+    assert.deepEqual(await ask(three, 'member.use(queue).take(1000)'), { id: 1, body: 'wash', receipt: 1 });
+
+    three.child.kill('SIGKILL');
+    await one.says(/^cat has left$/m);
+    await two.says(/^ready 1$[^]*^ready 1$/m);
+    assert.deepEqual(await ask(two, 'member.use(queue).take(600000)'), { id: 1, body: 'wash', receipt: 2 });
+    assert.equal(await ask(one, `member.use(limiter).take('a', 3, 600000)`), false);
+  });
+
+  it('share one with a second process, which takes over with the state of the others', async () => {
+    writeFileSync(join(app.folder, 'tally.mjs'), TALLY);
+    const members = onPorts(await freePorts(3));
+    const imports = `import { tally } from './tally.mjs';\n`;
+    const [owner] = await Promise.all(
+      [1, 2, 3].map((node) => replica(imports, `[new URL('tally.mjs', import.meta.url)]`, { members, node })),
+    );
+    const guest = await replica(imports, '[tally]', { members, node: 1 });
+    assert.equal(await ask(owner!, 'member.use(tally).add(1)'), 1);
+    assert.equal(await ask(guest, 'member.use(tally).add(10)'), 11);
+    owner!.child.kill('SIGKILL');
+    await owner!.ended();
+    assert.equal(await ask(guest, 'member.use(tally).add(100)'), 111);
+  });
+
+  it('let the program end when its calls are done', async () => {
+    writeFileSync(join(app.folder, 'tally.mjs'), TALLY);
+    const start = joiningWith('[tally]', { members: onPorts(await freePorts(1)) });
+    const program = app.start(
+      `import { tally } from './tally.mjs';\n${start}console.log(await member.use(tally).add(2));`,
+    );
+    assert.equal(await program.ended(), 0, program.said);
+    assert.match(program.said, /^2$/m);
+  });
+
+  it('refuse an engine whose module is the program, in place of running that twice', async () => {
+    const start = joiningWith('[tally]', { members: onPorts(await freePorts(1)) });
+    writeFileSync(join(app.folder, 'both.mjs'), `import { join } from '@coterie/member';\n${TALLY}${start}`);
+    for (const program of [app.start(TALLY + start), app.start(`import './both.mjs';`)]) {
+      assert.equal(await program.ended(), 1, program.said);
+      assert.match(program.said, /export the engine from a module of its own/);
+    }
+  });
+
+  async function replica(imports: string, engines: string, options: object): Promise<MemberProgram> {
+    const program = app.start(imports + joiningWith(engines, options) + PROMPT);
+    await program.says(/^joined$/m);
+    return program;
+  }
+});
+
+function joiningWith(engines: string, options: object): string {
+  return joining(options).replace('join({', `join({ engines: ${engines},`);
+}
+
+async function ask(program: MemberProgram, expression: string): Promise<unknown> {
+  const answer = new RegExp(`^answer ${program.all(/^answer (\d+)/gm).length + 1} (.*)\n`, 'm');
+  program.child.stdin!.write(`${expression}\n`);
+  await program.says(answer);
+  return JSON.parse(answer.exec(program.said)![1]!);
+}
