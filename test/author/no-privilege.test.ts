@@ -1,14 +1,18 @@
 import assert from 'node:assert/strict';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { CpgClient } from '@coterie/engine-cpg/client';
-import { describeWith, program } from '@coterie/test-support';
+import { describeWith, program, until } from '@coterie/test-support';
+import { freePorts } from '../e2e/loopback.js';
 import { withRing } from '../e2e/with-ring.js';
 import { crash, departure, messages, processes } from '../interop/scenarios.js';
 import { DaemonFolder } from './daemon-folder.js';
+import { listedDaemon } from './listed-daemon.js';
 import { ThirdPartyEngine } from './third-party-engine.js';
-import { Workshop } from './workshop.js';
+import { ROOT, Workshop } from './workshop.js';
 
 const SERVICE = 1500;
 
@@ -58,6 +62,46 @@ describeWith([program('setpriv')], 'engine-cpg as a package of a third party', f
       await crash([1]).run(cluster);
       await departure([3]).run(cluster);
       for (const { runDir } of cluster.nodes) assert.deepEqual(await groupsOf(runDir), []);
+    });
+  });
+});
+
+describeWith([program('setpriv')], 'transport-knet as a package of a third party', function () {
+  this.timeout(120_000);
+  let workshop: Workshop;
+
+  before(() => (workshop = new Workshop()));
+  after(() => workshop.remove());
+
+  it('runs encrypted over two links, with keys of its own in totem', async () => {
+    const copy = join(workshop.folder, 'copy');
+    cpSync(join(ROOT, 'packages/transport-knet'), copy, { recursive: true });
+    const edit = (file: string, change: (text: string) => string): void =>
+      writeFileSync(join(copy, file), change(readFileSync(join(copy, file), 'utf8')));
+    // With renamed keys the copy cannot depend on what the daemon knows of corosync's.
+    const rekeyed = (text: string): string => text.replace(/\bknet_|(?=link_mode)/g, 'acme_');
+    edit('package.json', (text) =>
+      rekeyed(text).replace('@coterie/transport-knet', 'acme-net').replaceAll('"knet"', '"acme"'),
+    );
+    edit('dist/settings.js', rekeyed);
+    edit('dist/plugin.js', (text) => text.replace('knet:', 'acme:'));
+    const engines = ['core', 'engine-cfg', 'engine-confdb', 'engine-cpg', 'engine-quorum'];
+    const project = listedDaemon(join(workshop.folder, 'daemon'), engines, [copy]);
+    const [port] = await freePorts(1);
+    const totem = ['acme_link_mode: rr', 'interface {', 'linknumber: 1', `mcastport: ${port}`, '}'];
+    const plan = { nodes: 2, transport: 'acme', links: 2, encrypted: true, totem, project: () => project };
+    await withRing(plan, async (cluster) => {
+      await using stats = await ConfdbClient.connect({ runDir: cluster.node(1).runDir, map: 'stats' });
+      const above = (key: string, least: number): Promise<void> =>
+        until(async () => Number((await stats.get(`stats.knet.${key}`))?.value) > least, key);
+      for (const link of [0, 1]) await above(`node2.link${link}.connected`, 0);
+      await messages([
+        [300, 40],
+        [100_000, 2],
+      ]).run(cluster);
+      // Round robin uses both links, where the default would leave one idle.
+      for (const link of [0, 1]) await above(`node2.link${link}.rx_data_bytes`, 30_000);
+      for (const way of ['rx', 'tx']) await above(`handle.${way}_crypt_packets`, 0);
     });
   });
 });

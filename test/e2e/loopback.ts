@@ -19,6 +19,8 @@ const none: Prefix = () => [];
 export class Loopback implements Network {
   /** Number of forged packets at the time of the last call of {@link setFaults}. */
   forged = 0;
+  /** Only link 0 passes through the relay. */
+  links = 1;
   private answer: ((forged: number) => void) | undefined;
   private readonly faults = new Map<string, Fault>();
 
@@ -49,7 +51,11 @@ export class Loopback implements Network {
   }
 
   seenBy(node: number): readonly Endpoint[] {
-    return this.relayPorts[node - 1]!.map((port) => ({ address: ADDRESS, port }));
+    return this.relayPorts[node - 1]!.map((port, i) => ({
+      address: ADDRESS,
+      port,
+      others: Array.from({ length: this.links - 1 }, (_, other) => `127.0.${other + 1}.${i + 1}`),
+    }));
   }
 
   /** The port of a node's daemon. */

@@ -2,10 +2,15 @@ import { Cluster, type ClusterPlan } from '../interop/cluster.js';
 import { boot } from '../interop/scenarios.js';
 import { Loopback } from './loopback.js';
 
-export interface RingPlan extends Pick<ClusterPlan, 'token' | 'encrypted' | 'project' | 'cpg' | 'sections'> {
+export interface RingPlan extends Pick<
+  ClusterPlan,
+  'token' | 'encrypted' | 'project' | 'cpg' | 'sections' | 'totem'
+> {
   readonly nodes: number;
   /** The default is `udpu`. */
   readonly transport?: string;
+  /** Further links have the addresses 127.0.LINK.NODE, and the port that `totem` gives them. */
+  readonly links?: number;
   /** The words in front of the daemon's command, as in {@link Loopback.direct}. `folder` is that of the cluster. */
   readonly prefix?: (node: number, folder: string) => readonly string[];
 }
@@ -26,6 +31,7 @@ export async function withRing(plan: RingPlan, test: (cluster: Cluster) => Promi
 export async function startRing({
   nodes: count,
   prefix,
+  links = 1,
   transport = 'udpu',
   ...rest
 }: RingPlan): Promise<Cluster> {
@@ -33,6 +39,7 @@ export async function startRing({
   const ids = nodes.map((_, i) => i + 1);
   const plan: ClusterPlan = { ...rest, transport, nodes };
   const network = await Loopback.direct(ids, (node) => prefix?.(node, cluster.folder) ?? []);
+  network.links = links;
   const cluster: Cluster = Cluster.create(plan, network);
   try {
     await boot(ids, 0).run(cluster);

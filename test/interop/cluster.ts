@@ -21,7 +21,7 @@ export interface ClusterPlan {
   readonly transport: string;
   /** More lines for the section `totem`. */
   readonly totem?: readonly string[];
-  /** Whether to encrypt with aes256 and sha256. Each node has its own key file. This works only over knet. */
+  /** Whether to encrypt with aes256 and sha256. Each node has its own key file. */
   readonly encrypted?: boolean;
   /** The network between the nodes, if they have their own hosts. */
   readonly wiring?: Wiring;

@@ -5,6 +5,7 @@ export function corosyncConf(
   {
     transport,
     token,
+    encrypted,
     totem: more = [],
     qnetd,
     provider = 'corosync_votequorum',
@@ -12,6 +13,7 @@ export function corosyncConf(
   }: {
     readonly transport: string;
     readonly token?: number;
+    readonly encrypted?: boolean;
     readonly totem?: readonly string[];
     readonly qnetd?: string;
     readonly provider?: string;
@@ -25,7 +27,7 @@ export function corosyncConf(
     // corosync derives the multicast group from the name, and each run on this machine needs another group.
     `cluster_name: interop-${process.pid}`,
     `transport: ${transport}`,
-    ...(transport === 'knet' ? [] : ['crypto_cipher: none', 'crypto_hash: none']),
+    ...(transport === 'knet' || encrypted ? [] : ['crypto_cipher: none', 'crypto_hash: none']),
     ...more,
     ...(token === undefined ? [] : [`token: ${token}`, 'token_coefficient: 0']),
   ];

@@ -32,7 +32,7 @@ function machine(files: Readonly<Record<string, string>>, more: Partial<Machine>
 function network(transport: string, netmtu = 1500): NetworkSettings {
   const settings = { netmtu, interface: { broadcast: false, mcastport: 5405 } };
   return {
-    transport,
+    capabilities: { multicast: transport === 'udp' },
     local: { address: '192.0.2.1', port: 0 },
     transportSettings: settings,
   } as unknown as NetworkSettings;
@@ -98,7 +98,7 @@ describe('The checks of doctor', () => {
           port: 0,
           links: [...links, { link: 3, address: 'a.example', port: 0 }],
         },
-        transportSettings: { netmtu: 65_536, knet: { links: ports, mtu: 0, ...knet } },
+        transportSettings: { netmtu: 65_536, declared: { links: ports }, knet: { mtu: 0, ...knet } },
       } as unknown as NetworkSettings;
     };
     const wired = (...devices: readonly (string | undefined)[]): Machine =>

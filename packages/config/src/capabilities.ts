@@ -15,9 +15,15 @@ export interface ChosenTransport extends TransportCapabilities {
 /** @param totem the sections of this name */
 export function chosenTransport(
   totem: readonly Section[],
+  declarations: Pick<LoadInput, 'capabilities'>,
+): ChosenTransport {
+  return transportNamed(valueOf(totem, 'transport') ?? DEFAULT_TRANSPORT, declarations);
+}
+
+export function transportNamed(
+  name: string,
   { capabilities }: Pick<LoadInput, 'capabilities'>,
 ): ChosenTransport {
-  const name = valueOf(totem, 'transport') ?? DEFAULT_TRANSPORT;
   return { name, links: 1, ...(capabilities?.get(name) ?? undeclared.get(name)) };
 }
 

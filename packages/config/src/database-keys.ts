@@ -1,7 +1,7 @@
 import { ValueType, value, type DatabaseValue } from '@coterie/sdk';
 import { integerRange } from '@coterie/sdk/internal';
 import type { Host, SectionSchema } from './configuration.js';
-import { sectionsOf, type Entry, type Section } from './corosync-conf.js';
+import { sectionsOf, valueOf, type Entry, type Section } from './corosync-conf.js';
 import type { Problems } from './problems.js';
 import { choicesOf, itemSchema, propertySchema } from './schema-property.js';
 import { shown } from './text.js';
@@ -86,7 +86,7 @@ class KeyWriter {
       if (item.kind === 'entry') {
         if (!isPartOfPath(here, item, section)) this.entry(prefix, item, property);
       } else if (here === 'totem.interface' && item.name === 'member') {
-        const address = entryOf(item, 'memberaddr');
+        const address = valueOf([item], 'memberaddr');
         if (address !== undefined) this.keys.set(`${prefix}.member.${members++}`, value.string(address));
       } else {
         this.section(prefix, item, property, here);
@@ -121,13 +121,13 @@ class KeyWriter {
   private prefix(outer: string, section: Section, path: string): string {
     switch (path) {
       case 'totem.interface':
-        return `totem.interface.${Number(entryOf(section, 'linknumber') ?? 0) || 0}`;
+        return `totem.interface.${Number(valueOf([section], 'linknumber') ?? 0) || 0}`;
       case 'nodelist.node':
         return `nodelist.node.${this.nodes++}`;
       case 'logging.logger_subsys':
-        return `logging.logger_subsys.${entryOf(section, 'subsys') ?? ''}`;
+        return `logging.logger_subsys.${valueOf([section], 'subsys') ?? ''}`;
       case 'logging.logging_daemon':
-        return loggingDaemonPrefix(entryOf(section, 'name') ?? '', entryOf(section, 'subsys'));
+        return loggingDaemonPrefix(valueOf([section], 'name') ?? '', valueOf([section], 'subsys'));
       default:
         return outer === '' ? section.name : `${outer}.${section.name}`;
     }
@@ -143,11 +143,7 @@ function loggingDaemonPrefix(name: string, subsystem: string | undefined): strin
 /** True for a setting that only decides under which path the others of the section are stored. */
 function isPartOfPath(path: string, { key }: Entry, section: Section): boolean {
   if (path === 'totem.interface') return key === 'linknumber';
-  return path === 'logging.logging_daemon' && key === 'name' && entryOf(section, 'name') === 'corosync';
-}
-
-function entryOf(section: Section, key: string): string | undefined {
-  return section.items.findLast((item): item is Entry => item.kind === 'entry' && item.key === key)?.value;
+  return path === 'logging.logging_daemon' && key === 'name' && valueOf([section], 'name') === 'corosync';
 }
 
 /** The text as a value of an icmap type. Undefined: it does not fit. */

@@ -25,7 +25,7 @@ const nodelist = section({
       {
         patternProperties: {
           '^ring[1-7]_addr$': host(
-            'IP address or host name of the node on another link. Only knet has several links.',
+            'IP address or host name of the node on another link. It needs a transport with several links, such as knet.',
           ),
           '^ring[1-7]_port$': whole(
             'uint16',

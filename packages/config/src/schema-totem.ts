@@ -17,7 +17,7 @@ import {
 
 const timers: Record<string, SectionSchema> = {
   token: milliseconds(
-    'If the token does not arrive for this long, it counts as lost, and the nodes form a new ring. Default 3000. For each node after the second, token_coefficient is added.',
+    'Token timeout: after this long without the token, it is declared lost, and the nodes form a new ring. Default 3000. For each node after the second, token_coefficient is added.',
   ),
   token_coefficient: milliseconds(
     'Time that is added to token for each node of the nodelist after the second.',
@@ -27,63 +27,63 @@ const timers: Record<string, SectionSchema> = {
   ),
   token_warning: whole(
     'uint32',
-    'If the token has not arrived after this percentage of the time in token, the log has a warning. At most 100; 0: no warning.',
+    'Logs a warning if the token has not arrived after this percentage of the token timeout. At most 100; 0: no warning.',
     {
       default: 75,
     },
   ),
   token_retransmits_before_loss_const: whole(
     'uint32',
-    'How often a node sends the token again before it counts as lost. This sets the defaults of token_retransmit and hold. Default 4.',
+    'Number of token retransmissions before the token is declared lost. This sets the defaults of token_retransmit and hold. Default 4.',
   ),
   token_retransmit: milliseconds(
-    'A node sends the token again if it hears nothing from the ring for this long. Default token / (token_retransmits_before_loss_const + 0.2).',
+    'A node retransmits the token if it receives nothing from the ring for this long. Default token / (token_retransmits_before_loss_const + 0.2).',
   ),
   hold: milliseconds(
-    'How long one node keeps the token while no node sends messages, which saves network traffic. Default token_retransmit * 0.8 - 10.',
+    'How long the representative holds the token while the ring is idle, which saves network traffic. Default token_retransmit * 0.8 - 10.',
   ),
   join: milliseconds(
-    'While the nodes form a ring, they repeat their join messages at this interval. Default 50.',
+    'While the nodes form a ring, they retransmit their join messages at this interval. Default 50.',
   ),
   send_join: milliseconds(
-    'Each node waits for a random time up to this long before it sends a join message. In large clusters, not all nodes then send at once.',
+    'Maximum random delay (jitter) before a join message, which avoids bursts in large clusters.',
     {
       default: 0,
     },
   ),
   consensus: milliseconds(
-    'While the nodes form a ring, those that have not agreed on its members within this time are left out. At least join. Default 1.2 * token.',
+    'Consensus timeout: nodes that have not agreed on the membership within this time are left out of the new ring. At least join. Default 1.2 * token.',
   ),
   merge: milliseconds(
-    'While no node sends messages, the ring looks for other rings at this interval, to merge with them. Default 200.',
+    'An idle ring looks for other partitions at this interval, to merge with them. Default 200.',
   ),
   downcheck: milliseconds(
     'The node checks at this interval whether its network interfaces are up. Default 1000.',
   ),
   max_network_delay: milliseconds(
-    'Longest time that a packet takes through the network. Only heartbeat_failures_allowed uses it. Default 50.',
+    'Maximum one-way network latency. Only heartbeat_failures_allowed uses it. Default 50.',
   ),
 };
 
 const counts: Record<string, SectionSchema> = {
   fail_recv_const: whole(
     'uint32',
-    'A node leaves the ring if it still lacks a message after the token has arrived this many times. Default 2500.',
+    'A node leaves the ring if it still lacks a message after this many token rotations. Default 2500.',
   ),
   seqno_unchanged_const: whole(
     'uint32',
-    'After the token has gone round this many times without a new message, one node keeps it for the time in hold. Default 30.',
+    'After this many token rotations without a new message, the ring is idle: see hold. Default 30.',
   ),
   heartbeat_failures_allowed: whole(
     'uint32',
-    'Above 0: the token already counts as lost after this number * token_retransmit + max_network_delay, if that is less than token. 0: only token counts.',
+    'Above 0: the token is declared lost after this number * token_retransmit + max_network_delay, if that is less than token. 0: only token counts.',
     {
       default: 0,
     },
   ),
   window_size: whole(
     'uint32',
-    'How many packets all nodes together may send while the token goes round once. Default 50; at most 16000.',
+    'Flow control: how many packets all nodes together may send in one token rotation. Default 50; at most 16000.',
   ),
   max_messages: whole(
     'uint32',
@@ -91,7 +91,7 @@ const counts: Record<string, SectionSchema> = {
   ),
   miss_count_const: whole(
     'uint32',
-    'A node asks for a missing message after the token has arrived this many times without it. Default 5.',
+    'A node requests the retransmission of a missing message after this many token rotations. Default 5.',
   ),
   failure_timeout: whole(
     'uint32',
@@ -126,7 +126,7 @@ const rings: Record<string, SectionSchema> = {
 const linkKeys: Record<string, SectionSchema> = {
   linknumber: whole(
     'uint8',
-    'The link that this section is about. Transports other than knet have only link 0. Default 0.',
+    'The link that this section is about. udp, udpu and iba have only link 0. Default 0.',
     {
       maximum: 7,
     },
@@ -150,7 +150,7 @@ const linkKeys: Record<string, SectionSchema> = {
   ),
   ttl: whole(
     'uint8',
-    'Time to live of multicasts: with 1, they do not pass any router. Only transport udp has this setting. Default 1.',
+    'TTL of multicast packets: with 1, they do not pass any router. Only transport udp has this setting. Default 1.',
   ),
   member: several(section({ memberaddr: text('Address of the node.') }, { additionalProperties: false }), {
     description:
@@ -189,12 +189,12 @@ const totemKeys: Record<string, SectionSchema> = {
   crypto_cipher: choice(
     ['none', 'aes128', 'aes192', 'aes256', 'aes-128-cbc', 'aes-192-cbc', 'aes-256-cbc'],
     undefined,
-    'The cipher that encrypts packets; only knet has it. aes-256-cbc is another name for aes256, and so on. Default none: any machine on the network can read them.',
+    'The cipher that encrypts packets, with a transport that supports encryption, such as knet. aes-256-cbc is another name for aes256, and so on. Default none: any machine on the network can read them.',
   ),
   crypto_hash: choice(
     ['none', 'md5', 'sha1', 'sha256', 'sha384', 'sha512'],
     undefined,
-    'The hash that authenticates packets; only knet has it. Default none: any machine on the network can send packets to the ring.',
+    'The HMAC hash that authenticates packets, with a transport that supports encryption. Default none: any machine on the network can send packets to the ring.',
   ),
   secauth: toggle(
     ['on', 'off'],
@@ -209,7 +209,7 @@ const totemKeys: Record<string, SectionSchema> = {
     AUTO,
     whole(
       'uint32',
-      'Largest packet of the ring, in bytes; at least 256. With udp and udpu, all nodes need the same value. knet divides larger packets to fit the network. auto: iba uses the largest size of its port. Default 1500; with knet about 62000.',
+      'Largest packet of the ring, in bytes; at least 256. With udp and udpu, all nodes need the same value. knet fragments larger packets to fit the path MTU. auto: iba uses the largest size of its port. Default 1500; with knet about 62000.',
     ),
   ),
   ip_dscp: text(
@@ -234,7 +234,7 @@ const totemKeys: Record<string, SectionSchema> = {
   cancel_token_hold_on_retransmit: toggle(
     ['yes', 'no'],
     'no',
-    'yes: no node keeps the token for the time in hold while messages are being sent again. Default no.',
+    'yes: no node holds the token while retransmissions are pending. Default no.',
   ),
   interface: several(section(linkKeys), { description: 'Settings of a link.' }),
   ...timers,

@@ -4,7 +4,7 @@ import type { NodeEvent } from '@coterie/sdk';
 /** Says who the node is, and which settings every member needs alike. There is no secret among them. */
 export function describeNode(configuration: Configuration): NodeEvent {
   const { local, clusterName, totem, transport, transportSettings, nodes } = configuration;
-  const { knet } = transportSettings;
+  const { encryption } = transportSettings;
   const ids = nodes.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
   return {
     kind: 'configured',
@@ -16,7 +16,7 @@ export function describeNode(configuration: Configuration): NodeEvent {
       transport,
       token: `${totem.token}`,
       consensus: `${totem.consensus}`,
-      ...(knet === undefined ? {} : { crypto_cipher: knet.cipher, crypto_hash: knet.hash }),
+      ...(encryption === undefined ? {} : { crypto_cipher: encryption.cipher, crypto_hash: encryption.hash }),
     },
   };
 }

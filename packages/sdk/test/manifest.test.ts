@@ -214,3 +214,32 @@ describe('validateManifest', () => {
     );
   });
 });
+
+describe('the capabilities of transports in a manifest', () => {
+  it('stand under the names', () => {
+    const transports = { fast: { links: 2, totem: { fast_depth: { type: 'integer' } } }, plain: {} };
+    const manifest = accepted({ ...transport, transports });
+    assert.deepEqual([manifest.transports, manifest.transportCapabilities], [['fast', 'plain'], transports]);
+  });
+
+  it('are refused with one sentence that names the fault', () => {
+    const cases: [object, RegExp][] = [
+      [{}, /^coterie\.transports is {}, which is not/],
+      [{ Fast: {} }, /^coterie\.transports is "Fast", which is not a name/],
+      [{ fast: { links: 9 } }, /^coterie\.transports\.fast\.links is 9, which is not a number from 1 to 8$/],
+      [{ fast: { link: 2 } }, /fast\.link is not known; known are links, /],
+      [{ fast: { encryption: true } }, /fast\.encryption needs "reconfigure": true$/],
+      [{ fast: { netmtu: { min: 900, max: 800 } } }, /fast\.netmtu has the empty range/],
+      [{ fast: { totem: { 'a.b': {} } } }, /fast\.totem is "a\.b", which is not a key/],
+      [
+        { fast: { totem: { a: { type: 'object' } } } },
+        /a\.type is "object", which is not the type of a single/,
+      ],
+    ];
+    for (const [transports, expected] of cases) {
+      const [first = '', ...more] = problems({ ...transport, transports });
+      assert.match(first, expected);
+      assert.deepEqual(more, []);
+    }
+  });
+});

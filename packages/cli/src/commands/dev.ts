@@ -9,7 +9,7 @@ import { DevCluster, type DevPlan } from '../dev/dev-cluster.js';
 import type { NodeProcess } from '../dev/node-process.js';
 import { reservePorts } from '../dev/ports.js';
 import { Demo } from '../dev/demo.js';
-import { pluginProject } from '../plugins/project.js';
+import { planOf, pluginProject } from '../plugins/project.js';
 
 /** Number of log lines that an error shows. */
 const LOG_LINES = 5;
@@ -66,7 +66,11 @@ export default class Dev extends Command {
     const folder = args.folder === undefined ? project : projectIn(args.folder);
     const composed = isPlugin(folder) ? join(workFolder(project), 'daemon') : undefined;
     const compose = (): void => (composed === undefined ? undefined : composeDaemon(folder, composed));
-    const plan = { ...planOf(flags), plugins: composed ?? pluginProject(args.folder) };
+    const { nodes, links, encrypt } = flags;
+    const isPlain = links === 1 && !encrypt;
+    const transport = flags.transport ?? (isPlain ? 'udpu' : 'knet');
+    const plan = { transport, nodes, links, encrypt, plugins: composed ?? pluginProject(args.folder) };
+    if (!isPlain && flags.transport !== undefined) await checkTransport(plan);
     const ports = await reservePorts(ADDRESS, plan.nodes * plan.links, flags['base-port']);
     const cluster = new DevCluster(project, ports, plan, (node, how) => onDeath(node, how));
     if (flags.watch) {
@@ -136,17 +140,18 @@ function projectIn(folder: string): string {
   );
 }
 
-/** @throws CoterieError COTERIE_E_USAGE if the transport cannot have several links or encryption */
-function planOf(
-  flags: { transport?: string | undefined } & Omit<DevPlan, 'transport' | 'plugins'>,
-): Omit<DevPlan, 'plugins'> {
-  const { nodes, links, encrypt } = flags;
-  const needsKnet = links > 1 || encrypt;
-  const transport = flags.transport ?? (needsKnet ? 'knet' : 'udpu');
-  if (!needsKnet || transport === 'knet') return { transport, nodes, links, encrypt };
+/** @throws CoterieError COTERIE_E_USAGE if the transport does not declare so many links, or encryption */
+async function checkTransport({ transport, links, encrypt, plugins }: DevPlan): Promise<void> {
+  const { declarationsOf, transportNamed } = await import('@coterie/config');
+  const declarations = declarationsOf(await planOf(plugins));
+  const can = transportNamed(transport, declarations);
+  // The daemons report a transport that is not installed.
+  if (!declarations.transports.includes(transport) || (links <= can.links && (!encrypt || can.encryption)))
+    return;
+  const has = `${can.links === 1 ? 'one link' : `${can.links} links`}${can.encryption ? '' : ' and no encryption'}`;
   throw new CoterieError(
     'COTERIE_E_USAGE',
-    `transport ${transport} has one link and no encryption: remove --transport, or write --transport knet`,
+    `transport ${transport} has ${has}: remove --transport, or write --transport knet`,
   );
 }
 

@@ -8,7 +8,7 @@ import type { Machine } from './machine.js';
 const SOCKET_BUFFER = 2 * 1024 * 1024;
 
 /** The settings that concern the network of this node. */
-export type NetworkSettings = Pick<Configuration, 'local' | 'transport' | 'transportSettings' | 'section'>;
+export type NetworkSettings = Pick<Configuration, 'local' | 'capabilities' | 'transportSettings' | 'section'>;
 
 /** Finds plugins whose native part is missing for this platform. They are slower without it, or do not start. */
 export function checkAddons(plugins: readonly PluginStatus[], machine: Machine): Finding[] {
@@ -43,12 +43,13 @@ export function checkMtu({ local, transportSettings }: NetworkSettings, machine:
   ];
 }
 
-/** Only the transport `udp` needs multicast. */
+/** Only for transports that declare multicast. */
 export async function checkMulticast(
-  { local, transport, transportSettings }: NetworkSettings,
+  { local, capabilities, transportSettings }: NetworkSettings,
   machine: Machine,
 ): Promise<Finding[]> {
-  if (transport !== 'udp' || transportSettings.interface.broadcast || local.address.includes(':')) return [];
+  if (!capabilities.multicast || transportSettings.interface.broadcast || local.address.includes(':'))
+    return [];
   if (machine.interfaceOf(local.address) === undefined || (await machine.hearsItself(local.address)))
     return [];
   return [
@@ -94,8 +95,7 @@ export function checkFirewall({ local, transportSettings }: NetworkSettings, mac
     machine.ask('ip6tables', '-S'),
   ];
   if (!rules.some((each) => /\b(drop|reject)\b/i.test(each ?? ''))) return [];
-  const { knet } = transportSettings;
-  const links = knet?.links.map(
+  const links = transportSettings.declared?.links.map(
     ({ link, port }) => local.links?.find((own) => own.link === link)?.port || port,
   );
   const ports = links ?? [local.port || transportSettings.interface.mcastport];

@@ -38,6 +38,18 @@ describe('findProject', () => {
 });
 
 describe('planPlugins', () => {
+  it('refuses a transport whose keys cannot be used', () => {
+    const declaring = (totem: Json) => ({
+      fast: manifest({ kind: 'transport', service: undefined, transports: { fast: { totem } } }),
+    });
+    assert.deepEqual(codes(declaring({ fast_depth: { type: 'integer' } })), []);
+    assert.deepEqual(codes(declaring({ fast_depth: { typo: 1 } })), ['COTERIE_E_PLUGIN_SCHEMA']);
+    assert.match(
+      message(declaring({ token: {} })),
+      /transport fast cannot be used: "token" is a key of the daemon/,
+    );
+  });
+
   it('takes a list of packages, and a manifest that is in no package.json', () => {
     const files = fakeFiles(project({ counter: engine('counter') }, { '/src/dist/plugin.js': '' }));
     const counter = { packageName: 'counter', directory: '/app/node_modules/counter' };

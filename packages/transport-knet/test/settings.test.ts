@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { declarationsOf, loadConfiguration, type Settings } from '@coterie/config';
+import { validateManifest } from '@coterie/sdk/manifest';
+import { settingsOf } from '../dist/settings.js';
+
+function load(totem: Settings) {
+  const json = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as {
+    coterie: unknown;
+  };
+  const checked = validateManifest(json.coterie);
+  assert.ok('manifest' in checked);
+  const node = { nodeid: 1, name: 'one', ring0_addr: '10.0.0.1', ring1_addr: '10.0.1.1' };
+  const { configuration } = loadConfiguration({
+    file: 'test',
+    sections: { totem: { version: 2, ...totem }, nodelist: { node: [node] } },
+    host: { hostname: 'one', addresses: [] },
+    ...declarationsOf({ found: [{ manifest: checked.manifest, schema: undefined }] }),
+  });
+  assert.ok(configuration);
+  const { knet: deprecated, ...settings } = configuration.transportSettings;
+  return { deprecated, settings: settingsOf(settings) };
+}
+
+describe('the settings of knet', () => {
+  it('have the defaults of corosync', () => {
+    const { deprecated, settings } = load({ knet_pmtud_interval: 0 });
+    const link = { priority: 1, pingInterval: 750, pingTimeout: 1500, pingPrecision: 2048, pongCount: 2 };
+    assert.deepEqual(settings.links, [
+      { link: 0, port: 5405, ...link },
+      { link: 1, port: 5406, ...link },
+    ]);
+    assert.equal(settings.mtuInterval, 30_000);
+    assert.deepEqual(settings, deprecated);
+  });
+
+  it('follow each key, as the deprecated totem.knet does', () => {
+    const { deprecated, settings } = load({
+      ...{
+        token: 1001,
+        link_mode: 'rr',
+        knet_mtu: 900,
+        knet_pmtud_interval: 4,
+        secauth: 'on',
+        key: 'k'.repeat(130),
+      },
+      ...{ knet_compression_model: 'zlib', knet_compression_threshold: 50, knet_compression_level: 6 },
+      interface: [
+        { linknumber: 0, knet_pong_count: 3, knet_link_priority: 7, knet_ping_precision: 10 },
+        { linknumber: 1, knet_ping_interval: 40, knet_ping_timeout: 90, mcastport: 7000 },
+      ],
+    });
+    assert.deepEqual(settings.compression, { model: 'zlib', threshold: 50, level: 6 });
+    assert.deepEqual(settings, deprecated);
+  });
+});

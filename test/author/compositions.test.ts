@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describeWith, program, until } from '@coterie/test-support';
+import { freePorts } from '../e2e/loopback.js';
+import { withRing } from '../e2e/with-ring.js';
+import { coteried } from '../interop/nodes.js';
+import { messages } from '../interop/scenarios.js';
+import { listedDaemon, RELEASED_DEPENDENCIES } from './listed-daemon.js';
+import { Workshop } from './workshop.js';
+
+describeWith([program('setpriv')], 'a daemon', function () {
+  this.timeout(120_000);
+  let workshop: Workshop;
+
+  before(() => (workshop = new Workshop()));
+  after(() => workshop.remove());
+
+  it('with only core and one transport forms a ring, and stops cleanly', async () => {
+    const project = listedDaemon(join(workshop.folder, 'bare'), ['core', 'transport-udp']);
+    const ports = await freePorts(2);
+    const nodes = ports.map(
+      (port, i) => `node {\nnodeid: ${i + 1}\nring0_addr: 127.0.0.1\nring0_port: ${port}\n}\n`,
+    );
+    const config = join(project, 'corosync.conf');
+    const totem = 'totem {\nversion: 2\ntransport: udpu\ncrypto_cipher: none\n}\n';
+    writeFileSync(config, `${totem}nodelist {\n${nodes.join('')}}\nlogging {\nto_syslog: no\n}\n`);
+    const daemons = ['1', '2'].map((id) => {
+      const folder = join(project, id);
+      mkdirSync(folder);
+      const places = ['-c', config, '--project', project, '--run-dir', folder, '--state-dir', folder];
+      const child = spawn(process.execPath, [coteried, '-f', '--node', id, ...places]);
+      const daemon = { child, log: '', ended: once(child, 'close') };
+      child.stderr.on('data', (chunk) => (daemon.log += chunk));
+      return daemon;
+    });
+    try {
+      await until(
+        () => daemons.every(({ log }) => /ring \S+: members 1 2/.test(log)),
+        () => daemons.map(({ log }) => log).join('\n'),
+      );
+    } finally {
+      for (const { child } of daemons) child.kill();
+    }
+    for (const { ended } of daemons) assert.deepEqual(await ended, [0, null]);
+  });
+
+  it('with the dependencies of release 8205474 runs encrypted, and has its commands', async () => {
+    const project = listedDaemon(join(workshop.folder, 'released'), RELEASED_DEPENDENCIES);
+    await withRing(
+      { nodes: 2, transport: 'knet', encrypted: true, project: () => project },
+      async (cluster) => {
+        await messages([[300, 40]]).run(cluster);
+        const coterie = (...args: string[]): string =>
+          workshop.run(project, 'coterie', ...args, '--run-dir', cluster.node(1).runDir);
+        assert.equal(coterie('db', 'get', 'totem.transport').trim(), 'knet');
+        assert.match(coterie('status'), /aes256/);
+        assert.match(coterie('plugins'), /^history +engine /m);
+        assert.match(coterie('why'), /\bjoined\b/);
+      },
+    );
+  });
+});
