@@ -134,6 +134,16 @@ describe('The findings of status', () => {
     );
   });
 
+  it('suggest "coterie force" by the code of a wait, and not by its words', () => {
+    const waiting = new Map([...keys, ['runtime.state.waiting', value.string('locks waits for node 3')]]);
+    const forNodes = new Map([...waiting, ['runtime.state.code', value.string('absentNodes')]]);
+    const found = [waiting, forNodes].flatMap((each) => findings(snapshot(each, ring([1, 2, 3], 4))));
+    assert.deepEqual(
+      found.map(({ hint }) => hint.includes('coterie force')),
+      [false, true],
+    );
+  });
+
   it('name a suspended engine and the reason', () => {
     const aside = new Map([...keys, ['runtime.services.board.held', value.string('its start failed')]] as [
       string,

@@ -140,6 +140,8 @@ export interface Snapshot {
   readonly ready: boolean | undefined;
   /** Why the node is not ready. */
   readonly waiting: string | undefined;
+  /** `absentNodes`: only other nodes, or `coterie force`, can end the wait. */
+  readonly waitingCode: string | undefined;
   /** The last replicated state that this node has lost or discarded. */
   readonly discarded: string | undefined;
   readonly aside: readonly SuspendedEngine[];
@@ -173,6 +175,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     withdrawn: text(keys, 'runtime.ring.withdrawn'),
     ready: keys.has('runtime.state.ready') ? number(keys.get('runtime.state.ready')) === 1 : undefined,
     waiting: text(keys, 'runtime.state.waiting'),
+    waitingCode: text(keys, 'runtime.state.code'),
     discarded: text(keys, 'runtime.state.discarded')?.replace(/^\d+: /, ''),
     aside: suspendedEngines(keys),
     bugs: engineBugs(keys),

@@ -2,10 +2,10 @@ import type { Finding } from './findings.js';
 import type { Snapshot } from './snapshot.js';
 
 /** Finds replicated state that is not ready although the ring has quorum, or that was lost. */
-export function stateFindings({ quorate, waiting, discarded, stall }: Snapshot): Finding[] {
+export function stateFindings({ quorate, waiting, waitingCode, discarded, stall }: Snapshot): Finding[] {
   const found: Finding[] = [];
   if (quorate && waiting !== undefined && stall === undefined) {
-    const forNodes = /waits for (a )?nodes? /.test(waiting);
+    const forNodes = waitingCode === 'absentNodes';
     found.push({
       severity: forNodes ? 'error' : 'warning',
       what: `Not ready: ${waiting}.`,
