@@ -22,23 +22,15 @@ const shutdowns: Wording<ShutdownReason> = [
   [/^config_version/, 'configVersion'],
 ];
 
+/** Only the reasons to leave the operational state were ever recorded. */
 const gathers: Wording<GatherReason> = [
-  [/^consensus timeout/, 'consensusTimeout'],
-  [/^the consensus timeout expired/, 'tokenLostInGather'],
-  [/^the token was lost in the commit/, 'tokenLostInCommit'],
-  [/^the token was lost in the recovery/, 'tokenLostInRecovery'],
   [/^the token was lost/, 'tokenLost'],
   [/^failed to receive/, 'failedToReceive'],
-  [/^foreign message in the gather/, 'foreignMessageInGather'],
   [/^foreign message/, 'foreignMessage'],
   [/^merge during join/, 'joinWithNews'],
-  [/^merge in the gather/, 'foreignRingInGather'],
   [/^merge/, 'foreignRing'],
-  [/^join in the commit/, 'joinInCommit'],
-  [/^join in the recovery/, 'joinInRecovery'],
   [/^join/, 'join'],
   [/^(interface change|the interface of this node)/, 'interfaceChanged'],
-  [/^too many messages to recover/, 'tooManyToRecover'],
   [/^two nodes do not reach/, 'apart'],
   [/^a program has set/, 'forced'],
   [/^an engine has failed/, 'engineRestarted'],
