@@ -107,38 +107,39 @@ function imports(...patterns) {
   return { 'no-restricted-imports': ['error', { patterns }] };
 }
 
-/** Rules without settings. */
+/** Rules without settings, beyond the category `correctness`. */
 const errors = [
-  ...['eqeqeq', 'no-fallthrough', 'no-unused-expressions', 'no-var', 'prefer-const', 'prefer-rest-params'],
+  ...['eqeqeq', 'no-fallthrough', 'no-var', 'prefer-const', 'prefer-rest-params'],
   'prefer-spread',
   ...[
-    'await-thenable',
     'ban-ts-comment',
     'no-array-constructor',
-    'no-duplicate-enum-values',
     'no-explicit-any',
-    'no-extra-non-null-assertion',
-    'no-floating-promises',
-    'no-misused-new',
     'no-misused-promises',
     'no-namespace',
-    'no-non-null-asserted-optional-chain',
     'no-require-imports',
-    'no-this-alias',
     'no-unnecessary-type-constraint',
-    'no-unsafe-declaration-merging',
     'no-unsafe-function-type',
-    'no-wrapper-object-types',
     'only-throw-error',
-    'prefer-as-const',
-    'prefer-namespace-keyword',
-    'triple-slash-reference',
   ].map((rule) => `typescript/${rule}`),
+];
+
+/** Rules of the category `correctness` that object to what this project does on purpose. */
+const exempt = [
+  // Terminal output and logs are searched for control characters.
+  'no-control-regex',
+  // Ports and callbacks are declared as methods, but need no `this`.
+  'typescript/unbound-method',
+  // `void` discards the value of an arrow function's expression.
+  'typescript/no-meaningless-void-operator',
+  // Messages show values of unknown type.
+  'typescript/no-base-to-string',
+  'typescript/restrict-template-expressions',
 ];
 
 export default defineConfig({
   plugins: ['import', 'typescript'],
-  categories: { correctness: 'off' },
+  categories: { correctness: 'error' },
   options: { typeAware: true, denyWarnings: true },
   ignorePatterns: [
     '**/node_modules/',
@@ -152,6 +153,7 @@ export default defineConfig({
   ],
   rules: {
     ...Object.fromEntries(errors.map((rule) => [rule, 'error'])),
+    ...Object.fromEntries(exempt.map((rule) => [rule, 'off'])),
     'no-constant-condition': ['error', { checkLoops: false }],
     'no-unused-vars': ['error', { argsIgnorePattern: '^_', varsIgnorePattern: '^_' }],
     // So a package adds its codes to those of the SDK.
@@ -176,6 +178,9 @@ export default defineConfig({
     {
       files: ['test/**/*.ts', '{packages,examples}/*/test/**/*.ts'],
       rules: {
+        // Tests sort small values to compare them, and spread instances and ASCII text.
+        'typescript/require-array-sort-compare': 'off',
+        'typescript/no-misused-spread': 'off',
         'no-restricted-properties': [
           'error',
           {
@@ -194,6 +199,18 @@ export default defineConfig({
         ...(plugins.test(name) ? [noHttp] : []),
       ),
     })),
+    {
+      // The views across engines are their clients. All other commands come with their plugins.
+      files: ['packages/cli/src/**/*.ts'],
+      rules: imports(
+        outsideOwnPackage,
+        onlyOurs([
+          ...['sdk', 'cli-kit', 'config', 'observe', 'core', 'testkit', 'create-coterie'],
+          ...['engine-cfg', 'engine-confdb', 'engine-cpg', 'engine-history', 'engine-quorum'],
+        ]),
+        { regex: '^@coterie/engine-[a-z]+$', message: 'Import the client of an engine, not the engine.' },
+      ),
+    },
     {
       // Commands and doctor checks run in the CLI, as clients: no daemon loads them.
       files: ['packages/*/src/cli/**/*.ts'],

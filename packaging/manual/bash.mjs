@@ -46,7 +46,7 @@ _coterie() {
         fi
         return
         ;;
-      ${[...new Set(withValue)].sort().join(' | ')}) flag=$word ;;
+      ${[...new Set(withValue)].map(String).sort().join(' | ')}) flag=$word ;;
       -*) ;;
       *)
         case $command in

@@ -25,6 +25,10 @@ const refused: readonly (readonly [name: string, module: string])[] = [
   ['metrics', 'node:http'],
   ['engine-cpg', 'http'],
   ['totem', 'node:path'],
+  ['cli', '@coterie/totem'],
+  ['cli', '@coterie/transport-ib'],
+  ['cli', '@coterie/engine-cpg'],
+  ['cli', '@coterie/engine-locks/client'],
 ];
 const allowed: readonly (readonly [name: string, module: string])[] = [
   ['totem', '@coterie/sdk'],
@@ -34,6 +38,7 @@ const allowed: readonly (readonly [name: string, module: string])[] = [
   ['engine-cpg', '@coterie/sdk'],
   ['engine-cpg', '@coterie/sdk/store'],
   ['cli', '@coterie/core'],
+  ['cli', '@coterie/engine-cpg/client'],
   ['engine-cpg', 'node:path'],
 ];
 const impure: readonly (readonly [source: string, rule: string])[] = [
@@ -59,6 +64,7 @@ const cases: readonly Case[] = [
   ['packages/core/src/adapters', "import '@coterie/platform';"],
   ['test/interop', 'export const deadline = Date.now() + 1000;', 'eslint(no-restricted-properties)'],
   ['packages/sdk/src', 'const work = async () => {}; work();', 'typescript(no-floating-promises)'],
+  ['packages/sdk/src', 'export const ids = [10, 9].sort();', 'typescript(require-array-sort-compare)'],
   ['packages/sdk/src', 'export const all: any = 1;', 'typescript(no-explicit-any)'],
 ];
 
