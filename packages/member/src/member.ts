@@ -135,7 +135,7 @@ export class Member implements AsyncDisposable {
     return (await askMonitor(this.open, '/metrics', SCRAPE_PATIENCE)).body;
   }
 
-  /** Says goodbye to the other members, and disconnects the clients. Nothing of the member is left then. */
+  /** Leaves the ring gracefully, and disconnects the clients. Nothing of the member is left then. */
   async close(): Promise<void> {
     this.seat.leave('the program has closed its member');
     await this.closed;
