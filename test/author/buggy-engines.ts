@@ -12,6 +12,7 @@ export const ENGINES = {
   eager: { service: 2206, handlerTimeout: 500 },
   regex: { service: 2207, handlerTimeout: 500 },
 } as const;
+export const SHORT_SERVICE = 2210;
 export type EngineName = keyof typeof ENGINES;
 
 const SOURCE = `
@@ -65,6 +66,30 @@ export const plugin = definePlugin({ engines: Object.entries(${JSON.stringify(EN
 export function writeBuggyEngines(parent: string): string {
   const services = Object.entries(ENGINES).map(([name, { service }]) => ({ name, number: service }));
   return writePackage(parent, 'buggy', SOURCE, { services });
+}
+
+const SHORT = `
+import { defineEngine } from '@coterie/sdk/define';
+
+export const plugin = defineEngine({
+  name: 'short',
+  service: ${SHORT_SERVICE},
+  handlerTimeout: 1000,
+  state: () => ({ rolls: [] }),
+  commands: {
+    count: ({ state }) => state.rolls.length,
+    typo: ({ state }) => state.roles.length,
+    roll: ({ state }) => state.rolls.push(Math.random()),
+    forget: () => void Promise.reject(new Error('forgotten')),
+    spin() { while (true) {} },
+  },
+  onFailure: 'restart',
+});
+`;
+
+/** Writes the package `short`, whose engine has the same bugs with `defineEngine`. */
+export function writeShortEngine(parent: string): string {
+  return writePackage(parent, 'short', SHORT, { service: { number: SHORT_SERVICE } });
 }
 
 function writePackage(parent: string, name: string, source: string, manifest: object): string {

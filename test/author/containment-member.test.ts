@@ -35,7 +35,7 @@ describe('the bugs of an engine, in a member', function () {
 
   for (const thread of ['worker', 'program']) {
     it(`are contained with thread "${thread}", and the program's own errors are not`, async () => {
-      const options = { nodes: onPorts(await freeUdpPorts(1)), node: 1, engines: ['buggy'], thread };
+      const options = { members: onPorts(await freeUdpPorts(1)), node: 1, engines: ['buggy'], thread };
       const program = project.start(`${ACT}${joining(options)}
         const listener = (error) => console.log('the program hears', error.message);
         process.on('unhandledRejection', listener);
@@ -49,10 +49,12 @@ describe('the bugs of an engine, in a member', function () {
         console.log('served');
         process.off('unhandledRejection', listener);
         void Promise.reject(new Error('second'));`);
-      await program.says(/served[^]*Error: second|Error: second[^]*served/);
-      assert.equal(await program.ended(), 1);
+      await project.until(() => program.end !== undefined, 'the end of the program');
+      assert.equal(program.end, 1);
       assert.deepEqual(program.all(/^the program hears (.*)/gm), ['first']);
       for (const line of [
+        /^served$/m,
+        /^Error: second$/m,
         /steady: a promise of delivery 0 \(act\) threw: Error: ENOENT/,
         /steady: a promise of delivery 0 \(act\) threw: no/,
         /steady: a callback of delivery 0 \(act\) threw: Error: late/,

@@ -5,12 +5,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CsError, empty } from '@coterie/sdk';
 import { connect, mayHaveTakenEffect, type ServiceError } from '@coterie/sdk/client';
+import { describeEngine, use } from '@coterie/sdk/define';
 import { json } from '@coterie/sdk/json';
 import { describeWith, program } from '@coterie/test-support';
 import { startRing } from '../e2e/with-ring.js';
 import type { Cluster } from '../interop/cluster.js';
 import { delay, until } from '../interop/until.js';
-import { ENGINES, writeBuggyEngines, type EngineName } from './buggy-engines.js';
+import {
+  ENGINES,
+  SHORT_SERVICE,
+  writeBuggyEngines,
+  writeShortEngine,
+  type EngineName,
+} from './buggy-engines.js';
 import { DaemonFolder } from './daemon-folder.js';
 import { ROOT } from './workshop.js';
 
@@ -28,6 +35,7 @@ describeWith([program('setpriv')], 'the bugs of an engine, on three daemons', fu
     folder = mkdtempSync(join(tmpdir(), 'coterie-bugs-'));
     const daemon = new DaemonFolder(join(folder, 'daemon'));
     daemon.install(writeBuggyEngines(folder));
+    daemon.install(writeShortEngine(folder));
     cluster = await startRing({ nodes: 3, project: () => daemon.folder });
     pids = cluster.nodes.map(({ pid }) => pid);
   });
@@ -156,11 +164,37 @@ describeWith([program('setpriv')], 'the bugs of an engine, on three daemons', fu
     await act('phoenix', 'nothing', undefined, 2);
   });
 
+  it('stops a regular expression that backtracks without end', async () => {
+    await assert.rejects(act('regex', 'backtracks', 1), /the watchdog stopped delivery 0 \(act\)/);
+    await othersServe();
+  });
+
+  it('does the same for an engine of defineEngine', async () => {
+    const at = { runDir: cluster.node(1).runDir };
+    await using short = use(await describeEngine({ name: 'short', service: SHORT_SERVICE }, at), at, {
+      timeout: PATIENCE,
+    });
+    await assert.rejects(short.call('typo'), /Cannot read properties of undefined/);
+    await short.call('roll');
+    await logged(/\[SHORT ?\].* the replicated state has diverged/);
+    const shown = await status(2);
+    assert.match(shown, /The engine short has failed on this node: command typo threw TypeError/);
+    assert.match(shown, /state of the engine short has diverged/);
+    // The engine may restart before it has answered.
+    await short.call('forget').catch(() => undefined);
+    await logged(/short is suspended: a promise of delivery 0[^]*short takes part again/);
+    await assert.rejects(short.call('spin'));
+    await logged(
+      /\[SHORT ?\].* the watchdog stopped delivery 0 .* of CPU time, at .*spin .*short\/plugin.js:\d+/,
+    );
+    await othersServe();
+    assert.equal(await short.call('count'), 0);
+  });
+
   it('starts a node again without an engine whose loop cannot be unwound', async () => {
     const bugs = [
       ['spinner', 'loopsLater'],
       ['eager', 'awaitsForEver'],
-      ['regex', 'backtracks'],
     ] as const;
     for (const [index, [engine, bug]] of bugs.entries()) {
       const node = index + 1;

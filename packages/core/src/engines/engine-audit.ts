@@ -1,6 +1,6 @@
 import type { Counter, Timer, Timers } from '@coterie/sdk';
 import type { Audit } from '@coterie/sdk/internal';
-import type { Guard } from './guard.js';
+import { summary, type Guard } from './guard.js';
 
 /** The SDK's `Audit` for one instance of an engine. */
 export class EngineAudit implements Audit {
@@ -36,6 +36,6 @@ export class EngineAudit implements Audit {
   }
 
   threw(where: string, error: unknown): void {
-    this.guard.failedLocally(where, error);
+    this.guard.show(summary(where, error));
   }
 }

@@ -22,7 +22,7 @@ export class Guard {
     /** Counts handlers that took too long. */
     readonly slow: Counter,
     private readonly reportFailure: (where: string, looped: boolean) => void,
-    private readonly show: (failure: string) => void = () => undefined,
+    readonly show: (failure: string) => void = () => undefined,
   ) {}
 
   /** Runs local code and returns its result, or `fallback` if it throws. A promise that rejects later is caught too. */

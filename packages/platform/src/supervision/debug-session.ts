@@ -1,8 +1,11 @@
 import { EventEmitter, once } from 'node:events';
-import type { Debugger } from 'node:inspector';
-import { Session } from 'node:inspector/promises';
+import { Session, type Debugger } from 'node:inspector';
 
-export type Frame = Debugger.CallFrame & { readonly canBeRestarted?: boolean };
+export interface Pause {
+  readonly frames: readonly (Debugger.CallFrame & { readonly canBeRestarted?: boolean })[];
+  /** False: the thread paused before it took the command, so an earlier one has caused it. */
+  readonly commanded: boolean;
+}
 
 interface Message {
   readonly id?: number;
@@ -14,6 +17,7 @@ interface Message {
 /** An in-process inspector session with another thread. It opens no port. */
 export class DebugSession {
   private readonly session = new Session();
+  /** Has the notifications under their methods, and the answers under the ids of their commands. */
   private readonly events = new EventEmitter();
   /** The session with the worker, which the main thread relays. Undefined: the main thread is the target. */
   private sessionId: string | undefined;
@@ -25,7 +29,7 @@ export class DebugSession {
     session.connectToMainThread();
     if (threadId === 0) session.on('Debugger.paused', ({ params }) => events.emit('Debugger.paused', params));
     else await this.attach(threadId);
-    await this.post('Debugger.enable');
+    await this.call('Debugger.enable');
   }
 
   /** Resumes the thread, too. */
@@ -33,27 +37,32 @@ export class DebugSession {
     this.session.disconnect();
   }
 
-  async post(method: string, params?: object): Promise<unknown> {
+  /** Resolves with undefined if the command is refused. */
+  call(method: string, params?: object): Promise<unknown> {
+    return new Promise((resolve) => this.post(method, params, resolve));
+  }
+
+  /** Sends a command after which the thread pauses. Undefined: it has not paused in time. */
+  pauseBy(method: string, timeout: number, params?: object): Promise<Pause | undefined> {
+    let commanded = false;
+    return new Promise((resolve) => {
+      this.events.once('Debugger.paused', ({ callFrames }: Debugger.PausedEventDataType) =>
+        resolve({ frames: callFrames, commanded }),
+      );
+      setTimeout(resolve, timeout, undefined);
+      this.post(method, params, () => (commanded = true));
+    });
+  }
+
+  private post(method: string, params: object | undefined, answered: (result: unknown) => void): void {
     const { session, sessionId } = this;
-    if (sessionId === undefined) return session.post(method, params);
+    if (sessionId === undefined) return session.post(method, params, (_, result) => answered(result));
     const id = ++this.lastId;
-    const answered = once(this.events, `${id}`);
-    await session.post('NodeWorker.sendMessageToWorker', {
+    this.events.once(`${id}`, answered);
+    session.post('NodeWorker.sendMessageToWorker', {
       sessionId,
       message: JSON.stringify({ id, method, params }),
     });
-    return (await answered)[0];
-  }
-
-  /** Sends a command after which the thread pauses, and returns its stack. Undefined: it has not paused in time. */
-  async pauseBy(method: string, timeout: number, params?: object): Promise<readonly Frame[] | undefined> {
-    const paused = once(this.events, 'Debugger.paused', { signal: AbortSignal.timeout(timeout) }).then(
-      ([{ callFrames }]) => callFrames as Frame[],
-      () => undefined,
-    );
-    // A step is refused if the thread is running, and a pause if it is not: the timeout tells.
-    this.post(method, params).catch(() => undefined);
-    return paused;
   }
 
   private async attach(threadId: number): Promise<void> {
@@ -66,7 +75,7 @@ export class DebugSession {
       events.emit(method ?? `${id}`, about ?? result);
     });
     const attached = once(events, 'attached');
-    await session.post('NodeWorker.enable', { waitForDebuggerOnStart: false });
+    session.post('NodeWorker.enable', { waitForDebuggerOnStart: false });
     [this.sessionId] = (await attached) as [string];
   }
 }

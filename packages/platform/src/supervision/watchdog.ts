@@ -7,9 +7,10 @@ import { BEAT, ENTRY, HOOK, LIMIT, type Interrupted, type WatchdogData } from '.
 /** Milliseconds between two samples, for one step of the debugger, and for a pause. */
 const SAMPLE = 500;
 const STEP = 500;
-const PAUSE = 5000;
-/** Steps out of calls that cannot be unwound. */
+const PAUSE = 60_000;
+/** Steps out of calls that cannot be unwound, and those of them that never end. */
 const MOST_STEPS = 100;
+const MOST_LATE = 2;
 /** Milliseconds in a clock tick of /proc. */
 const TICK = 10;
 
@@ -24,25 +25,29 @@ function cpuTime(): number {
 
 async function ask(session: DebugSession, what: keyof Interrupted, argument?: number): Promise<boolean> {
   const expression = `process[Symbol.for('${HOOK}')].${what}(${argument ?? ''})`;
-  const answer = (await session.post('Runtime.evaluate', { expression })) as { result?: { value?: unknown } };
+  const answer = (await session.call('Runtime.evaluate', { expression })) as { result?: { value?: unknown } };
   return answer?.result?.value === true;
 }
 
 /** Turns the endless call into an exception, which keeps the executive below it intact. False: V8 cannot do that here. */
 async function unwind(session: DebugSession, hasEnded: () => boolean): Promise<boolean> {
-  for (let steps = 0, late = 0; steps < MOST_STEPS && late < 2; steps++) {
+  for (let steps = 0, late = 0; steps < MOST_STEPS && late < MOST_LATE; steps++) {
     // V8 crashes if it restarts a frame while the top one is optimised. The first step deoptimises that.
-    let frames = await session.pauseBy(steps === 0 ? 'Debugger.stepInto' : 'Debugger.stepOut', STEP);
-    if (frames === undefined) late++;
-    frames ??= await session.pauseBy('Debugger.pause', PAUSE);
-    if (hasEnded()) return true;
-    const entry = frames?.find(({ functionName }) => functionName === ENTRY);
+    const stepped = await session.pauseBy(steps === 0 ? 'Debugger.stepInto' : 'Debugger.stepOut', STEP);
+    const pause = stepped ?? (await session.pauseBy('Debugger.pause', PAUSE));
+    if (pause === undefined || hasEnded()) return true;
+    const interrupted = stepped === undefined && pause.commanded;
+    if (interrupted) late++;
+    const entry = pause.frames.find(({ functionName }) => functionName === ENTRY);
     if (entry === undefined) return false;
     if (!entry.canBeRestarted || !(await ask(session, 'prepareUnwinding'))) continue;
-    const restart = { callFrameId: entry.callFrameId, mode: 'StepInto' };
-    if (await session.pauseBy('Debugger.restartFrame', PAUSE, restart)) return true;
-    await session.pauseBy('Debugger.pause', PAUSE);
-    return hasEnded();
+    // A restart waits for the next statement, which `while (true) {}` never reaches. A termination ends at the restarted frame.
+    if (interrupted) void session.call('Runtime.terminateExecution');
+    await session.pauseBy('Debugger.restartFrame', PAUSE, {
+      callFrameId: entry.callFrameId,
+      mode: 'StepInto',
+    });
+    return true;
   }
   return false;
 }
@@ -56,7 +61,7 @@ async function interrupt(milliseconds: number, hasEnded: () => boolean): Promise
     if (!(await session.pauseBy('Debugger.pause', PAUSE)) || hasEnded()) return;
     if (!(await ask(session, 'isOverdue', milliseconds)) || (await unwind(session, hasEnded))) return;
     if (!(await ask(session, 'prepareTermination'))) return;
-    await Promise.all([session.post('Runtime.terminateExecution'), session.post('Debugger.resume')]);
+    await Promise.all([session.call('Runtime.terminateExecution'), session.call('Debugger.resume')]);
   } finally {
     clearInterval(alive);
     session.close();

@@ -118,8 +118,9 @@ function classOf(description: EngineDescription, versions: readonly Version[]): 
   const pick = (named: Tokens, values: readonly unknown[]): object =>
     Object.fromEntries(Object.entries(named).map(([key, token]) => [key, values[tokens.indexOf(token)]]));
   const { name, service } = description;
+  const { onFailure = 'disable', handlerTimeout } = versions.at(-1)!.spec;
 
-  @ServiceEngine({ name, service, onFailure: versions.at(-1)!.spec.onFailure ?? 'disable' })
+  @ServiceEngine({ name, service, onFailure, ...(handlerTimeout !== undefined && { handlerTimeout }) })
   class Defined extends DefinedEngine {
     constructor(...values: unknown[]) {
       const injected = new Map(versions.map((version) => [version, pick(version.spec.inject ?? {}, values)]));

@@ -93,6 +93,8 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
   };
   /** For failures of the engine as a whole, which a command that throws is not. Default `disable`. */
   readonly onFailure?: FailurePolicy;
+  /** Milliseconds of CPU time after which the watchdog stops commands as an endless loop. Default 10,000. */
+  readonly handlerTimeout?: number;
 }
 
 /** What a client has to know of an engine. */

@@ -1,3 +1,4 @@
+import type { AuditedAgreement } from '../ports/audit.js';
 import type { Cluster } from '../ports/cluster.js';
 import type { Clock, Counters, Logger } from '../ports/runtime.js';
 import type { StateSynchroniser } from '../replication/durably.js';
@@ -67,7 +68,7 @@ export class Replica {
           replaced(ports.Cluster.view.ring.sequence === 0 ? undefined : this.machine.now);
         },
       },
-      { durable },
+      { durable, compare: () => this.machine.state },
     );
   }
 
@@ -122,6 +123,7 @@ export class Replica {
     if ((answered && !isBug) || now < this.quietUntil) return;
     this.quietUntil = now + QUIET;
     const text = (error instanceof Error ? error.stack : undefined) ?? describe(error).message;
+    (this.ports.Cluster.agreement as AuditedAgreement | undefined)?.audit?.threw(where, error);
     this.ports.Logger.error(`${where} threw: ${text}`, { code: 'COTERIE_E_CALL_FAILED' });
   }
 }

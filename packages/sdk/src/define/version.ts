@@ -18,6 +18,7 @@ export interface Spec {
   readonly version?: number;
   readonly upgrade?: { readonly from: object; readonly migrate: (state: object) => object };
   readonly onFailure?: FailurePolicy;
+  readonly handlerTimeout?: number;
 }
 
 export interface Handler {
@@ -34,7 +35,7 @@ export interface Version {
 }
 
 const OPTIONS =
-  'name service state commands queries events gone schemas settings inject durable version upgrade onFailure';
+  'name service state commands queries events gone schemas settings inject durable version upgrade onFailure handlerTimeout';
 /** The members of every client, and those that JavaScript looks for in any object. */
 const OF_CLIENTS = ['call', 'on', 'events', 'onResync', 'close', 'then'];
 const OF_CONTEXTS = ['state', 'now', 'settings', 'caller', 'random', 'after', 'cancel', 'emit'];

@@ -8,7 +8,7 @@ export interface Audit {
   diverged(how: string | undefined): void;
   /** The state is no longer compared on this node. */
   skipped(why: string): void;
-  /** The SDK has caught an exception of the engine's code. `onFailure` does not apply. */
+  /** The SDK has caught and logged an exception of the engine's code, which the status should show. */
   threw(where: string, error: unknown): void;
 }
 
