@@ -33,6 +33,8 @@ let depth = 0;
 let overdue: { readonly engine: Supervised; readonly error: Error } | undefined;
 /** What {@link enterEngine} throws when the watchdog has restarted its frame. */
 let unwound: Error | undefined;
+/** True until the event loop has turned after a termination. */
+let terminating = false;
 let heartbeat: NodeJS.Timeout | undefined;
 
 /**
@@ -102,7 +104,7 @@ function interceptErrors(): void {
   process.emit = ((event: string, ...args: unknown[]): boolean => {
     if (event !== 'uncaughtException' && event !== 'unhandledRejection') return emit(event, ...args);
     const [error] = args;
-    if (overdue !== undefined && error === overdue.error) return true;
+    if (terminating) return true;
     const site = blame(framesOf(error));
     if (site === undefined) return emit(event, ...args);
     site.engine.failed(
@@ -143,6 +145,7 @@ function interruptedFrames(): string[] {
 
 const interrupted: Interrupted = {
   isOverdue(milliseconds) {
+    if (terminating) return true;
     const frames = interruptedFrames();
     const site = depth > 0 ? context.getStore() : blame(frames);
     if (site === undefined || milliseconds < site.engine.handlerTimeout) return false;
@@ -160,6 +163,7 @@ const interrupted: Interrupted = {
   },
 
   prepareUnwinding() {
+    if (terminating) return false;
     // The executive's frames below the engine's only pass the call on.
     const origins = interruptedFrames().map(originOf);
     const above = origins.slice(0, origins.lastIndexOf('foreign') + 1);
@@ -171,11 +175,19 @@ const interrupted: Interrupted = {
   prepareTermination() {
     const { engine, error } = overdue!;
     [depth, unwound] = [0, undefined];
-    shared[BEAT]!++;
-    bans.set(engine.name, error.message);
+    if (!terminating) {
+      terminating = true;
+      bans.set(engine.name, error.message);
+      // V8 swallows a termination that hits a promise hook. The next call of an engine enables them again.
+      context.disable();
+      setTimeout(() => {
+        terminating = false;
+        shared[BEAT]!++;
+        engine.terminated(error);
+      });
+    }
     // As after an uncaught exception, Node has to clear its stack of async contexts, or it aborts.
     (process as unknown as { _fatalException(error: Error): void })._fatalException(error);
-    setTimeout(() => engine.terminated(error));
     return true;
   },
 };

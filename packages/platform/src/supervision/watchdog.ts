@@ -52,16 +52,19 @@ async function unwind(session: DebugSession, hasEnded: () => boolean): Promise<b
   return false;
 }
 
-async function interrupt(milliseconds: number, hasEnded: () => boolean): Promise<void> {
+/** True: it has asked for a termination, which has to be repeated if the thread is still busy. */
+async function interrupt(milliseconds: number, hasEnded: () => boolean): Promise<boolean> {
   const session = new (await import('./debug-session.js')).DebugSession();
   // The inspector's messages do not keep a thread alive.
   const alive = setInterval(() => undefined, PAUSE);
   try {
     await session.open(threadId);
-    if (!(await session.pauseBy('Debugger.pause', PAUSE)) || hasEnded()) return;
-    if (!(await ask(session, 'isOverdue', milliseconds)) || (await unwind(session, hasEnded))) return;
-    if (!(await ask(session, 'prepareTermination'))) return;
-    await Promise.all([session.call('Runtime.terminateExecution'), session.call('Debugger.resume')]);
+    if (!(await session.pauseBy('Debugger.pause', PAUSE)) || hasEnded()) return false;
+    if (!(await ask(session, 'isOverdue', milliseconds)) || (await unwind(session, hasEnded))) return false;
+    if (!(await ask(session, 'prepareTermination'))) return false;
+    void session.call('Runtime.terminateExecution');
+    await session.call('Debugger.resume');
+    return true;
   } finally {
     clearInterval(alive);
     session.close();
@@ -81,7 +84,7 @@ for (;;) {
     used += Math.min(now - before, SAMPLE);
     before = now;
     if (used - asked < shared[LIMIT]!) continue;
-    asked = used;
-    await interrupt(used, hasEnded);
+    asked = (await interrupt(used, hasEnded)) ? used - shared[LIMIT]! + SAMPLE : used;
+    before = cpuTime();
   }
 }
