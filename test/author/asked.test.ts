@@ -35,7 +35,7 @@ describeWith([program('script')], 'a generator that asks at a terminal', functio
         if (!asked && shown.includes('] ')) terminal.stdin.write(character);
       });
       assert.deepEqual(await ended, [INTERRUPTED, null], shown);
-      assert.equal(stripVTControlCharacters(shown), 'Its name, as an npm package? [my-engine] \r\n');
+      assert.equal(stripVTControlCharacters(shown), 'Package name: [my-engine] \r\n');
       assert.deepEqual(readdirSync(folder), []);
     });
   }

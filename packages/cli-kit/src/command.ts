@@ -20,7 +20,9 @@ export const numberArg = Args.custom<number>({
 /** An oclif command that prints an error under `--json` as `{ error: { code, message } }`. */
 export abstract class Command extends OclifCommand {
   protected override toErrorJson(error: unknown): unknown {
-    return errorJson(error);
+    return {
+      error: { code: errorCode(error), message: error instanceof Error ? error.message : String(error) },
+    };
   }
 }
 
@@ -60,13 +62,6 @@ export function checkLength(what: string, text: string, bytes: number): void {
   if (length > bytes) {
     throw new CoterieError('COTERIE_E_USAGE', `${what} has ${length} bytes, and the limit is ${bytes}`);
   }
-}
-
-/** What a command with --json prints for an error. */
-export function errorJson(error: unknown): unknown {
-  return {
-    error: { code: errorCode(error), message: error instanceof Error ? error.message : String(error) },
-  };
 }
 
 /** The code of an error that the user or the cluster caused; undefined for a defect of the command. */

@@ -1,5 +1,5 @@
 /** What only the command `coterie` itself needs. It may change in any release. */
-export { errorCode, errorJson } from './command.js';
+export { errorCode } from './command.js';
 export { runDirOf, type DaemonChoice } from './daemon.js';
 export { stamp } from './event-lines.js';
 export { outputWritten } from './output.js';

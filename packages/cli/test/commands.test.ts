@@ -138,7 +138,7 @@ describe('The command line', function () {
     const args = ['generate', 'engine', 'my-engine', '--service', '1027', '--yes'];
     const dry = new Coterie([...args, '--dry-run'], folder);
     assert.equal(await dry.code(), 0, dry.err);
-    assert.match(dry.out, /my-engine would get\n(.*\n)* {2}src\/engine\.ts\n/);
+    assert.match(dry.out, /my-engine would contain\n(.*\n)* {2}src\/engine\.ts\n/);
     const written = new Coterie([...args, '--json'], folder);
     assert.equal(await written.code(), 0, written.err);
     const { project, files } = JSON.parse(written.out) as { project: { service: number }; files: string[] };
@@ -151,7 +151,7 @@ describe('The command line', function () {
       assert.equal(await other.code(), 0, other.err);
     }
     const nameless = new Coterie(['generate', 'daemon'], folder);
-    assert.match((await nameless.code(), nameless.err), /^COTERIE_E_USAGE: say the name of the daemon/);
+    assert.match((await nameless.code(), nameless.err), /^COTERIE_E_USAGE: specify the name of the daemon/);
   });
 
   it('prints help for the command line, a topic and a command', async () => {

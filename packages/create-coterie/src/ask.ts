@@ -24,9 +24,9 @@ export async function askFor(wanted: Wanted, ask: Asker | undefined = terminal()
 }
 
 async function choose(ask: Asker | undefined): Promise<Kind> {
-  if (ask === undefined) throw missing(`what to write: ${KINDS.join(', ')}`);
+  if (ask === undefined) throw missing(`the project type (${KINDS.join(', ')})`);
   for (;;) {
-    const answer = await ask(`What is it to be: ${KINDS.join(', ')}?`, 'engine');
+    const answer = await ask(`Project type (${KINDS.join(', ')}):`, 'engine');
     const kind = KINDS.find((each) => each === answer);
     if (kind !== undefined) return kind;
   }
@@ -35,7 +35,7 @@ async function choose(ask: Asker | undefined): Promise<Kind> {
 async function chooseName(ask: Asker | undefined, kind: Kind): Promise<string> {
   if (ask === undefined) throw missing(`the name of the ${kind}`);
   for (;;) {
-    const answer = await ask('Its name, as an npm package?', `my-${kind}`);
+    const answer = await ask('Package name:', `my-${kind}`);
     if (nameOf(answer) !== undefined) return answer;
   }
 }
@@ -43,13 +43,13 @@ async function chooseName(ask: Asker | undefined, kind: Kind): Promise<string> {
 async function chooseService(ask: Asker | undefined, packageName: string): Promise<number | undefined> {
   if (ask === undefined || nameOf(packageName) === undefined) return undefined;
   for (;;) {
-    const answer = Number(await ask('Its service number, 1024 to 65535?', `${serviceOf(packageName)}`));
+    const answer = Number(await ask('Service number (1024 to 65535):', `${serviceOf(packageName)}`));
     if (isService(answer)) return answer;
   }
 }
 
 function missing(what: string): CoterieError {
-  return new CoterieError('COTERIE_E_USAGE', `say ${what}; there is no terminal to ask at`);
+  return new CoterieError('COTERIE_E_USAGE', `specify ${what}: there is no terminal for a prompt`);
 }
 
 /** Returns undefined if there is no terminal. */

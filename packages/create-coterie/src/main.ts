@@ -6,15 +6,15 @@ import { KINDS } from './project.js';
 
 const USAGE = `Usage: create-coterie [${KINDS.join('|')}] [NAME] [options]
 
-Writes an engine, a transport or a daemon of Coterie to begin with.
+Scaffolds a Coterie engine, transport or daemon.
 
-      --service N      number of an engine's service, 1024 to 65535; one follows from the name
+      --service N      service number of an engine, 1024 to 65535; default: derived from the name
       --low-level      an engine with decorators and fixed layouts, as programs in C need it
-      --directory DIR  where the files go; a folder by the name
-      --no-encrypt     a daemon whose nodes talk in clear, without a key
-  -y, --yes            ask nothing
-      --dry-run        say what would be written, and write nothing
-  -h, --help           print this and exit`;
+      --directory DIR  output folder; default: named after the package
+      --no-encrypt     a daemon with unencrypted traffic and no key
+  -y, --yes            do not prompt
+      --dry-run        list the files without writing them
+  -h, --help           print this help and exit`;
 
 /** Runs the program create-coterie and returns its exit code. */
 export async function main(args: readonly string[]): Promise<number> {
@@ -40,8 +40,8 @@ function unlessUnread(error: NodeJS.ErrnoException): void {
 /** Lists the files that were written, and the next commands for the user. */
 export function describe({ project, files, next }: Generated, dryRun: boolean): string {
   const list = files.map((path) => `  ${path}`).join('\n');
-  if (dryRun) return `${project.directory} would get\n${list}`;
-  return `${project.directory} has\n${list}\n\nNext:\n${next.map((line) => `  ${line}`).join('\n')}`;
+  if (dryRun) return `${project.directory} would contain\n${list}`;
+  return `${project.directory} contains\n${list}\n\nNext:\n${next.map((line) => `  ${line}`).join('\n')}`;
 }
 
 function wantedBy(
@@ -49,8 +49,9 @@ function wantedBy(
   values: ReturnType<typeof parse>['values'],
 ): Wanted {
   const known = KINDS.find((each) => each === kind);
-  if (kind !== undefined && known === undefined) throw usage(`"${kind}" is none of ${KINDS.join(', ')}`);
-  if (rest.length > 0) throw usage(`"${rest.join(' ')}" is too much: one kind, one name`);
+  if (kind !== undefined && known === undefined) throw usage(`"${kind}" is not one of ${KINDS.join(', ')}`);
+  if (rest.length > 0)
+    throw usage(`unexpected argument "${rest.join(' ')}": give one project type and one name`);
   const { service, directory, yes } = values;
   return {
     ...(known === undefined ? {} : { kind: known }),

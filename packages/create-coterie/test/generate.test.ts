@@ -228,7 +228,7 @@ describe('The program create-coterie', () => {
 
   it('writes a project and prints the next commands', () => {
     const dry = create('engine', 'my-engine', '--dry-run', '--service', '1027');
-    assert.match(dry.stdout, /my-engine would get\n(.*\n)* {2}src\/engine\.ts\n/);
+    assert.match(dry.stdout, /my-engine would contain\n(.*\n)* {2}src\/engine\.ts\n/);
     assert.deepEqual(readdirSync(folder), []);
     const { status, stdout } = create('engine', 'my-engine', '--yes', '--service', '1027');
     assert.equal(status, 0);
@@ -262,8 +262,8 @@ describe('The program create-coterie', () => {
 
   it('reports errors with their codes', () => {
     assert.match(create('engine', 'my-engine').stderr, /^COTERIE_E_GENERATE_EXISTS: /);
-    assert.match(create('castle').stderr, /^COTERIE_E_USAGE: "castle" is none of engine/);
-    assert.match(create('engine', 'a1', 'b1').stderr, /^COTERIE_E_USAGE: "b1" is too much/);
+    assert.match(create('castle').stderr, /^COTERIE_E_USAGE: "castle" is not one of engine/);
+    assert.match(create('engine', 'a1', 'b1').stderr, /^COTERIE_E_USAGE: unexpected argument "b1"/);
     assert.match(create('--fast').stderr, /^COTERIE_E_USAGE: /);
     const { status, stderr } = create('engine');
     assert.equal(status, 1);

@@ -1,16 +1,15 @@
 import { askFor, generate, type Generated, type Kind } from 'create-coterie';
-import { Args, Command, Flags } from '@oclif/core';
-import { errorJson } from '../command.js';
+import { Args, Command, Flags } from '@coterie/cli-kit';
 
 export const generatorArgs = {
-  name: Args.string({ description: 'Name of the npm package; the command asks for a missing name' }),
+  name: Args.string({ description: 'Name of the npm package; prompted for if missing' }),
 };
 export const generatorFlags = {
   directory: Flags.string({
     summary: 'Folder for the files; default: a folder with the name of the package',
     helpValue: 'FOLDER',
   }),
-  yes: Flags.boolean({ char: 'y', summary: 'Ask no questions' }),
+  yes: Flags.boolean({ char: 'y', summary: 'Do not prompt' }),
   'dry-run': Flags.boolean({ summary: 'List the files without writing them' }),
 };
 
@@ -43,13 +42,9 @@ export abstract class GenerateCommand extends Command {
       ...(packageName ? { packageName } : {}),
     });
     const generated = generate({ ...answers, dryRun }, process.cwd());
-    this.log(`${generated.project.directory} ${dryRun ? 'would get' : 'has'}`);
+    this.log(`${generated.project.directory} ${dryRun ? 'would contain' : 'contains'}`);
     for (const path of generated.files) this.log(`  ${path}`);
     if (!dryRun) this.log(`\nNext:\n${generated.next.map((line) => `  ${line}`).join('\n')}`);
     return generated;
-  }
-
-  protected override toErrorJson(error: unknown): unknown {
-    return errorJson(error);
   }
 }

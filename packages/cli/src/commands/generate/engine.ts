@@ -14,7 +14,7 @@ export default class GenerateEngine extends GenerateCommand {
       summary: 'Use decorators, fixed layouts and a client of its own, as programs in C need them',
     }),
     service: Flags.integer({
-      summary: 'Service number, 1024 to 65535; default: a number that follows from the name',
+      summary: 'Service number, 1024 to 65535; default: derived from the name',
     }),
   };
 

@@ -1,1 +1,0 @@
-export { errorJson } from '@coterie/cli-kit/internal';
