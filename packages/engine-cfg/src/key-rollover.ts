@@ -112,7 +112,7 @@ export class KeyRollover {
 
   private finish(): void {
     this.change.finish();
-    this.log.info('the change of keys is complete: the old key is refused from now on');
+    this.log.info('key rotation is complete: the old key is refused from now on');
     this.end();
   }
 

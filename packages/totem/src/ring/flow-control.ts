@@ -15,7 +15,7 @@ export function sendQueueOf(r: RingContext): PacketQueue {
 export function transmitsAllowed(r: RingContext, token: OrfToken): number {
   const { maxMessages, maxMessagesAlone = maxMessages } = r.settings;
   const { flow, groups, membership } = r;
-  // Each member has a packet or two forevery step of a synchronisation.
+  // Each member has a packet or two for every step of a synchronisation.
   const windowSize = Math.max(
     r.settings.windowSize,
     groups.synchronising ? 2 * membership.members.length : 0,
