@@ -108,13 +108,16 @@ export async function survives<E extends object>(bench: EngineBench<E>, operatio
     const cluster = await bench.cluster({ nodes: 5, folders: false }, undefined, [1, 2, 3]);
     const wrong = [bench.agreed(cluster)];
     await bench.change(cluster, 3, 3);
+    const right = bench.state(cluster, 3);
     await operation(cluster, {
       pause: async () => patient && (await cluster.run(8000)),
       stray: async (node) => {
         if (patient || bench.subject.merges) return;
         bench.ask(cluster, node);
         await cluster.run(PACE * CHANGES);
-        wrong.push(bench.state(cluster, node));
+        const found = bench.state(cluster, node);
+        // A durable engine has read the right state from its store, and may have refused the change.
+        if (!isDeepStrictEqual(found, right)) wrong.push(found);
       },
     });
     await bench.rest(cluster);
