@@ -40,9 +40,7 @@ describe('From an empty folder and a registry', function () {
     const installs = typed.filter(({ commands }) => /npm install/.test(commands));
     const all = seconds(typed);
     const others = all - seconds(installs);
-    console.log(
-      `      ${all.toFixed(1)} s, ${others.toFixed(1)} s of them without the blimiter that install`,
-    );
+    console.log(`      ${all.toFixed(1)} s, ${others.toFixed(1)} s of them without the blocks that install`);
     assert.ok(all < 15 * 60, `${all} s`);
     assert.ok(others < 3 * 60, `${others} s`);
 
