@@ -33,7 +33,9 @@ export class DebugSession {
   }
 
   /** Resumes the thread, too. */
-  close(): void {
+  async close(): Promise<void> {
+    // A worker does not notice the end of the session that relays its own.
+    if (this.sessionId !== undefined) await this.call('Debugger.disable');
     this.session.disconnect();
   }
 

@@ -62,12 +62,13 @@ async function interrupt(milliseconds: number, hasEnded: () => boolean): Promise
     if (!(await session.pauseBy('Debugger.pause', PAUSE)) || hasEnded()) return false;
     if (!(await ask(session, 'isOverdue', milliseconds)) || (await unwind(session, hasEnded))) return false;
     if (!(await ask(session, 'prepareTermination'))) return false;
+    // V8 refuses the first command if an earlier termination was swallowed. Only that one cleans up afterwards.
     void session.call('Runtime.terminateExecution');
-    await session.call('Debugger.resume');
+    await session.call('Debugger.resume', { terminateOnResume: true });
     return true;
   } finally {
+    await session.close();
     clearInterval(alive);
-    session.close();
   }
 }
 
