@@ -70,6 +70,10 @@ async function campaign(seed: number, durable: boolean): Promise<void> {
   await Promise.all(calls);
   await c.run(3000);
   const { entries } = await agreed(c, engine);
+  assert.deepEqual(
+    c.nodes.flatMap(({ log }) => log.filter((line) => line.includes('has diverged'))),
+    [],
+  );
 
   assert.equal(new Set(entries).size, entries.length, 'a call has run twice');
   for (const [entry, outcome] of outcomes) {
@@ -163,8 +167,11 @@ describe('a defined engine under faults', function () {
     await client.set(0);
     const before = copies;
     assert.ok(before >= 3);
+    const began = c.now;
     for (let key = 0; key < 300; key++) await client.set(key);
-    assert.equal(copies, before);
+    // Each node reads a sample of the state in a round of comparison, at most every 3 s.
+    const samples = 3 * Math.ceil((c.now - began) / 3000);
+    assert.ok(copies - before <= samples && samples < 30, `${copies - before} reads, ${samples} samples`);
   });
 
   it('acknowledges nothing while the disks are full, and then runs the call once', async () => {
