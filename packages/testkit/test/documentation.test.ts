@@ -55,6 +55,19 @@ describe('docs/testing-an-engine.md', function () {
     assert.ok(lines < FEW, `${lines} lines`);
   });
 
+  it('has a test of the short form that passes as it stands there', () => {
+    const output = node(
+      folder,
+      'node_modules/mocha/bin/mocha.js',
+      '--reporter',
+      'json',
+      '--timeout',
+      '60000',
+      'tally.test.js',
+    );
+    assert.equal((JSON.parse(output) as Result).stats.passes, 1);
+  });
+
   it('lists faults that a cluster can be made to suffer, and gets over', async () => {
     const { faults } = (await import(pathToFileURL(join(folder, 'faults.js')).href)) as {
       faults: Record<string, (c: SimulatedCluster) => void>;
