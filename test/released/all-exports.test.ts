@@ -15,15 +15,6 @@ const release = JSON.parse(readFileSync(join(ROOT, 'test/released/exports.json')
 const entries = Object.entries(release.entries);
 const names = (list: string): readonly string[] => list.match(/\S+/g) ?? [];
 
-/**
- * Core, which was never public, cannot export these again: they belong to a plugin now, and a daemon runs without it.
- * They are looked for at their new place.
- */
-const HISTORY =
-  'HISTORY_FOLDER HistoryFiles HistoryPages historyFiles readHistory HistoryRecord HistoryStore NodeHistory RecordKind';
-const placeOf = (entry: string, name: string): string =>
-  entry === '@coterie/core' && names(HISTORY).includes(name) ? '@coterie/engine-history/internal' : entry;
-
 describe('Every package exports what it exported in 8205474', function () {
   this.timeout(120_000);
 
@@ -31,7 +22,7 @@ describe('Every package exports what it exported in 8205474', function () {
     const gone: string[] = [];
     for (const [entry, { values }] of entries) {
       for (const name of names(values)) {
-        const module = (await import(placeOf(entry, name))) as object;
+        const module = (await import(entry)) as object;
         if (!(name in module)) gone.push(`${entry}: ${name}`);
       }
     }
@@ -43,7 +34,7 @@ describe('Every package exports what it exported in 8205474', function () {
     try {
       const write = (file: string, text: string) => writeFileSync(join(workshop.folder, file), text);
       entries.forEach(([entry, { types }], i) => {
-        const lines = names(types).map((name) => `export type { ${name} } from '${placeOf(entry, name)}';`);
+        const lines = names(types).map((name) => `export type { ${name} } from '${entry}';`);
         write(`${i}.mts`, lines.join('\n'));
       });
       const compilerOptions = { module: 'NodeNext', types: ['node'], skipLibCheck: true, noEmit: true };

@@ -71,3 +71,15 @@ export {
   SystemTimers,
   UnixListener,
 } from '@coterie/platform';
+/** @deprecated Import these from `@coterie/sdk/history`. */
+export {
+  HISTORY_FOLDER,
+  HistoryFiles,
+  HistoryPages,
+  historyFiles,
+  readHistory,
+  type HistoryRecord,
+  type HistoryStore,
+  type NodeHistory,
+  type RecordKind,
+} from '@coterie/sdk/history';

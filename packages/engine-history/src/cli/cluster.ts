@@ -1,8 +1,8 @@
 import { CsError, type NodeId } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
+import { readHistory, type NodeHistory } from '@coterie/sdk/history';
 import type { HistoryClient } from '../client.js';
 import { alignClocks } from '../explain/changes.js';
-import { readHistory, type NodeHistory } from '../record/read.js';
 
 /** A node without an answer. `absent`: it is not in the ring. `silent`: it is. `none`: it keeps no such lines. */
 export interface Missing {

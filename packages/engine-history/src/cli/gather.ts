@@ -1,8 +1,8 @@
 import { paint, printable } from '@coterie/cli-kit';
 import { runningCluster } from '@coterie/cli-kit/internal';
 import { CoterieError } from '@coterie/sdk';
+import type { NodeHistory } from '@coterie/sdk/history';
 import { HistoryClient } from '../client.js';
-import type { NodeHistory } from '../record/read.js';
 import { askNodes, type Histories, type Missing } from './cluster.js';
 import { historyAt, stateFolders } from './source.js';
 

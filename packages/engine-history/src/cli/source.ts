@@ -4,8 +4,7 @@ import { Flags } from '@coterie/cli-kit';
 import { runningCluster } from '@coterie/cli-kit/internal';
 import { CoterieError } from '@coterie/sdk';
 import { defaultStateDir } from '@coterie/sdk/internal';
-import { HISTORY_FOLDER, historyFiles } from '../record/files.js';
-import { readHistory, type NodeHistory } from '../record/read.js';
+import { HISTORY_FOLDER, historyFiles, readHistory, type NodeHistory } from '@coterie/sdk/history';
 
 /** The largest file that is read, in bytes. A daemon begins a new one after a sixteenth of this. */
 const LARGEST = 16 * 1024 * 1024;

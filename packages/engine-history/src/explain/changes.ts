@@ -1,6 +1,5 @@
 import type { NodeId } from '@coterie/sdk';
-import type { NodeHistory } from '../record/read.js';
-import type { HistoryRecord } from '../record/record.js';
+import type { NodeHistory, HistoryRecord } from '@coterie/sdk/history';
 
 /** A ring that took the place of another, as one of its members has seen it. Times are in milliseconds. */
 export interface Change {

@@ -1,4 +1,4 @@
-import type { NodeHistory } from '../record/read.js';
+import type { NodeHistory } from '@coterie/sdk/history';
 import { NONE, alignClocks, changesOf, incidentOf } from './changes.js';
 import { keyMismatch, settingMismatch } from './mismatches.js';
 import { mtuTooSmall, packetLoss, partition, retransmissions, tokenTimeout } from './network-faults.js';

@@ -1,5 +1,5 @@
 import type { NodeId } from '@coterie/sdk';
-import type { HistoryRecord } from '../record/record.js';
+import type { HistoryRecord } from '@coterie/sdk/history';
 
 /** A record in words. Undefined: it is for programs only. */
 export function recordText(

@@ -1,6 +1,5 @@
 import type { NodeId } from '@coterie/sdk';
-import type { NodeHistory } from '../record/read.js';
-import type { HistoryRecord, RecordKind } from '../record/record.js';
+import type { NodeHistory, HistoryRecord, RecordKind } from '@coterie/sdk/history';
 import type { Incident } from './changes.js';
 import type { Finding } from './verdict.js';
 

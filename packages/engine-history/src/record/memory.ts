@@ -1,6 +1,5 @@
 import type { LinePage, LinesWanted } from '@coterie/sdk';
-import { HistoryPages } from './pages.js';
-import type { HistoryStore } from './store.js';
+import { HistoryPages, type HistoryStore } from '@coterie/sdk/history';
 
 /** The number of parts, and the characters after which a new one begins. */
 const PARTS = 4;

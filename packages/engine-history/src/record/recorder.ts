@@ -8,8 +8,7 @@ import {
   type Observations,
   type PeerStatus,
 } from '@coterie/sdk';
-import { FORMAT, recordLine, type Noted, type RecordKind } from './record.js';
-import type { HistoryStore } from './store.js';
+import { FORMAT, recordLine, type Noted, type RecordKind, type HistoryStore } from '@coterie/sdk/history';
 import { TokenBucket } from './token-bucket.js';
 
 type Event<Kind extends NodeEvent['kind']> = NodeEvent & { readonly kind: Kind };

@@ -12,10 +12,9 @@ import {
   type LinePage,
   type LinesWanted,
 } from '@coterie/sdk';
-import { HistoryFiles } from './files.js';
+import { HistoryFiles, HistoryStore } from '@coterie/sdk/history';
 import { MemoryHistory } from './memory.js';
 import { HistoryRecorder } from './recorder.js';
-import { HistoryStore } from './store.js';
 
 /** The store of this node: that of the host, or else files if there is a state folder. */
 class OwnStore {

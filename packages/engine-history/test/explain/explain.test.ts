@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { Cluster, ServiceEngine, definePlugin, inject, type Synchroniser } from '@coterie/sdk';
 import { cluster } from '@coterie/testkit';
+import { readHistory } from '@coterie/sdk/history';
 import { explain } from '../../dist/explain/explain.js';
-import { readHistory } from '../../dist/record/read.js';
 import { faults, verdictOn, type FaultName } from './faults.js';
 
 const SEEDS = [1, 2, 3];

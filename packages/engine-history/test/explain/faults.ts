@@ -1,7 +1,7 @@
 import { cluster, CpgProgram, Prng, type ClusterOptions, type SimulatedCluster } from '@coterie/testkit';
+import { readHistory, type NodeHistory } from '@coterie/sdk/history';
 import { explain } from '../../dist/explain/explain.js';
 import type { Cause, Verdict } from '../../dist/explain/verdict.js';
-import { readHistory, type NodeHistory } from '../../dist/record/read.js';
 
 /** Milliseconds between the first ring and the fault: they are two incidents. */
 const CALM = 60_000;

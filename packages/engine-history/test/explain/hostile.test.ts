@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { Prng } from '@coterie/testkit';
+import { readHistory } from '@coterie/sdk/history';
 import { explain } from '../../dist/explain/explain.js';
 import { recordText } from '../../dist/explain/record-text.js';
-import { readHistory } from '../../dist/record/read.js';
 
 const HISTORIES = 500;
 const NODES = 3;

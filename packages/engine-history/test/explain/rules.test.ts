@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict';
+import { withCode, type NodeHistory, type HistoryRecord } from '@coterie/sdk/history';
 import { explain } from '../../dist/explain/explain.js';
-import { withCode } from '../../dist/record/legacy.js';
-import type { NodeHistory } from '../../dist/record/read.js';
-import type { HistoryRecord } from '../../dist/record/record.js';
 
 const SECOND = 1000;
 type Told = Readonly<Record<string, unknown>> & { readonly kind: HistoryRecord['kind'] };

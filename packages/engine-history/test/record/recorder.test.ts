@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { LinkStatus, NodeId } from '@coterie/sdk';
 import { ManualTime } from '@coterie/test-support';
-import { parseRecord, type HistoryRecord, type RecordKind } from '../../dist/record/record.js';
+import { parseRecord, type HistoryRecord, type RecordKind } from '@coterie/sdk/history';
 import { HistoryRecorder } from '../../dist/record/recorder.js';
 
 describe('what a node notes in its history', () => {

@@ -1,9 +1,8 @@
 import { Args, DaemonCommand, Flags, columns, paint, printable } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
+import type { NodeHistory, HistoryRecord } from '@coterie/sdk/history';
 import { alignClocks } from '../../explain/changes.js';
 import { recordText } from '../../explain/record-text.js';
-import type { NodeHistory } from '../../record/read.js';
-import type { HistoryRecord } from '../../record/record.js';
 import type { Missing } from '../cluster.js';
 import { gather, missingText } from '../gather.js';
 import { historyAt, stateDir, stateFolders } from '../source.js';

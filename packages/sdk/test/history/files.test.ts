@@ -3,9 +3,7 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RecordedLog, until } from '@coterie/test-support';
-import { HistoryFiles, historyFiles } from '../../dist/record/files.js';
-import { readHistory } from '../../dist/record/read.js';
-import { recordLine } from '../../dist/record/record.js';
+import { HistoryFiles, historyFiles, readHistory, recordLine } from '@coterie/sdk/history';
 
 const clock = { now: () => 1, wall: () => 1000 };
 const head = recordLine({

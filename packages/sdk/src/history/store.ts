@@ -1,4 +1,5 @@
-import { token, type KeptLines } from '@coterie/sdk';
+import { token } from '../ports/token.js';
+import type { KeptLines } from '../ports/kept-lines.js';
 
 /** Keeps the lines of the history. Neither `begin` nor `add` may wait for a disk. */
 export interface HistoryStore extends KeptLines {

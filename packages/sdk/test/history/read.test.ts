@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { readHistory } from '../../dist/record/read.js';
-import { recordLine, type HistoryRecord } from '../../dist/record/record.js';
+import { readHistory, recordLine, type HistoryRecord } from '@coterie/sdk/history';
 
 const node = {
   kind: 'node',

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import type { LinePage } from '@coterie/sdk';
-import { HistoryPages } from '../../dist/record/pages.js';
-import { recordLine } from '../../dist/record/record.js';
+import { HistoryPages, recordLine } from '@coterie/sdk/history';
 
 const head = recordLine({
   ...{ at: 1, up: 1, kind: 'node', format: 1, node: 3, cluster: 'test' },

@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '../ring.js';
 import { withCode } from './legacy.js';
 import { parseRecord, type HistoryRecord } from './record.js';
 

@@ -1,4 +1,4 @@
-import type { KeptLines, LinePage, LinesWanted } from '@coterie/sdk';
+import type { KeptLines, LinePage, LinesWanted } from '../ports/kept-lines.js';
 import { parseRecord } from './record.js';
 
 /** The files of a history. */

@@ -1,4 +1,6 @@
-import type { GatherReason, LinkDownReason, NodeId, ShutdownReason, StallCause } from '@coterie/sdk';
+import type { GatherReason, LinkDownReason, ShutdownReason } from '../reasons.js';
+import type { NodeId } from '../ring.js';
+import type { StallCause } from '../ports/node-events.js';
 
 /** The format of the lines. A reader passes over the records that it does not know. */
 export const FORMAT = 1;

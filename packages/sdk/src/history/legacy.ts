@@ -1,4 +1,4 @@
-import type { GatherReason, LinkDownReason, ShutdownReason } from '@coterie/sdk';
+import type { GatherReason, LinkDownReason, ShutdownReason } from '../reasons.js';
 import type { HistoryRecord } from './record.js';
 
 /*
