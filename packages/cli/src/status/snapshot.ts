@@ -267,7 +267,7 @@ function protection(keys: Keys): Pick<Snapshot, 'transport' | 'encryption' | 'ex
   const [cipher, hash] = ['crypto_cipher', 'crypto_hash'].map((name) => text(keys, `totem.${name}`));
   const on = text(keys, 'totem.secauth') === 'on';
   const both = [cipher ?? (on ? 'aes256' : 'none'), hash ?? (on ? 'sha256' : 'none')];
-  const encryption = transport === 'knet' && both.some((one) => one !== 'none') ? both.join('/') : 'none';
+  const encryption = both.some((one) => one !== 'none') ? both.join('/') : 'none';
   return { transport, encryption, exposed: encryption === 'none' && cipher === undefined };
 }
 
