@@ -13,6 +13,7 @@ const refused: readonly (readonly [name: string, module: string])[] = [
   ['sdk', '@coterie/totem'],
   ['totem', '@coterie/core'],
   ['totem', '@coterie/engine-cpg'],
+  ['config', '@coterie/core'],
   ['core', '@coterie/cli'],
   ['core', '@coterie/platform'],
   ['platform', '@coterie/core'],
@@ -55,7 +56,7 @@ const impure: readonly (readonly [source: string, rule: string])[] = [
 const cases: readonly Case[] = [
   ...refused.map(([name, module]): Case => [`packages/${name}/src`, `import '${module}';`, imports]),
   ...allowed.map(([name, module]): Case => [`packages/${name}/src`, `import '${module}';`]),
-  ...['totem', 'core'].flatMap((name) =>
+  ...['totem', 'config', 'core'].flatMap((name) =>
     impure.map(([source, rule]): Case => [`packages/${name}/src`, source, rule]),
   ),
   ['examples/shop/src', "import '@coterie/engine-cpg';", imports],

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { freeUdpPort } from '@coterie/test-support';
+import { RELEASED_DEPENDENCIES } from '../author/listed-daemon.js';
 import { MemberProject } from '../e2e/member-program.js';
 import { Walkthrough } from '../e2e/walkthrough.js';
 import { files, root, text } from '../house/sources.js';
@@ -41,6 +42,16 @@ describe('A user without privileges, with a clone and without a registry that ha
     await user.type(clone, `npm pack --workspace packages --pack-destination ${tarballs}`);
     const project = user.folder('from-tarballs');
     assert.match(await user.type(project, `npm install ${tarballs}/*.tgz`, DEMONSTRATION), SHOWN);
+  });
+
+  it('installs these tarballs into the unchanged daemon project of release 8205474, as that release says', async () => {
+    const project = user.folder('released');
+    const dependencies = Object.fromEntries(
+      RELEASED_DEPENDENCIES.map((name) => [`@coterie/${name}`, '^0.1.0']),
+    );
+    writeFileSync(join(project, 'package.json'), JSON.stringify({ private: true, dependencies }));
+    const install = `npm install --no-save ${join(user.home, 'tarballs')}/*.tgz`;
+    assert.match(await user.type(project, install, `${DEMONSTRATION} --encrypt`), SHOWN);
   });
 
   it('generates a daemon, and runs it with the commands that the generator names', async () => {
