@@ -24,8 +24,12 @@ export interface Result extends Case {
   readonly cpuPerGigabyte: number;
 }
 
+export const LOADS = ['200/s, fresh daemons', '200/s', 'back to back'] as const;
+export type Load = (typeof LOADS)[number];
+
 /** The round trip of a message in microseconds. */
 export interface Latency extends Case {
+  readonly load: Load;
   readonly p50: number;
   readonly p90: number;
   readonly p99: number;
@@ -81,15 +85,18 @@ export function printTables(
         'bytes',
         bySize((result) => result.cpuPerGigabyte),
       );
-      if (latencies.length === 0) continue;
-      const shares = ['p50', 'p90', 'p99'] as const;
-      table(
-        'microseconds of a round trip of 64 bytes',
-        'share',
-        new Map(
-          shares.map((share) => [share, (kind) => median(here(latencies, kind).map((one) => one[share]))]),
-        ),
-      );
+      for (const load of LOADS) {
+        const some = latencies.filter((one) => one.load === load);
+        if (some.length === 0) continue;
+        const shares = ['p50', 'p90', 'p99'] as const;
+        table(
+          `microseconds of a round trip of 64 bytes, ${load}`,
+          'percentile',
+          new Map(
+            shares.map((share) => [share, (kind) => median(here(some, kind).map((one) => one[share]))]),
+          ),
+        );
+      }
     }
   }
 }

@@ -105,12 +105,11 @@ system {
     }
   }
 
-  /** Waits until all nodes are in the ring, and sends messages for eight seconds, because Node.js compiles its code meanwhile. */
+  /** Waits until all nodes are in the ring. */
   async ready(): Promise<void> {
     try {
       await this.arrived();
       this.beside(this.program, 'whole', `${this.nodes}`, `${PATIENCE}`);
-      this.measure('throughput', '64', '8');
     } catch (error) {
       const log = readFileSync(join(this.folder, '1', 'log'), 'utf8')
         .trimEnd()

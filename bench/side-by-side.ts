@@ -13,7 +13,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { BareRing } from './bare-ring.js';
 import { run } from './hosts.js';
-import { printTables, type Contest, type Latency, type Result } from './report.js';
+import { printTables, type Contest, type Latency, type Load, type Result } from './report.js';
 import { Ring, type Kind, type Measured, type Network } from './ring.js';
 
 /** The number of round trips that do not count, because Node.js still compiles its code in them. */
@@ -78,8 +78,12 @@ for (const { network, nodes: counts, kinds, sizes } of contests) {
     try {
       for (const kind of kinds) rings.push(new Ring(kind, network, nodes, program));
       for (const ring of rings) await ring.ready();
+      if (!quick) for (const ring of rings) latencies.push(roundTrips(ring, '200/s, fresh daemons'));
+      // The JIT warms up.
+      for (const ring of rings) ring.measure('throughput', '64', '8');
       for (let round = 1; round <= rounds; round++) {
-        if (!quick) for (const ring of rings) latencies.push(roundTrips(ring));
+        for (const load of quick ? [] : (['back to back', '200/s'] as const))
+          for (const ring of rings) latencies.push(roundTrips(ring, load));
         for (const size of sizes) {
           for (const ring of rings) results.push(throughput(ring, size));
           if (bare !== undefined) results.push(result(bare, size, await bare.throughput(size, seconds)));
@@ -93,19 +97,22 @@ for (const { network, nodes: counts, kinds, sizes } of contests) {
 }
 rmSync(folder, { recursive: true });
 
-function roundTrips(ring: Ring): Latency {
+function roundTrips(ring: Ring, load: Load): Latency {
   const { kind, nodes, network } = ring;
-  const { microseconds } = ring.measure('latency', '64', `${WARM_UP + 2000}`);
-  const sorted = microseconds.slice(WARM_UP).sort((a, b) => a - b);
+  const microseconds =
+    load === 'back to back'
+      ? ring.measure('latency', '64', `${WARM_UP + 2000}`).microseconds.slice(WARM_UP)
+      : ring.measure('paced', '64', '1000').microseconds;
+  const sorted = microseconds.sort((a, b) => a - b);
   const [p50, p90, p99] = [0.5, 0.9, 0.99].map((share) => sorted[Math.floor(sorted.length * share)]!) as [
     number,
     number,
     number,
   ];
   process.stdout.write(
-    `${network}, ${nodes} nodes, ${kind}: round trip of 64 B p50 ${p50} p90 ${p90} p99 ${p99} us\n`,
+    `${network}, ${nodes} nodes, ${kind}: round trip of 64 B, ${load}: p50 ${p50} p90 ${p90} p99 ${p99} us\n`,
   );
-  return { network, kind, nodes, p50, p90, p99 };
+  return { network, kind, nodes, load, p50, p90, p99 };
 }
 
 function throughput(ring: Ring, size: number): Result {

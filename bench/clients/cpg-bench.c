@@ -2,11 +2,11 @@
  * Measures agreed multicast through libcpg, as cpg-bench.ts does through Coterie's own client: same arguments, same
  * output. Sender and receiver are one process; what counts is what has come back in the agreed order.
  *
- * usage: cpg-bench throughput SIZE SECONDS | cpg-bench latency SIZE COUNT | cpg-bench whole NODES SECONDS
+ * usage: cpg-bench throughput SIZE SECONDS | cpg-bench latency|paced SIZE COUNT | cpg-bench whole NODES SECONDS
  * build: cc -O2 -o cpg-bench cpg-bench.c -lcpg
  *
  * Prints one line of JSON: {"messages":N,"seconds":S} or {"microseconds":[...]}; "whole" waits until the ring has so
- * many nodes, and prints nothing.
+ * many nodes, and prints nothing. "paced" pauses for 5 ms after each round trip.
  */
 #include <corosync/cpg.h>
 #include <poll.h>
@@ -88,7 +88,7 @@ static void throughput(void *data, size_t size, double seconds)
 	printf("{\"messages\":%lu,\"seconds\":%.6f}\n", delivered, now() - start);
 }
 
-static void latency(void *data, size_t size, long count)
+static void latency(void *data, size_t size, long count, useconds_t pause)
 {
 	printf("{\"microseconds\":[");
 	for (long i = 0; i < count; i++) {
@@ -99,6 +99,8 @@ static void latency(void *data, size_t size, long count)
 		while (delivered == before)
 			dispatch(100);
 		printf("%s%.1f", i == 0 ? "" : ",", (now() - start) * 1e6);
+		if (pause > 0)
+			usleep(pause);
 	}
 	printf("]}\n");
 }
@@ -137,7 +139,7 @@ int main(int argc, char **argv)
 	else if (strcmp(argv[1], "whole") == 0)
 		whole(strtoul(argv[2], NULL, 10), atof(argv[3]));
 	else
-		latency(data, size, atol(argv[3]));
+		latency(data, size, atol(argv[3]), strcmp(argv[1], "paced") == 0 ? 5000 : 0);
 	cpg_finalize(handle);
 	return 0;
 }

@@ -2,7 +2,7 @@
  * Measures agreed multicast through Coterie's own client, as cpg-bench.c does through libcpg: same arguments, same
  * output. Sender and receiver are one process; what counts is what has come back in the agreed order.
  *
- * usage: cpg-bench.js throughput SIZE SECONDS | cpg-bench.js latency SIZE COUNT | cpg-bench.js start
+ * usage: cpg-bench.js throughput SIZE SECONDS | cpg-bench.js latency|paced SIZE COUNT | cpg-bench.js start
  *
  * With MEMBER_PORT it is the only member of a cluster itself, and needs no daemon. `start` prints the milliseconds from the start of
  * the process until it is in its group, those of processor time, and its memory in MB.
@@ -76,6 +76,7 @@ async function latency(count: number): Promise<void> {
     await group.send(data);
     await back;
     microseconds.push(Math.round((performance.now() - start) * 10_000) / 10);
+    if (mode === 'paced') await sleep(5);
   }
   process.stdout.write(`${JSON.stringify({ microseconds })}\n`);
 }
