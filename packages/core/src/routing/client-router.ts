@@ -328,7 +328,7 @@ export class LocalClientRouter implements ClientRouter {
       this.refused.early++;
       const { stall } = this.ports.state;
       const reason = stall
-        ? `the ring makes no progress: ${stall.reason}`
+        ? `the ring is stalled: ${stall.reason}`
         : 'not synchronised yet, or leaving';
       return { error: CsError.TRY_AGAIN, reason };
     }
