@@ -4,10 +4,18 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { project } from '../../interop/nodes.js';
 
+/** Scenarios run in the background, so two tests can ask for a release while it is being built. */
+const builds = new Map<string, Promise<string>>();
+
 /** Returns a built checkout of a released commit: `$RELEASED_PROJECT`, or one that is built once and kept in `.git`. */
 export async function releasedProject(commit: string): Promise<string> {
   const given = process.env['RELEASED_PROJECT'];
   if (given) return given;
+  if (!builds.has(commit)) builds.set(commit, build(commit));
+  return builds.get(commit)!;
+}
+
+async function build(commit: string): Promise<string> {
   const run = async (script: string, ...args: string[]): Promise<string> =>
     (await promisify(execFile)('sh', ['-ec', script, ...args], { cwd: project, maxBuffer: 1 << 26 })).stdout;
   const folder = join((await run('git rev-parse --absolute-git-dir')).trim(), `release-${commit}`);
