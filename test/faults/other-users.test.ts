@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { CsError } from '@coterie/sdk';
 import type { Outcome } from '../interop/nodes.js';
 import { CONF } from './node.js';
@@ -72,12 +73,12 @@ class Users {
   }
 
   /** The same with libcoterie, which prints the number of the error. */
-  c(): string {
+  async c(): Promise<string> {
     const library = join(this.project, 'packages/c-client');
     const source = fileURLToPath(new URL('../../clients/coterie-node.c', import.meta.url));
     const program = join(this.site.folder, 'coterie-node');
     const compile = 'gcc -D_GNU_SOURCE -pthread -I "$0/include" -o "$1" "$2" "$0"/coterie/*.c';
-    execFileSync('sh', ['-c', compile, library, program, source]);
+    await promisify(execFile)('sh', ['-c', compile, library, program, source]);
     return program;
   }
 
@@ -114,7 +115,7 @@ describeScenarios('Users other than root', [
     corosync: 'cannot',
     async run(site) {
       const users = await Users.add(site);
-      const c = users.c();
+      const c = await users.c();
       // A hardened system must not hide the socket.
       const umask = process.umask(0o077);
       site.node(1).start();
@@ -137,7 +138,7 @@ describeScenarios('Users other than root', [
     corosync: 'cannot',
     async run(site) {
       const users = await Users.add(site);
-      const c = users.c();
+      const c = await users.c();
       await site.boot();
       const { machine, daemon } = site.node(1);
       const totem = 'totem {\nversion: 2\ncluster_name: own\ntransport: udpu\ncrypto_cipher: none\n}\n';

@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import type { Kind } from '../interop/cluster.js';
 import { Hosts } from '../interop/hosts.js';
 import { newKey } from '../interop/keys.js';
@@ -104,9 +105,14 @@ export class Site {
   async longestGap(ids: readonly number[], duration: number): Promise<number> {
     const from = now();
     await delay(duration);
+    const to = now();
+    // Timers run before I/O: if this process was held up, the programs' latest lines are still unread.
+    await setImmediate();
     const gaps = this.clients(ids).flatMap(({ lines }) => {
-      const times = lines.filter(({ kind, at }) => kind === 'got' && at > from).map(({ at }) => at);
-      return [...times, now()].map((at, i) => at - (times[i - 1] ?? from));
+      const times = lines
+        .filter(({ kind, at }) => kind === 'got' && at > from && at < to)
+        .map(({ at }) => at);
+      return [...times, to].map((at, i) => at - (times[i - 1] ?? from));
     });
     return gaps.reduce((longest, gap) => Math.max(longest, gap), 0);
   }

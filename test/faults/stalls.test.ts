@@ -96,6 +96,7 @@ describeScenarios('Stalls', [
       await site.boot();
       const track = ['sh', '-c', 'sleep infinity | stdbuf -oL corosync-cmapctl -T runtime.ring.'];
       const tracker = new Background(site.node(1).machine.command(...track));
+      await site.until('the tracker', () => (/to finish/.test(tracker.output) ? undefined : tracker.tail));
       await site.node(2).kill();
       await site.formed([1, 3]);
       // A report about connections would be ahead of these messages.

@@ -384,14 +384,15 @@ describe('The commands on a development cluster', function () {
   it('logs --follow: shows what the nodes log from now on', async () => {
     const follow = new Coterie(['logs', '--follow', '--node', '3'], project.folder);
     await follow.says(/ready for clients/);
+    const latestRing = (log: string): number => {
+      const rings = log.matchAll(/node-3 .* ring 1\.([0-9a-f]+): members 1 2 3/g);
+      return Math.max(0, ...Array.from(rings, ([, sequence]) => parseInt(sequence!, 16)));
+    };
+    const before = latestRing((await coterie('logs', '--node', '3')).out);
+    assert.ok(before > 0);
     const set = await coterie('db', 'set', 'runtime.force_gather', '1', '--node', '1');
     assert.equal(set.exit, 0, set.err);
-    const seen = follow.out.length;
-    await until(
-      () => /node-3 .* ring 1\.[0-9a-f]+: members 1 2 3/.test(follow.out.slice(seen)),
-      'the ring',
-      GONE,
-    );
+    await until(() => latestRing(follow.out) > before, 'the new ring', GONE);
     follow.child.kill('SIGINT');
     assert.equal(await follow.code(), 0, follow.err);
   });

@@ -67,7 +67,9 @@ describe('a program as a member', function () {
   });
 
   it('keeps its place in a thread of its own while the program is busy', async () => {
-    const members = await join.local(3, { thread: 'worker' });
+    // Longer than a busy machine holds up a thread, and much shorter than the program is busy.
+    const settings = { totem: { token: 2000, token_coefficient: 0 } };
+    const members = await join.local(3, { thread: 'worker', settings });
     try {
       await Promise.all(members.map((member) => quorate(member, 3)));
       const ring = await quorate(members[0]!, 3);
