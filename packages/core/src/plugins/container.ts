@@ -8,6 +8,8 @@ import {
   instanceCachingFactory,
   type DependencyContainer,
 } from 'tsyringe';
+// @ts-expect-error The module has no declarations beside it.
+import { typeInfo } from 'tsyringe/dist/cjs/dependency-container.js';
 import { parameterProblems } from './parameters.js';
 import type { LoadedPlugin } from './plugin-package.js';
 import { describeThrown } from './thrown.js';
@@ -100,6 +102,8 @@ export class PluginContainer {
       building.failure ??= error instanceof CoterieError ? error : this.thrownBy(type, error);
       throw building.failure;
     } finally {
+      // tsyringe would keep the class for ever, and with a class that was made for one node, that whole node.
+      (typeInfo as Map<unknown, unknown>).delete(type);
       building.stack.pop();
       if (building.stack.length === 0) building.failure = undefined;
     }
@@ -122,7 +126,8 @@ export class PluginContainer {
     // Only tokens count. With emitDecoratorMetadata, tsyringe would also construct parameters that have a default.
     Reflect.defineMetadata('design:paramtypes', [], type);
     injectable()(type as new () => unknown);
-    return scope;
+    // Otherwise the search for it would leave an entry in the global container.
+    return scope.register(type as new () => unknown, { useClass: type as new () => unknown });
   }
 
   private thrownBy(type: Injectable<unknown>, cause: unknown): CoterieError {

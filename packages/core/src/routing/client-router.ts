@@ -327,9 +327,7 @@ export class LocalClientRouter implements ClientRouter {
     if (!this.ports.state.open) {
       this.refused.early++;
       const { stall } = this.ports.state;
-      const reason = stall
-        ? `the ring is stalled: ${stall.reason}`
-        : 'not synchronised yet, or leaving';
+      const reason = stall ? `the ring is stalled: ${stall.reason}` : 'not synchronised yet, or leaving';
       return { error: CsError.TRY_AGAIN, reason };
     }
     if (participation.suspended !== undefined) {
