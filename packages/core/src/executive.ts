@@ -13,15 +13,13 @@ import {
 import type { Configuration as RingConfiguration } from '@coterie/totem';
 import './errors.js';
 import { EngineFailures } from './assembly/engine-failures.js';
-import { EngineSet } from './assembly/engine-set.js';
-import { buildNode, type NodeParts } from './assembly/node.js';
+import { NodeParts } from './assembly/node.js';
 import { SilentMembers } from './assembly/silent-members.js';
 import { StartedParts } from './assembly/started-parts.js';
 import { members, sealedContext, transportContext } from './assembly/transport-context.js';
 import { closeFollowers, loadFollowers, type RunningEngine } from './engines/running-engine.js';
 import type { Ending, ExecutivePorts } from './executive-ports.js';
 import type { LoadedPlugin } from './plugins/plugin-package.js';
-import { TokenKeys } from './sync/token-keys.js';
 
 /** Milliseconds that the last messages of the engines may take to go out. */
 const FAREWELL_TIMEOUT = 300;
@@ -33,11 +31,9 @@ export class Executive {
   readonly ended: Promise<Ending>;
   private readonly log;
   private readonly node: NodeParts;
-  private readonly engines: EngineSet;
   private readonly failures: EngineFailures;
   private readonly started: StartedParts;
   private readonly silentMembers: SilentMembers;
-  private readonly tokens: TokenKeys;
   private becomeReady!: () => void;
   private end!: (ending: Ending) => void;
   private leaving = false;
@@ -59,36 +55,31 @@ export class Executive {
     this.ended = new Promise((resolve) => (this.end = resolve));
     this.log = logs('main');
     this.started = new StartedParts(timers, this.log);
-    this.node = buildNode(configuration, plugins, ports, {
+    this.node = new NodeParts(configuration, plugins, ports, {
       configuration: () => this.configuration,
       retuned: (fresh) => this.adopt(fresh),
       ringChanged: (change) => this.ringChanged(change),
       tokenForwarded: () => this.tokenForwarded(),
       missed: () => this.catchUp(),
       synchronised: () => this.synchronised(),
-      participationChanged: (running) => this.engines.participationChanged(running),
       suspect: (running, where, looped) => this.failures.suspect(running, where, looped),
-      quorumHeard: (ring) => this.node.state.hearQuorum(ring),
       shutdown: (reason, code) =>
         void this.stop({ kind: code === 'asked' ? code : 'engine', reason, ...(code && { code }) }),
       fail: (error) => void this.fail(error),
     });
-    const { database, clientRouter, plugins: built, counters, state, synchronisation } = this.node;
-    state.quorumFound = () => synchronisation.tellQuorum(state.view.ring);
-    this.tokens = synchronisation.tokens = new TokenKeys(database, () => this.configuration.totem.token);
+    const { plugins: built, counters, state } = this.node;
     this.silentMembers = new SilentMembers(
       timers,
       () => this.configuration.nodes,
       () => state.view.members,
       () => built.transport.setMembers(members(this.configuration, state.view.members)),
     );
-    this.engines = new EngineSet(built.engines, database, clientRouter, timers, this.log);
     this.failures = new EngineFailures({
       clock,
       timers,
       counters,
       retire: (running, reason) => this.retire(running, reason),
-      renew: (running) => built.renew(running),
+      renew: (running) => built.hosts.get(running)?.renew(),
       gather: () => this.node.gather('engineRestarted'),
       fail: (error) => void this.fail(error),
       leaving: () => this.leaving,
@@ -102,7 +93,7 @@ export class Executive {
   /** The problems that engines have with the configuration, with their lines. Ask before {@link start}. */
   check(): readonly Problem[] {
     const { file } = this.configuration;
-    return this.engines.check().map(({ code, message, setting }) => {
+    return this.node.engines.check().map(({ code, message, setting }) => {
       const line = this.configuration.lineOf(setting);
       return { code, severity: 'error', file, line, message: `${message}.` };
     });
@@ -110,8 +101,8 @@ export class Executive {
 
   /** Joins the cluster. @throws CoterieError if a part cannot be started: those that were started are stopped again */
   async start(): Promise<void> {
-    const { frontEnds, plugins, observations, monitor, progress, totem } = this.node;
-    const { engines, transport } = plugins;
+    const { engines, plugins, observations, monitor, progress, totem } = this.node;
+    const { frontEnds, transport } = plugins;
     try {
       for (const frontEnd of frontEnds) {
         await this.begin(
@@ -120,7 +111,7 @@ export class Executive {
           () => frontEnd.stop(),
         );
       }
-      for (const running of engines) {
+      for (const running of engines.all) {
         await this.load(running);
         await this.begin(
           `engine ${running.identity.name}`,
@@ -192,7 +183,7 @@ export class Executive {
 
   /** The engine of this class, for tests of engines. Undefined: none is running. */
   engine<T extends object>(type: Injectable<T>): T | undefined {
-    const found = this.engines.all.find(({ engine }) => engine instanceof type)?.engine;
+    const found = this.node.engines.all.find(({ engine }) => engine instanceof type)?.engine;
     return found as T | undefined;
   }
 
@@ -212,7 +203,7 @@ export class Executive {
       clients: clientRouter.size,
       refused: clientRouter.refused,
       dropped: engineRouter.dropped,
-      engines: this.engines.dump(),
+      engines: this.node.engines.dump(),
       transitions: monitor.recorder.dump(),
     };
   }
@@ -258,10 +249,10 @@ export class Executive {
       this.log.info(`ring ${formatRing(ring)}: members ${change.members.join(' ')}${news}`);
       state.view = { ring, members: change.members };
       state.synchronising = true;
-      this.engines.viewChanged({ ...state.view, joined, left: this.left });
+      this.node.engines.viewChanged({ ...state.view, joined, left: this.left });
     } else {
       this.left = change.left;
-      this.tokens.left(change.left);
+      this.node.tokens.left(change.left);
       if (change.left.length > 0) this.log.info(`members left: ${change.left.join(' ')}`);
     }
     synchronisation.configuration(change);
@@ -269,7 +260,7 @@ export class Executive {
 
   private tokenForwarded(): void {
     this.node.synchronisation.tokenForwarded();
-    for (const outbox of this.node.plugins.outboxes) outbox.flush();
+    for (const outbox of this.node.outboxes) outbox.flush();
     this.node.clientRouter.resume();
     this.tokenSeen?.();
   }
@@ -294,7 +285,7 @@ export class Executive {
       this.log.info('synchronised: ready for clients');
       this.becomeReady();
     }
-    this.engines.synchronised();
+    this.node.engines.synchronised();
     clientRouter.resume();
     observations.synchronisationEnded();
   }
@@ -302,8 +293,8 @@ export class Executive {
   /** The instance of an engine has failed: the other engines go on without it. */
   private retire(running: RunningEngine, reason: string): void {
     this.node.synchronisation.drop(running);
-    this.engines.disable(running, reason);
-    this.node.plugins.end(running);
+    this.node.engines.disable(running, reason);
+    this.node.plugins.hosts.get(running)?.end();
   }
 
   /** Loads the durable state of an engine. */
@@ -329,7 +320,7 @@ export class Executive {
     this.log.info(`leaving: ${ending.reason}`);
     this.node.observations.emit({ kind: 'end', how: ending.kind, why: ending.reason, code: ending.code });
     const failed = new Promise<void>((resolve) => (this.stopWaiting = resolve));
-    const quiet = ending.kind === 'failure' ? undefined : this.engines.quiesce();
+    const quiet = ending.kind === 'failure' ? undefined : this.node.engines.quiesce();
     if (quiet !== undefined) await Promise.race([failed, quiet]);
     const { monitor, progress, totem } = this.node;
     monitor.stop();
@@ -353,7 +344,7 @@ export class Executive {
     const before = engineRouter.messagesSent;
     state.open = false;
     clientRouter.closeAll('the daemon is leaving');
-    this.engines.leaving();
+    this.node.engines.leaving();
     if (!wait || engineRouter.messagesSent === before || state.synchronising) return;
     await new Promise<void>((resolve) => {
       const timer = this.ports.timers.timer(resolve);
@@ -369,7 +360,7 @@ export class Executive {
 
   /** Stops the parts that were started. */
   private async undo(): Promise<void> {
-    this.node.plugins.endAll();
+    this.node.plugins.end();
     await this.started.stop();
   }
 }

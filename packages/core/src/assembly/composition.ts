@@ -1,73 +1,90 @@
 import type { Configuration } from '@coterie/config';
-import { DurableStores, PeerCredentials, Votes, type FrontEnd, type Transport } from '@coterie/sdk';
+import { CoterieError, TransportContext, type FrontEnd, type Transport } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
-import type { EngineOutbox } from '../engines/engine-outbox.js';
+import { EngineTimers } from '../engines/engine-timers.js';
+import { Guard } from '../engines/guard.js';
 import type { RunningEngine } from '../engines/running-engine.js';
-import { StateKeys } from '../engines/state-keys.js';
+import { PluginContainers, type PluginContainer } from '../plugins/container.js';
+import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import { EngineHost } from './engine-host.js';
-import type { Offer } from './offer.js';
-import type { OpenPlugins } from './open-plugins.js';
-import { servicePorts } from './plugin-ports.js';
+import { LiveNodelist, LiveSection } from './live.js';
+import type { EngineOffer, PluginOffer } from './offer.js';
+import { daemonPorts, pluginPorts, servicePorts } from './plugin-ports.js';
+import { sealedContext } from './transport-context.js';
 
-/** Everything that plugins contribute to this node, built and connected, not started. */
-export interface Composition {
-  /** In the order in which they start. */
-  readonly engines: readonly RunningEngine[];
-  readonly transport: Transport;
-  readonly frontEnds: readonly FrontEnd[];
-  /** Undefined: no plugin can tell which user is at the other end of a socket. */
-  readonly credentials: PeerCredentials | undefined;
-  /** The engines' outboxes in which messages wait. */
-  readonly outboxes: ReadonlySet<EngineOutbox>;
-  /** Tells plugins about a reload, each what has changed for it. */
-  reload(configuration: Configuration): void;
-  /** Stops the timers of the engine's instance and removes its listeners. */
-  end(running: RunningEngine): void;
-  /** Replaces an instance that has ended by a new one. @throws CoterieError COTERIE_E_INJECT_* */
-  renew(running: RunningEngine): void;
-  /** As {@link end}, for all engines and for the plugins' own timers. */
-  endAll(): void;
+interface OpenPlugin extends LoadedPlugin {
+  readonly container: PluginContainer;
+  readonly section: LiveSection;
+  readonly timers: EngineTimers;
 }
 
-/** Constructs the engines and front-ends of all plugins. @throws CoterieError COTERIE_E_INJECT_* */
-export function compose({ all, containers, nodelist, transport }: OpenPlugins, offer: Offer): Composition {
-  containers.add(servicePorts(transport, offer.clientRouter, offer.observations));
-  const stateKeys = new StateKeys(offer.database, offer.state);
-  const forEngines = {
-    ...offer,
-    nodelist,
-    stateKeys,
-    votes: () => containers.provided(Votes),
-    stores: () => containers.provided(DurableStores),
-  };
-  const hosts = new Map<RunningEngine, EngineHost>();
-  const frontEnds: FrontEnd[] = [];
-  for (const { plugin, container } of all) {
-    for (const type of plugin.plugin.engines) {
-      const { services } = plugin.manifest;
-      const range = services.find(({ number }) => number === engineIdentity(type)?.service)?.wire;
-      const host = new EngineHost(type, container, forEngines, range);
-      const running = host.open();
-      if (running !== undefined) hosts.set(running, host);
-    }
-    for (const type of plugin.plugin.frontEnds) frontEnds.push(container.construct(type, new Map()));
+/** Everything that plugins contribute to this node, built and connected, not started. */
+export class Composition {
+  readonly nodelist: LiveNodelist;
+  readonly containers: PluginContainers;
+  readonly transport: Transport;
+  /** The engines, in the order in which they start. */
+  readonly hosts = new Map<RunningEngine, EngineHost>();
+  readonly frontEnds: FrontEnd[] = [];
+  private readonly all: readonly OpenPlugin[];
+
+  /**
+   * Opens a container for each plugin and constructs the transport, from which the ring is built.
+   * @throws CoterieError COTERIE_E_INJECT_*, COTERIE_E_CONFIG_TRANSPORT
+   */
+  constructor(plugins: readonly LoadedPlugin[], offer: PluginOffer) {
+    const { configuration, logs, counters } = offer;
+    const log = logs('main');
+    const failed = (error: unknown) => log.error(`a listener of a reload threw: ${String(error)}`);
+    this.nodelist = new LiveNodelist(configuration, failed);
+    this.containers = new PluginContainers(daemonPorts(offer, this.nodelist));
+    this.all = plugins.map((plugin) => {
+      const { name } = plugin.manifest;
+      const section = new LiveSection(configuration, name, failed);
+      const counter = (what: string) => counters.at(`stats.${name}.${what}`);
+      const guard = new Guard(logs(name), counter('failures'), counter('slow_handlers'), () => undefined);
+      const timers = new EngineTimers(offer.timers, guard);
+      const container = this.containers.open(plugin, pluginPorts(offer, name, section, timers));
+      return { ...plugin, container, section, timers };
+    });
+    this.transport = this.constructTransport(configuration);
   }
-  stateKeys.watch([...hosts.keys()]);
-  return {
-    engines: [...hosts.keys()],
-    transport,
-    frontEnds,
-    credentials: containers.provided(PeerCredentials),
-    outboxes: offer.outboxes,
-    reload: (next) => {
-      nodelist.reload(next);
-      for (const { section } of all) section.reload(next);
-    },
-    end: (running) => hosts.get(running)?.end(),
-    renew: (running) => hosts.get(running)?.renew(),
-    endAll: () => {
-      for (const { timers } of all) timers.end();
-      for (const host of hosts.values()) host.end();
-    },
-  };
+
+  /** Constructs the engines and front-ends, once there is a ring. @throws CoterieError COTERIE_E_INJECT_* */
+  constructServices(offer: EngineOffer): void {
+    this.containers.add(servicePorts(offer, this.transport));
+    for (const { plugin, manifest, container } of this.all) {
+      for (const type of plugin.engines) {
+        const range = manifest.services.find(({ number }) => number === engineIdentity(type)?.service)?.wire;
+        const host = new EngineHost(type, container, offer, range);
+        const running = host.open();
+        if (running !== undefined) this.hosts.set(running, host);
+      }
+      for (const type of plugin.frontEnds) this.frontEnds.push(container.construct(type, new Map()));
+    }
+  }
+
+  /** Tells plugins about a reload, each what has changed for it. */
+  reload(configuration: Configuration): void {
+    this.nodelist.reload(configuration);
+    for (const { section } of this.all) section.reload(configuration);
+  }
+
+  /** Stops the timers of all plugins and engines, and removes the engines' listeners. */
+  end(): void {
+    for (const { timers } of this.all) timers.end();
+    for (const host of this.hosts.values()) host.end();
+  }
+
+  private constructTransport(configuration: Configuration): Transport {
+    for (const { plugin, container } of this.all) {
+      const type = plugin.transports[configuration.transport];
+      if (type === undefined) continue;
+      return container.construct(type, new Map([[TransportContext, sealedContext(configuration)]]));
+    }
+    throw new CoterieError(
+      'COTERIE_E_CONFIG_TRANSPORT',
+      `${configuration.file}: totem.transport is ${configuration.transport}, which no installed plugin provides`,
+    );
+  }
 }

@@ -121,15 +121,9 @@ export class EngineHost {
     const { state, engineRouter, shutdown } = offer;
     const cluster = new EngineCluster(identity, participation, state, engineRouter, shutdown);
     const timers = new EngineTimers(offer.timers, guard);
-    const { ports, followers } = ringPorts({
-      identity,
-      cluster,
-      participation,
-      guard,
-      timers,
-      offer,
-      incomplete: (is) => this.incomplete(is),
-    });
+    const incomplete = (is: boolean) => this.incomplete(is);
+    const instance = { ...offer, identity, cluster, participation, guard, timers, incomplete };
+    const { ports, followers } = ringPorts(instance);
     const shown = () => offer.stateKeys.update();
     this.followers = [...followers, { viewChanged: shown, synchronised: shown }];
     this.endPorts = () => {

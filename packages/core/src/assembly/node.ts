@@ -7,7 +7,14 @@ import {
   NodeObservations,
   watchDisk,
 } from '@coterie/observe';
-import type { Cluster, FrontEnd, GatherRequest, Logger, NodeEvent, RingId, Transport } from '@coterie/sdk';
+import {
+  DurableStores,
+  PeerCredentials,
+  Votes,
+  type GatherRequest,
+  type Logger,
+  type NodeEvent,
+} from '@coterie/sdk';
 import {
   createTotem,
   describeReason,
@@ -15,11 +22,9 @@ import {
   type Totem,
 } from '@coterie/totem';
 import { describeServices } from '../engines/services.js';
-import { gatherOnDemand } from './force-gather.js';
 import { followTiming } from './live-timing.js';
 import { ClusterState } from '../engines/cluster-state.js';
 import { HandlerWatch } from '../engines/handler-watch.js';
-import type { RunningEngine } from '../engines/running-engine.js';
 import type { ExecutivePorts, RingObserver } from '../executive-ports.js';
 import { StreamServer } from '../ipc/stream-server.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
@@ -27,16 +32,20 @@ import { LocalClientRouter } from '../routing/client-router.js';
 import { EngineRouter } from '../routing/engine-router.js';
 import { ProgressWatch } from '../sync/progress-watch.js';
 import { StableMessages } from '../sync/stable-messages.js';
-import { Synchronisation } from '../sync/synchronise.js';
-import { compose, type Composition } from './composition.js';
-import { openPlugins } from './open-plugins.js';
-import type { PluginOffer } from './offer.js';
+import { Synchronisation, type SynchronisationEvents } from '../sync/synchronise.js';
+import { Composition } from './composition.js';
+import type { EngineEvents, PluginOffer } from './offer.js';
+import { EngineSet } from './engine-set.js';
+import type { EngineOutbox } from '../engines/engine-outbox.js';
+import { onDemand, StateKeys } from '../engines/state-keys.js';
+import { TokenKeys } from '../sync/token-keys.js';
 
 /** Share of the token timeout that a handler of an engine may take. */
 const HANDLER_SHARE = 0.1;
+const FORCE_GATHER = 'runtime.force_gather';
 
 /** What the parts of a node report to the executive, or ask it. The first call comes after the node was started. */
-export interface NodeEvents {
+export interface NodeEvents extends EngineEvents {
   /** The configuration that is in force. */
   configuration(): Configuration;
   /** A program has changed the timing of the ring. */
@@ -46,141 +55,147 @@ export interface NodeEvents {
   /** This node has missed a message that older members deliver. */
   missed(): void;
   synchronised(): void;
-  /** An engine was suspended, or takes part again. */
-  participationChanged(running: RunningEngine): void;
-  /** An engine threw in `where`, in code that runs on the other members too. */
-  suspect(running: RunningEngine, where: string, looped: boolean): void;
-  /** A member finds this ring quorate. */
-  quorumHeard(ring: RingId): void;
-  readonly shutdown: Cluster['shutdown'];
-  /** The node cannot go on. */
-  fail(error: unknown): void;
 }
 
 /** The parts of a node, built and connected, not started. */
-export interface NodeParts {
+export class NodeParts {
   readonly database: MemoryDatabase;
   readonly state: ClusterState;
-  readonly counters: CounterRegistry;
+  readonly counters = new CounterRegistry();
+  readonly observations: NodeObservations;
+  readonly plugins: Composition;
   readonly totem: Totem;
   readonly engineRouter: EngineRouter;
   readonly clientRouter: LocalClientRouter;
-  readonly plugins: Composition;
-  readonly frontEnds: readonly FrontEnd[];
+  readonly engines: EngineSet;
+  /** The engines' outboxes in which messages wait. */
+  readonly outboxes = new Set<EngineOutbox>();
+  readonly tokens: TokenKeys;
   readonly synchronisation: Synchronisation;
-  readonly observations: NodeObservations;
   readonly monitor: Monitor;
   readonly progress: ProgressWatch;
+  private readonly stable: StableMessages;
+
+  /**
+   * Builds a node from the bottom up: database, transport, ring, routers, engines and front-ends, synchronisation, and what
+   * observes them.
+   * @throws CoterieError if the plugins do not fit together
+   */
+  constructor(
+    configuration: Configuration,
+    loaded: readonly LoadedPlugin[],
+    ports: ExecutivePorts,
+    events: NodeEvents,
+  ) {
+    const { clock, timers, logs, listener, observer } = ports;
+    const { counters } = this;
+    const log = logs('main');
+    const settings = () => events.configuration().totem;
+    const database = (this.database = new MemoryDatabase(listenerFailed(log, 'a tracker of the database')));
+    for (const [key, value] of configuration.keys) database.set(key, value);
+    const state = (this.state = clusterState(configuration, log));
+    const offer: PluginOffer = { ...ports, configuration, database, state, counters };
+    this.plugins = new Composition(loaded, offer);
+    const { transport, containers, nodelist, frontEnds } = this.plugins;
+
+    const observations = (this.observations = new NodeObservations(() => ({ ...observed, clientRouter })));
+    const totem = (this.totem = this.createRing(configuration, ports, events));
+    const stable = (this.stable = new StableMessages(totem));
+    const watch = new HandlerWatch(clock, () => settings().token * HANDLER_SHARE);
+    const router = (this.engineRouter = new EngineRouter(totem, logs('serv'), watch, counters, stable));
+    const observed = { totem, transport, router, counters, state };
+    const connections = new ConnectionKeys(database, ports.processName ?? (() => ''));
+    const clientRouter = (this.clientRouter = new LocalClientRouter({
+      ...offer,
+      room: (bytes) => router.room(bytes),
+      sent: () => router.bytesSent,
+      connections,
+      watch,
+      log: logs('ipc'),
+    }));
+
+    const stateKeys = new StateKeys(database, state);
+    this.plugins.constructServices({
+      ...offer,
+      ...{ suspect: events.suspect, shutdown: events.shutdown, fail: events.fail },
+      ...{ clientRouter, observations, stable, totem, nodelist, stateKeys },
+      engineRouter: router,
+      outboxes: this.outboxes,
+      votes: () => containers.provided(Votes),
+      stores: () => containers.provided(DurableStores),
+    });
+    const running = [...this.plugins.hosts.keys()];
+    stateKeys.watch(running);
+    const credentials = containers.provided(PeerCredentials);
+    describeServices(database, running);
+    this.engines = new EngineSet(running, database, clientRouter, timers, log);
+    const told: SynchronisationEvents = {
+      synchronised: events.synchronised,
+      participationChanged: (engine) => this.engines.participationChanged(engine),
+      quorumHeard: (ring) => state.hearQuorum(ring),
+    };
+    const { nodeId } = state;
+    const synchronisation = new Synchronisation(totem, nodeId, running, logs('sync'), told, stable);
+    this.synchronisation = synchronisation;
+    this.tokens = synchronisation.tokens = new TokenKeys(database, () => settings().token);
+    state.quorumFound = () => synchronisation.tellQuorum(state.view.ring);
+
+    followTiming(database, events.configuration, log, events.retuned);
+    onDemand(database, FORCE_GATHER, () => {
+      log.warn(`${FORCE_GATHER} is set: the ring is formed anew`);
+      this.gather('forced');
+    });
+    const emit = (event: NodeEvent): void => observations.emit(event);
+    state.onSet(() => emit({ kind: 'quorum', quorate: state.verdict, why: state.reason }));
+    this.progress = new ProgressWatch({ ...offer, totem, synchronisation, emit, log, settings });
+    this.monitor = new Monitor(observations, {
+      ...{ ...observed, clock, timers, log, database, connections },
+      clients: () => clientRouter.size,
+      configuration: events.configuration,
+    });
+    if (observer !== undefined) observations.follow((event) => tell(observer, event));
+    if (listener === undefined) return;
+    const server = { listener, router: clientRouter, timers, clock, nodeId, credentials, log: logs('ipc') };
+    frontEnds.unshift(new StreamServer(server));
+  }
+
   /** Asks for a new ring, and says why. */
-  gather(code: GatherRequest, why?: string): void;
-}
+  gather(code: GatherRequest, why: string = describeReason(code)): void {
+    this.observations.emit({ kind: 'asked', why, code });
+    this.totem.gather(code);
+  }
 
-/**
- * Builds a node from the bottom up: database, transport, ring, routers, engines and front-ends, synchronisation, and what
- * observes them.
- * @throws CoterieError if the plugins do not fit together
- */
-export function buildNode(
-  configuration: Configuration,
-  plugins: readonly LoadedPlugin[],
-  ports: ExecutivePorts,
-  events: NodeEvents,
-): NodeParts {
-  const { clock, timers, logs } = ports;
-  const log = logs('main');
-  const database = new MemoryDatabase(listenerFailed(log, 'a tracker of the database'));
-  for (const [key, value] of configuration.keys) database.set(key, value);
-  const state = clusterState(configuration, log);
-  const counters = new CounterRegistry();
-  const offer: PluginOffer = { ...ports, configuration, database, state, counters };
-  const opened = openPlugins(plugins, offer);
-  const { transport } = opened;
-
-  const observations = new NodeObservations(() => ({
-    totem,
-    transport,
-    router: engineRouter,
-    counters,
-    state,
-    clientRouter,
-  }));
-  const emit = (event: NodeEvent): void => observations.emit(event);
-  const watchers = { observations, state, stable: () => stable };
-  const totem: Totem = createRing(configuration, transport, watchers, ports, events);
-  const stable = new StableMessages(totem);
-  const watch = new HandlerWatch(clock, () => events.configuration().totem.token * HANDLER_SHARE);
-  const engineRouter = new EngineRouter(totem, logs('serv'), watch, counters, stable);
-  const connections = new ConnectionKeys(database, ports.processName ?? (() => ''));
-  const clientRouter = new LocalClientRouter({
-    state,
-    room: (bytes) => engineRouter.room(bytes),
-    sent: () => engineRouter.bytesSent,
-    database,
-    uid: ports.uid,
-    connections,
-    clock,
-    timers,
-    watch,
-    log: logs('ipc'),
-  });
-  const { suspect, shutdown, fail } = events;
-  const composition = compose(opened, {
-    ...offer,
-    engineRouter,
-    clientRouter,
-    observations,
-    stable,
-    totem,
-    outboxes: new Set(),
-    suspect,
-    shutdown,
-    fail,
-  });
-  const { engines } = composition;
-  describeServices(database, engines);
-  const synchronisation = new Synchronisation(totem, state.nodeId, engines, logs('sync'), events, stable);
-
-  followTiming(database, events.configuration, log, events.retuned);
-  const gather = (code: GatherRequest, why = describeReason(code)): void => {
-    emit({ kind: 'asked', why, code });
-    totem.gather(code);
-  };
-  gatherOnDemand(database, log, () => gather('forced'));
-  state.onSet(() => emit({ kind: 'quorum', quorate: state.verdict, why: state.reason }));
-  const settings = () => events.configuration().totem;
-  const progress = new ProgressWatch({
-    totem,
-    synchronisation,
-    state,
-    emit,
-    database,
-    timers,
-    log,
-    settings,
-  });
-  const monitor = new Monitor(observations, {
-    ...{ clock, timers, log, database, totem, transport, state, counters, connections },
-    router: engineRouter,
-    clients: () => clientRouter.size,
-    configuration: events.configuration,
-  });
-  const { observer } = ports;
-  if (observer !== undefined) observations.follow((event) => tell(observer, event));
-  return {
-    database,
-    state,
-    counters,
-    totem,
-    engineRouter,
-    clientRouter,
-    plugins: composition,
-    frontEnds: [...builtInFrontEnds(ports, clientRouter, composition, state), ...composition.frontEnds],
-    synchronisation,
-    observations,
-    monitor,
-    progress,
-    gather,
-  };
+  private createRing(
+    { totem }: Configuration,
+    { clock, timers, random, ringIds, logs, observer, startSeq }: ExecutivePorts,
+    { configuration, ringChanged, tokenForwarded, missed, fail }: NodeEvents,
+  ): Totem {
+    const { observations } = this;
+    const { transport } = this.plugins;
+    const token = () => configuration().totem.token;
+    const watched = watchDisk(ringIds, clock, token, (time) => observations.emit({ kind: 'disk', time }));
+    return createTotem(
+      totem,
+      { transport, ringIds: watched, clock, timers, random, log: logs('totem'), observer, startSeq },
+      {
+        configuration: (change) => {
+          this.stable.configuration(change);
+          observations.emit(change);
+          ringChanged(change);
+        },
+        stable: (seq) => this.stable.reached(seq),
+        tokenForwarded: () => {
+          observations.tokenForwarded();
+          tokenForwarded();
+        },
+        missed,
+        joinHeard: (from, goodbye) => observations.emit({ kind: 'join', from, goodbye }),
+        stateChanged: (state, why, code) => observations.emit({ kind: 'state', state, why, code }),
+        quorum: () => this.state.outlook,
+        fatal: fail,
+      },
+    );
+  }
 }
 
 function tell(observer: RingObserver, event: NodeEvent): void {
@@ -199,51 +214,4 @@ function clusterState({ keys, local, nodes }: Configuration, log: Logger): Clust
   const state = new ClusterState(local.nodeId, name, listenerFailed(log, 'a listener of quorum'));
   state.nodes = nodes.map(({ nodeId }) => nodeId);
   return state;
-}
-
-interface RingWatchers extends Pick<NodeParts, 'observations' | 'state'> {
-  stable(): StableMessages;
-}
-
-function createRing(
-  { totem }: Configuration,
-  transport: Transport,
-  { observations, stable, state: cluster }: RingWatchers,
-  { clock, timers, random, ringIds, logs, observer, startSeq }: ExecutivePorts,
-  { configuration, ringChanged, tokenForwarded, missed, fail }: NodeEvents,
-): Totem {
-  const token = () => configuration().totem.token;
-  const watched = watchDisk(ringIds, clock, token, (time) => observations.emit({ kind: 'disk', time }));
-  return createTotem(
-    totem,
-    { transport, ringIds: watched, clock, timers, random, log: logs('totem'), observer, startSeq },
-    {
-      configuration: (change) => {
-        stable().configuration(change);
-        observations.emit(change);
-        ringChanged(change);
-      },
-      stable: (seq) => stable().reached(seq),
-      tokenForwarded: () => {
-        observations.tokenForwarded();
-        tokenForwarded();
-      },
-      missed,
-      joinHeard: (from, goodbye) => observations.emit({ kind: 'join', from, goodbye }),
-      stateChanged: (state, why, code) => observations.emit({ kind: 'state', state, why, code }),
-      quorum: () => cluster.outlook,
-      fatal: fail,
-    },
-  );
-}
-
-/** The stream server, if this daemon has a socket for it. */
-function builtInFrontEnds(
-  { listener, timers, clock, logs }: ExecutivePorts,
-  router: LocalClientRouter,
-  { credentials }: Composition,
-  { nodeId }: ClusterState,
-): FrontEnd[] {
-  if (listener === undefined) return [];
-  return [new StreamServer({ listener, router, timers, clock, nodeId, credentials, log: logs('ipc') })];
 }

@@ -19,15 +19,8 @@ export interface PluginOffer extends ExecutivePorts {
   readonly counters: CounterRegistry;
 }
 
-/** What engines and front-ends are built from, once there is a ring. */
-export interface Offer extends PluginOffer {
-  readonly engineRouter: EngineRouter;
-  readonly clientRouter: LocalClientRouter;
-  readonly observations: NodeObservations;
-  readonly stable: Pick<StableMessages, 'wait'>;
-  readonly totem: Pick<Totem, 'deliversSafe'>;
-  /** The outboxes in which messages wait. */
-  readonly outboxes: Set<EngineOutbox>;
+/** What engines report to the executive, or ask of it. */
+export interface EngineEvents {
   readonly shutdown: Cluster['shutdown'];
   /** An engine threw in `where`, in code that runs on the other members too. */
   suspect(running: RunningEngine, where: string, looped: boolean): void;
@@ -35,8 +28,15 @@ export interface Offer extends PluginOffer {
   fail(error: unknown): void;
 }
 
-/** What engines are built from. */
-export interface EngineOffer extends Offer {
+/** What engines and front-ends are built from, once there is a ring. */
+export interface EngineOffer extends PluginOffer, EngineEvents {
+  readonly engineRouter: EngineRouter;
+  readonly clientRouter: LocalClientRouter;
+  readonly observations: NodeObservations;
+  readonly stable: Pick<StableMessages, 'wait'>;
+  readonly totem: Pick<Totem, 'deliversSafe'>;
+  /** The outboxes in which messages wait. */
+  readonly outboxes: Set<EngineOutbox>;
   readonly nodelist: Nodelist;
   readonly stateKeys: StateKeys;
   /** Undefined: no plugin counts votes. */

@@ -19,73 +19,57 @@ import {
   Storage,
   Timers,
   type KeptLines,
-  type Token,
   type Transport,
 } from '@coterie/sdk';
-import type { LiveNodelist, LiveSection } from './live.js';
-import type { EngineTimers } from '../engines/engine-timers.js';
 import type { Ports } from '../plugins/container.js';
-import type { PluginOffer } from './offer.js';
+import type { EngineOffer, PluginOffer } from './offer.js';
 
 /** The ports that all plugins share. */
-export function daemonPorts(offer: PluginOffer, nodelist: LiveNodelist): Ports {
-  return new Map<symbol, unknown>([
+export function daemonPorts(offer: PluginOffer, nodelist: Nodelist): Ports {
+  const { recentLog: log, hostPorts = [] } = offer;
+  // Plugins may read, and not write.
+  const recentLog: KeptLines | undefined = log && { read: (wanted, bytes) => log.read(wanted, bytes) };
+  const ports = given(
     [Clock, offer.clock],
     [Random, offer.random],
     [Storage, offer.storage],
     [Database, offer.database],
     [Nodelist, nodelist],
     [QuorumControl, offer.state],
-    ...ifGiven(Processes, offer.processes),
-    ...ifGiven(ClientFiles, offer.clientFiles),
-    ...ifGiven(HttpListener, offer.httpListener),
-    ...ifGiven(ConfigurationFile, offer.configurationFile),
-    ...ifGiven(RecentLog, readerOf(offer.recentLog)),
-    ...(offer.hostPorts ?? []),
-  ]);
+    [Processes, offer.processes],
+    [ClientFiles, offer.clientFiles],
+    [HttpListener, offer.httpListener],
+    [ConfigurationFile, offer.configurationFile],
+    [RecentLog, recentLog],
+  );
+  return new Map([...ports, ...hostPorts]);
 }
 
 /** The ports of one plugin; each of its engines has further ports of its own. */
 export function pluginPorts(
-  offer: PluginOffer,
+  { logs, counters }: PluginOffer,
   name: string,
-  section: LiveSection,
-  timers: EngineTimers,
+  section: Config,
+  timers: Timers,
 ): Ports {
-  return new Map<symbol, unknown>([
-    [Config, section],
-    [Logger, offer.logs(name)],
-    [Counters, offer.counters.of(name)],
-    [Timers, timers],
-  ]);
+  return given([Config, section], [Logger, logs(name)], [Counters, counters.of(name)], [Timers, timers]);
 }
 
 /** The ports that engines and front-ends of all plugins have besides: a transport is built before them. */
-export function servicePorts(
-  transport: Transport,
-  clientRouter: ClientRouter,
-  observations: Observations,
-): Ports {
-  return new Map<symbol, unknown>([
+export function servicePorts({ clientRouter, observations }: EngineOffer, transport: Transport): Ports {
+  const links: Links = {
+    status: () => transport.links(),
+    addressOf: (node, link) => transport.addressOf?.(node, link),
+  };
+  return given(
     [ClientRouter, clientRouter],
     [Observations, observations],
-    [
-      Links,
-      {
-        status: () => transport.links(),
-        addressOf: (node, link) => transport.addressOf?.(node, link),
-      } satisfies Links,
-    ],
-    ...ifGiven(KeyChange, transport.keyChange),
-  ]);
+    [Links, links],
+    [KeyChange, transport.keyChange],
+  );
 }
 
-/** Plugins may read, and not write. */
-function readerOf(lines: KeptLines | undefined): KeptLines | undefined {
-  return lines && { read: (wanted, bytes) => lines.read(wanted, bytes) };
-}
-
-/** Nothing for a port that this daemon does not have: a plugin that needs it is then refused. */
-function ifGiven<T>(token: Token<T>, port: T | undefined): [symbol, T][] {
-  return port === undefined ? [] : [[token, port]];
+/** Leaves out the ports that this daemon does not have: a plugin that needs one is then refused. */
+function given(...ports: readonly (readonly [symbol, unknown])[]): Ports {
+  return new Map(ports.filter(([, port]) => port !== undefined));
 }

@@ -1,6 +1,6 @@
 import type { Timers } from '@coterie/sdk';
 import type { Audit, CustodialAgreement, Custody } from '@coterie/sdk/internal';
-import { Backlog } from './backlog.js';
+import { Backlog, type KeptMessage } from './backlog.js';
 import type { EngineDurability } from './engine-durability.js';
 import type { EngineTime } from './engine-time.js';
 import type { Participation } from './participation.js';
@@ -12,43 +12,33 @@ const PAUSE = 1;
 export interface AgreementPorts {
   readonly participation: Participation;
   readonly timers: Timers;
-  readonly followers: readonly RingFollower[];
-  readonly time: EngineTime;
-  readonly durability: EngineDurability;
-  readonly custody: Custody | undefined;
-  readonly audit?: Audit | undefined;
-  readonly deliver: ConstructorParameters<typeof Backlog>[0];
+  readonly engineRouter: { deliverKept(message: KeptMessage): void };
   /** The engine gets its state later than the others, or has it now. */
   incomplete(is: boolean): void;
 }
 
 /** The SDK's `Agreement` for one instance of an engine. */
 export class EngineAgreement implements CustodialAgreement {
-  constructor(private readonly ports: AgreementPorts) {}
-
-  get durability(): EngineDurability {
-    return this.ports.durability;
-  }
+  constructor(
+    private readonly ports: AgreementPorts,
+    private readonly followers: readonly RingFollower[],
+    private readonly agreedTime: EngineTime,
+    readonly durability: EngineDurability,
+    readonly custody: Custody | undefined,
+    readonly audit: Audit | undefined,
+  ) {}
 
   get time(): number {
-    return this.ports.time.now;
-  }
-
-  get custody(): Custody | undefined {
-    return this.ports.custody;
-  }
-
-  get audit(): Audit | undefined {
-    return this.ports.audit;
+    return this.agreedTime.now;
   }
 
   reached(kept: boolean, time: number): void {
-    for (const follower of this.ports.followers) follower.agreed?.(kept, time);
+    for (const follower of this.followers) follower.agreed?.(kept, time);
   }
 
   postpone(): void {
-    const { participation, deliver, incomplete } = this.ports;
-    participation.backlog = new Backlog(deliver);
+    const { participation, engineRouter, incomplete } = this.ports;
+    participation.backlog = new Backlog((message) => engineRouter.deliverKept(message));
     incomplete(true);
   }
 
@@ -66,7 +56,7 @@ export class EngineAgreement implements CustodialAgreement {
 
   complete(): void {
     this.ports.participation.backlog = undefined;
-    for (const follower of this.ports.followers) follower.completed?.();
+    for (const follower of this.followers) follower.completed?.();
     this.ports.incomplete(false);
   }
 

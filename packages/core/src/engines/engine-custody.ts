@@ -1,4 +1,4 @@
-import type { NodeId, Nodelist, Timer, Timers, Votes } from '@coterie/sdk';
+import type { Database, EngineIdentity, NodeId, Nodelist, Timer, Timers, Votes } from '@coterie/sdk';
 import type { Custodian, Custody, CustodyVerdict } from '@coterie/sdk/internal';
 import type { ExecutivePorts } from '../executive-ports.js';
 import type { ClusterState } from './cluster-state.js';
@@ -15,18 +15,15 @@ const LOOK = 5;
 const COPIED_AT_ONCE = 1024 * 1024;
 
 export interface CustodyPorts extends Pick<ExecutivePorts, 'clock' | 'random' | 'storage' | 'volatile'> {
-  readonly name: string;
+  readonly identity: EngineIdentity;
+  readonly database: Database;
   readonly state: ClusterState;
   readonly participation: Participation;
   readonly guard: Guard;
   readonly timers: Timers;
   readonly nodelist: Nodelist;
-  readonly keys: StateKeys;
+  readonly stateKeys: StateKeys;
   votes(): Votes | undefined;
-  /** A number of the section `quorum`. */
-  setting(name: string): number | undefined;
-  /** The verdict has changed. */
-  judged(): void;
 }
 
 /** The SDK's `Custody` for one instance of an engine. */
@@ -37,7 +34,11 @@ export class EngineCustody implements Custody, RingFollower {
   private ended = false;
   private handedOver: () => void = () => undefined;
 
-  constructor(private readonly ports: CustodyPorts) {}
+  /** @param judged called when the verdict has changed */
+  constructor(
+    private readonly ports: CustodyPorts,
+    private readonly judged: () => void,
+  ) {}
 
   get listed(): readonly NodeId[] {
     const voting = this.ports.nodelist.nodes.filter(({ votes }) => votes > 0);
@@ -61,7 +62,7 @@ export class EngineCustody implements Custody, RingFollower {
   }
 
   get foundingTimeout(): number {
-    return (this.ports.setting('founding_timeout') ?? FOUNDING_TIMEOUT) || Infinity;
+    return (this.setting('founding_timeout') ?? FOUNDING_TIMEOUT) || Infinity;
   }
 
   wall(): number {
@@ -101,22 +102,22 @@ export class EngineCustody implements Custody, RingFollower {
   }
 
   follow(custodian: Custodian): void {
-    const { state, nodelist, keys, participation, judged } = this.ports;
+    const { state, nodelist, stateKeys, participation } = this.ports;
     this.custodian = custodian;
     participation.verdict = undecided([]);
     state.onSet(() => {
       if (this.ended) return;
       this.ask('changed');
-      judged();
+      this.judged();
     });
     this.removers.push(
       nodelist.onReload(() => this.ask('changed')),
-      keys.onForce(() => this.ask('force')),
+      stateKeys.onForce(() => this.ask('force')),
     );
   }
 
   tell(verdict: CustodyVerdict): void {
-    const { participation, guard, judged } = this.ports;
+    const { participation, guard } = this.ports;
     const before = participation.verdict;
     const { kind, reason, voters } = verdict;
     const sameVoters = before?.voters.join() === voters.join();
@@ -125,21 +126,21 @@ export class EngineCustody implements Custody, RingFollower {
     if (kind === 'waiting')
       guard.log.warn(`accepts no writes: it ${reason}`, { code: 'COTERIE_W_STATE_WAITS' });
     if (!sameVoters && voters.length > 0) guard.log.info(`voters: ${voters.join(' ')}`);
-    judged();
+    this.judged();
   }
 
   lost(reason: string): void {
     this.ports.guard.log.warn(reason, { code: 'COTERIE_W_STATE_LOST' });
-    this.ports.keys.discarded(this.ports.name, reason);
+    this.ports.stateKeys.discarded(this.ports.identity.name, reason);
   }
 
   discarded(reason: string, copy: Iterable<Uint8Array>): void {
-    const { guard, keys, name } = this.ports;
+    const { guard, stateKeys, identity } = this.ports;
     const file = this.volatile ? undefined : this.file(`discarded-${Math.floor(this.wall())}`);
     const kept = file === undefined ? 'there is no folder for a copy' : `a copy goes to the file ${file}`;
     const message = `this node discards its state, because ${reason}; ${kept}`;
     guard.log.error(message, { code: 'COTERIE_E_STATE_DISCARDED' });
-    keys.discarded(name, message);
+    stateKeys.discarded(identity.name, message);
     if (file !== undefined) this.keep(file, copy[Symbol.iterator]());
   }
 
@@ -154,8 +155,8 @@ export class EngineCustody implements Custody, RingFollower {
 
   handOver(): Promise<void> | undefined {
     if (this.ask('handOver')) return undefined;
-    const { clock, guard, setting } = this.ports;
-    const limit = setting('handover_timeout') ?? HANDOVER_TIMEOUT;
+    const { clock, guard } = this.ports;
+    const limit = this.setting('handover_timeout') ?? HANDOVER_TIMEOUT;
     const deadline = clock.now() + limit;
     return new Promise((resolve) => {
       this.handedOver = resolve;
@@ -178,6 +179,12 @@ export class EngineCustody implements Custody, RingFollower {
     this.handedOver();
   }
 
+  /** A number of the section `quorum`. */
+  private setting(name: string): number | undefined {
+    const found = Number(this.ports.database.get(`quorum.${name}`)?.value);
+    return Number.isFinite(found) ? found : undefined;
+  }
+
   private ask(what: keyof Custodian): boolean {
     const { custodian } = this;
     if (custodian === undefined || this.ports.participation.suspended !== undefined) return true;
@@ -186,7 +193,7 @@ export class EngineCustody implements Custody, RingFollower {
 
   /** With the node id, as the file with the ring id: several nodes may share a folder. */
   private file(kind: string): string {
-    return `${this.ports.name.replace(/[^\w-]/g, '_')}_${this.ports.state.nodeId}.${kind}`;
+    return `${this.ports.identity.name.replace(/[^\w-]/g, '_')}_${this.ports.state.nodeId}.${kind}`;
   }
 
   private keep(file: string, copy: Iterator<Uint8Array>): void {

@@ -1,14 +1,22 @@
-import type { AgreedTime, DurableStore, DurableStores, Logger, NodeId, Timer, Timers } from '@coterie/sdk';
+import type {
+  AgreedTime,
+  DurableStore,
+  DurableStores,
+  EngineIdentity,
+  Logger,
+  NodeId,
+  Timer,
+  Timers,
+} from '@coterie/sdk';
 import type { Durability, Keeper } from '@coterie/sdk/internal';
 import type { Guard } from './guard.js';
 import type { RingFollower } from './ring-follower.js';
 
 export interface DurabilityPorts {
-  readonly name: string;
-  readonly node: NodeId;
+  readonly identity: EngineIdentity;
+  readonly state: { readonly nodeId: NodeId };
   readonly guard: Guard;
   readonly timers: Timers;
-  readonly time: AgreedTime;
   /** Undefined: no plugin provides them. */
   stores(): DurableStores | undefined;
 }
@@ -21,14 +29,17 @@ export class EngineDurability implements Durability, RingFollower {
   private ended = false;
   private interrupt: (() => void) | undefined;
 
-  constructor(private readonly ports: DurabilityPorts) {}
+  constructor(
+    private readonly ports: DurabilityPorts,
+    private readonly agreedTime: AgreedTime,
+  ) {}
 
   get log(): Logger {
     return this.ports.guard.log;
   }
 
   get time(): number {
-    return this.ports.time.after(0);
+    return this.agreedTime.after(0);
   }
 
   timer(expire: () => void): Timer {
@@ -36,9 +47,10 @@ export class EngineDurability implements Durability, RingFollower {
   }
 
   keep(keeper: Keeper): DurableStore | undefined {
-    const { name, node, stores } = this.ports;
+    const { identity, state, stores } = this.ports;
     this.keeper = keeper;
-    return (this.store = stores()?.open(name, node, () => (this.ended ? undefined : keeper.current())));
+    const current = () => (this.ended ? undefined : keeper.current());
+    return (this.store = stores()?.open(identity.name, state.nodeId, current));
   }
 
   run(step: () => void): void {

@@ -2,8 +2,17 @@ import { value, type Database } from '@coterie/sdk';
 import type { ClusterState } from './cluster-state.js';
 import type { RunningEngine } from './running-engine.js';
 
-const FORCE = 'runtime.force_state';
 const NO = value.string('no');
+
+/** Calls `act` when a client sets `key` to anything but "no", and resets the key (force_gather_notify_fn in main.c). */
+export function onDemand(database: Database, key: string, act: () => void): void {
+  database.set(key, NO);
+  database.track(key, false, ({ value: set }) => {
+    if (set?.value === NO.value) return;
+    database.set(key, NO);
+    act();
+  });
+}
 
 /** Shows whether replicated state is ready (`runtime.state.*`), and takes the order to force it on. */
 export class StateKeys {
@@ -17,13 +26,9 @@ export class StateKeys {
   ) {}
 
   watch(engines: readonly RunningEngine[]): void {
-    const { database } = this;
     this.engines = engines;
     this.state.onSet(() => this.update());
-    database.set(FORCE, NO);
-    database.track(FORCE, false, ({ value: set }) => {
-      if (set?.value === NO.value) return;
-      database.set(FORCE, NO);
+    onDemand(this.database, 'runtime.force_state', () => {
       for (const listener of [...this.forced]) listener();
     });
     this.update();
