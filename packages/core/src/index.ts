@@ -69,7 +69,6 @@ export {
   systemProcesses,
   systemRandom,
   SystemTimers,
-  UnixListener,
 } from '@coterie/platform';
 /** @deprecated Import these from `@coterie/sdk/history`. */
 export {

@@ -34,8 +34,6 @@ export class EngineHost {
   private running: RunningEngine | undefined;
   /** The ports of the last instance that follow the ring. */
   private followers: readonly RingFollower[] = [];
-  /** Ends the ports of the instance. */
-  private endPorts: () => void = () => undefined;
 
   /** @param range the versions of its messages that the engine speaks */
   constructor(
@@ -97,7 +95,7 @@ export class EngineHost {
 
   /** Ends the timers and listeners of the instance. */
   end(): void {
-    this.endPorts();
+    for (const follower of this.followers) follower.end?.();
   }
 
   /**
@@ -125,26 +123,18 @@ export class EngineHost {
     const instance = { ...offer, identity, cluster, participation, guard, timers, incomplete };
     const { ports, followers } = ringPorts(instance);
     const shown = () => offer.stateKeys.update();
-    this.followers = [...followers, { viewChanged: shown, synchronised: shown }];
-    this.endPorts = () => {
-      cluster.end();
-      timers.end();
-      for (const follower of followers) follower.end?.();
-    };
+    this.followers = [cluster, timers, ...followers, { viewChanged: shown, synchronised: shown }];
     const clients = offer.clientRouter.clients(identity);
     if (identity.service >= FIRST_FREE_SERVICE) participation.callers = new Callers(state.nodeId, clients);
-    const construct = () =>
-      this.container.construct(
-        this.type,
-        new Map<symbol, unknown>([
-          [Cluster, cluster],
-          [Clients, clients],
-          [Logger, guard.log],
-          [Counters, offer.counters.of(identity.name)],
-          [Timers, timers],
-          ...ports,
-        ]),
-      );
+    const own = new Map<symbol, unknown>([
+      [Cluster, cluster],
+      [Clients, clients],
+      [Logger, guard.log],
+      [Counters, offer.counters.of(identity.name)],
+      [Timers, timers],
+      ...ports,
+    ]);
+    const construct = () => this.container.construct(this.type, own);
     const engine = guard.enclose('the constructor', construct, false)() as Engine;
     if (engine.active !== false) engine.sync?.connect?.(cluster);
     return engine;

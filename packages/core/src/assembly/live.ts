@@ -1,28 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Configuration } from '@coterie/config';
 import type { Config, ConfiguredNode, Nodelist } from '@coterie/sdk';
-
-/** Calls the listeners to reloads. If one throws, the others are called all the same. */
-class Listeners<T> {
-  private readonly listeners = new Set<(value: T) => void>();
-
-  constructor(private readonly failed: (error: unknown) => void) {}
-
-  add(listener: (value: T) => void): () => void {
-    this.listeners.add(listener);
-    return () => this.listeners.delete(listener);
-  }
-
-  call(value: T): void {
-    for (const listener of [...this.listeners]) {
-      try {
-        listener(value);
-      } catch (error) {
-        this.failed(error);
-      }
-    }
-  }
-}
+import { Listeners } from '../engines/listeners.js';
 
 /** A plugin's section of the configuration that is in force. */
 export class LiveSection implements Config {

@@ -8,6 +8,7 @@ import {
   type RingStall,
   type View,
 } from '@coterie/sdk';
+import { Listeners } from './listeners.js';
 
 /** What the engines of one daemon know about the ring. The executive keeps it up to date. */
 export class ClusterState implements QuorumControl {
@@ -30,8 +31,8 @@ export class ClusterState implements QuorumControl {
   quorumFound: () => void = () => undefined;
   /** For the ring. Undefined if there is no provider. */
   outlook: QuorumForecast | undefined;
-  private readonly changed = new Set<(quorate: boolean) => void>();
-  private readonly spoken = new Set<() => void>();
+  private readonly changed: Listeners<boolean>;
+  private readonly spoken: Listeners<void>;
   /** The sequence of the ring about which the provider has spoken last. */
   private judged = 0;
   /** An engine has asked about a ring that was not judged yet, and may wait for the verdict. */
@@ -44,6 +45,8 @@ export class ClusterState implements QuorumControl {
     private readonly failed: (error: unknown) => void,
   ) {
     this.view = { ring: { representative: nodeId, sequence: 0 }, members: [nodeId] };
+    this.changed = new Listeners(failed);
+    this.spoken = new Listeners(failed);
   }
 
   provide(name: string): boolean {
@@ -94,9 +97,8 @@ export class ClusterState implements QuorumControl {
     this.awaited = false;
     this.reason = reason;
     this.noteQuorum();
-    for (const listener of [...this.spoken]) this.tell(() => listener());
-    if (!changed) return;
-    for (const listener of [...this.changed]) this.tell(() => listener(quorate));
+    this.spoken.call();
+    if (changed) this.changed.call(quorate);
   }
 
   /** The engines of all members agree: messages come from now on. */
@@ -122,8 +124,7 @@ export class ClusterState implements QuorumControl {
   }
 
   onQuorum(listener: (quorate: boolean) => void): () => void {
-    this.changed.add(listener);
-    return () => this.changed.delete(listener);
+    return this.changed.add(listener);
   }
 
   onSet(listener: () => void): void {

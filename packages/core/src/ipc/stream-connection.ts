@@ -1,6 +1,8 @@
 import {
   CsError,
+  raw,
   type ClientRouter,
+  type Codec,
   type Connection,
   type Logger,
   type NodeId,
@@ -176,27 +178,23 @@ export class StreamConnection implements Connection, ByteStreamEvents {
 
   private welcome(error: number): void {
     const body = { version: STREAM_VERSION, maxMessageSize: MAX_FRAME, nodeId: this.host.nodeId };
-    const size = RESPONSE_HEADER + Welcome.size(body);
-    const place = this.reserve('response', size);
+    this.sendHandshake('response', error, Welcome, body);
+  }
+
+  /** A node that has never synchronised accepts no program, so this is the only way to tell `coterie status` why. */
+  private explain(reason: string): void {
+    this.sendHandshake('event', CsError.OK, raw, new TextEncoder().encode(reason.slice(0, LONGEST_REASON)));
+  }
+
+  private sendHandshake<T>(kind: 'response' | 'event', error: number, codec: Codec<T>, body: T): void {
+    const size = RESPONSE_HEADER + codec.size(body);
+    const place = this.reserve(kind, size);
     if (place === undefined) return;
     const { view, offset } = place;
     view.setInt32(offset + ID_AT, HELLO_ID, true);
     view.setInt32(offset + SIZE_AT, size, true);
     view.setInt32(offset + ERROR_AT, error, true);
-    Welcome.encode(body, view, offset + RESPONSE_HEADER);
-    this.commit();
-  }
-
-  /** A node that has never synchronised accepts no program, so this is the only way to tell `coterie status` why. */
-  private explain(reason: string): void {
-    const text = new TextEncoder().encode(reason.slice(0, LONGEST_REASON));
-    const place = this.reserve('event', RESPONSE_HEADER + text.length);
-    if (place === undefined) return;
-    const { view, offset } = place;
-    view.setInt32(offset + ID_AT, HELLO_ID, true);
-    view.setInt32(offset + SIZE_AT, RESPONSE_HEADER + text.length, true);
-    view.setInt32(offset + ERROR_AT, CsError.OK, true);
-    new Uint8Array(view.buffer, view.byteOffset + offset + RESPONSE_HEADER).set(text);
+    codec.encode(body, view, offset + RESPONSE_HEADER);
     this.commit();
   }
 

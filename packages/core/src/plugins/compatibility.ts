@@ -4,6 +4,7 @@ import satisfies from 'semver/functions/satisfies.js';
 import { FIRST_FOREIGN_SERVICE, FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
 import { findPackage, packageVersion } from './installed.js';
 import type { PackageFiles, PluginPackage, PluginProblem } from './plugin-package.js';
+import { problemOf } from './problems.js';
 
 /** The SDK that the daemon itself uses. */
 export interface HostSdk {
@@ -28,22 +29,13 @@ export function checkCompatibility(
   ];
 }
 
-function problem(
-  code: PluginProblem['code'],
-  { packageName }: PluginPackage,
-  message: string,
-  severity: PluginProblem['severity'] = 'error',
-): PluginProblem {
-  return { code, severity, packageName, message: `${packageName}: ${message}` };
-}
-
 function checkRange(plugin: PluginPackage, sdk: HostSdk): PluginProblem[] {
   const range = plugin.manifest.sdk;
   // A prerelease of the SDK satisfies the ranges that its release will satisfy.
   const includePrerelease = prerelease(sdk.version) !== null;
   if (satisfies(sdk.version, range, { includePrerelease })) return [];
-  const message = `it works with SDK ${range}, but this daemon has SDK ${sdk.version}.`;
-  return [problem('COTERIE_E_PLUGIN_SDK_VERSION', plugin, message)];
+  const message = `it works with SDK ${range}, but this daemon has SDK ${sdk.version}`;
+  return [problemOf(plugin.packageName, 'COTERIE_E_PLUGIN_SDK_VERSION', message)];
 }
 
 /** Finds a plugin that uses another copy of the SDK. That is harmless if the versions are compatible. */
@@ -54,9 +46,9 @@ function checkCopy(plugin: PluginPackage, sdk: HostSdk, files: PackageFiles): Pl
   const both = `it uses the SDK ${version} in ${copy}, but the daemon uses ${sdk.version} in ${sdk.directory}`;
   const remedy =
     'npm link causes this, and so does npm install with a folder: use npm install --install-links';
-  return sameLine(version, sdk.version)
-    ? [problem('COTERIE_W_SDK_DUPLICATE', plugin, `${both}; ${remedy}.`, 'warning')]
-    : [problem('COTERIE_E_SDK_DUPLICATE', plugin, `${both}; ${remedy}.`)];
+  const problem = problemOf(plugin.packageName, 'COTERIE_E_SDK_DUPLICATE', `${both}; ${remedy}`);
+  if (!sameLine(version, sdk.version)) return [problem];
+  return [{ ...problem, code: 'COTERIE_W_SDK_DUPLICATE', severity: 'warning' }];
 }
 
 /** True: the versions are compatible. They have the same major version, or before 1.0 the same minor version. */
@@ -74,8 +66,8 @@ function checkReserved(plugin: PluginPackage): PluginProblem[] {
   return plugin.manifest.services
     .filter(({ number }) => number >= FIRST_FOREIGN_SERVICE && number < FIRST_FREE_SERVICE)
     .map(({ number }) => {
-      const message = `service number ${number} is reserved for Coterie's own engines: take one from ${FIRST_FREE_SERVICE} on.`;
-      return problem('COTERIE_E_PLUGIN_RESERVED', plugin, message);
+      const message = `service number ${number} is reserved for Coterie's own engines: take one from ${FIRST_FREE_SERVICE} on`;
+      return problemOf(plugin.packageName, 'COTERIE_E_PLUGIN_RESERVED', message);
     });
 }
 
@@ -96,8 +88,8 @@ function checkDuplicates(plugins: readonly PluginPackage[]): PluginProblem[] {
         const owner = owners.get(claim);
         owners.set(claim, owner ?? plugin);
         if (owner === undefined) continue;
-        const message = `${owner.packageName} has the ${what} ${claim} too (${owner.directory}; this one: ${plugin.directory}).`;
-        problems.push(problem('COTERIE_E_PLUGIN_DUPLICATE', plugin, message));
+        const message = `${owner.packageName} has the ${what} ${claim} too (${owner.directory}; this one: ${plugin.directory})`;
+        problems.push(problemOf(plugin.packageName, 'COTERIE_E_PLUGIN_DUPLICATE', message));
       }
     }
   }

@@ -1,10 +1,11 @@
 import { isAbsolute, join, relative, resolve } from 'node:path';
 import { compileSchema, totemSchemaFor, type SectionSchema } from '@coterie/config';
 import type { Manifest } from '@coterie/sdk/manifest';
-import { installedPackages, type ListedPackage, type PackageJson } from './installed.js';
+import { installedPackages, type InstalledPackage, type ListedPackage } from './installed.js';
 import { parseJson } from './json.js';
 import { readManifest } from './manifest.js';
 import type { PackageFiles, PluginPackage, PluginProblem } from './plugin-package.js';
+import { problemOf, type Report } from './problems.js';
 
 export interface Discovered {
   /** Packages whose manifests, entries and schemas are in order, by project and package name. */
@@ -21,21 +22,15 @@ export function discover(project: string | readonly ListedPackage[], files: Pack
       problems.push(found);
       continue;
     }
-    const { packageName, directory, json } = found;
-    const plugin = readPackage(packageName, directory, json, files, (code, message) => {
-      problems.push({ code, severity: 'error', packageName, message: `${packageName}: ${message}.` });
-    });
+    const report: Report = (code, message) => problems.push(problemOf(found.packageName, code, message));
+    const plugin = readPackage(found, files, report);
     if (plugin !== undefined) plugins.push(plugin);
   }
   return { plugins, problems };
 }
 
-type Report = (code: PluginProblem['code'], message: string) => void;
-
 function readPackage(
-  packageName: string,
-  directory: string,
-  json: PackageJson | undefined,
+  { packageName, directory, json }: InstalledPackage,
   files: PackageFiles,
   report: Report,
 ): PluginPackage | undefined {
@@ -62,20 +57,19 @@ function readSchema(
   report: Report,
 ): SectionSchema | undefined | 'refused' {
   if (config === undefined) return undefined;
-  const path = fileInside(directory, config, files);
-  if (typeof path !== 'string') {
-    report('COTERIE_E_PLUGIN_SCHEMA', `its configuration schema ${config} ${path.fault}`);
+  const refuse = (why: string): 'refused' => {
+    report('COTERIE_E_PLUGIN_SCHEMA', `its configuration schema ${config} ${why}`);
     return 'refused';
-  }
+  };
+  const path = fileInside(directory, config, files);
+  if (typeof path !== 'string') return refuse(path.fault);
   try {
     const schema = parseJson(files.readFile(path) ?? '') as SectionSchema;
     if (schema?.type !== 'object') throw new Error('it must have "type": "object"');
     compileSchema(schema);
     return schema;
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    report('COTERIE_E_PLUGIN_SCHEMA', `its configuration schema ${config} cannot be used: ${why}`);
-    return 'refused';
+    return refuse(`cannot be used: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
 

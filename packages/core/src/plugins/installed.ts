@@ -1,5 +1,5 @@
 import { dirname, join, resolve } from 'node:path';
-import { parseJson } from './json.js';
+import { objectOrEmpty, parseJson } from './json.js';
 import type { PackageFiles, PluginProblem } from './plugin-package.js';
 
 /** A dependency of a project. Nothing of it has been checked. */
@@ -44,9 +44,7 @@ export function findProject(start: string, files: PackageFiles): string | undefi
  * names it as `coterie.project`, because nobody else may write into that one. Undefined: there is none, or it has no package.json.
  */
 export function addedProject(project: string, files: PackageFiles): string | undefined {
-  const { project: added } = objectOrEmpty(readPackageJson(project, files)?.coterie) as {
-    project?: unknown;
-  };
+  const { project: added } = objectOrEmpty(readPackageJson(project, files)?.coterie);
   if (typeof added !== 'string') return undefined;
   const folder = resolve(project, added);
   return files.readFile(join(folder, 'package.json')) === undefined ? undefined : folder;
@@ -102,7 +100,7 @@ function* located(
     const json = isListed && from.manifest !== undefined ? { ...own, coterie: from.manifest } : own;
     if (standsForDependencies(json)) {
       // The project's own choice of a package comes first.
-      const { from: inner } = json.coterie as { from?: unknown };
+      const { from: inner } = objectOrEmpty(json.coterie);
       const home = typeof inner === 'string' ? join(directory, inner) : directory;
       for (const name of dependencies(json)) if (!wanted.has(name)) wanted.set(name, home);
     } else yield { packageName, directory, json };
@@ -119,7 +117,7 @@ function dependencies(json: PackageJson): string[] {
 }
 
 function standsForDependencies(json: PackageJson | undefined): json is PackageJson {
-  return (objectOrEmpty(json?.coterie) as { plugins?: unknown }).plugins === 'dependencies';
+  return objectOrEmpty(json?.coterie)['plugins'] === 'dependencies';
 }
 
 /** The folder of an installed package, symlinks resolved, as seen from a folder. */
@@ -152,8 +150,4 @@ function parse(text: string): PackageJson | undefined {
   } catch {
     return undefined;
   }
-}
-
-function objectOrEmpty(value: unknown): object {
-  return typeof value === 'object' && value !== null ? value : {};
 }

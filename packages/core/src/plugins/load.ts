@@ -1,8 +1,9 @@
-import { CoterieError, type Clock, type Injectable, type Plugin, type Timers } from '@coterie/sdk';
+import { CoterieError, type Clock, type Plugin, type Timers } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
 import { parameterProblems } from './parameters.js';
 import type { LoadedPlugin, PluginPackage, PluginProblem } from './plugin-package.js';
 import { describeThrown } from './thrown.js';
+import { problemOf, type Report } from './problems.js';
 
 /** Milliseconds that the import of a plugin's module, or the `start` of an engine, may take. */
 export const START_TIMEOUT = 10_000;
@@ -29,17 +30,11 @@ export async function loadPlugins(packages: readonly PluginPackage[], ports: Loa
   const importTimes = new Map<string, number>();
   for (const found of packages) {
     const { manifest, packageName, version, entry } = found;
-    const report = (code: PluginProblem['code'], message: string): void => {
-      problems.push({ code, severity: 'error', packageName, message: `${packageName}: ${message}.` });
-    };
+    const report: Report = (code, message) => problems.push(problemOf(packageName, code, message));
     const started = ports.clock.now();
     try {
-      const module = await within(
-        START_TIMEOUT,
-        ports.timers,
-        `importing ${entry}`,
-        ports.importModule(entry),
-      );
+      const importing = ports.importModule(entry);
+      const module = await within(START_TIMEOUT, ports.timers, `importing ${entry}`, importing);
       importTimes.set(packageName, ports.clock.now() - started);
       const plugin = checkPlugin(module, found, report);
       if (plugin !== undefined) plugins.push({ manifest, packageName, version, plugin });
@@ -70,8 +65,6 @@ export function within<T>(
   });
 }
 
-type Report = (code: PluginProblem['code'], message: string) => void;
-
 /** Checks that the module exports a `plugin`, and that this does what the manifest says. */
 function checkPlugin(
   module: unknown,
@@ -89,39 +82,25 @@ function checkPlugin(
     return undefined;
   }
   const checked = plugin as Plugin;
-  compareServices(checked, manifest.services, report);
-  compareNames('transports', Object.keys(checked.transports), manifest.transports, report);
   const { engines, transports, frontEnds, provides } = checked;
+  const services = engines.flatMap((type) => {
+    const identity = engineIdentity(type);
+    if (identity !== undefined) return `${identity.name}=${identity.service}`;
+    report('COTERIE_E_PLUGIN_MISMATCH', `its engine ${type.name} has no @ServiceEngine decorator`);
+    return [];
+  });
+  const named = manifest.services.map(({ name, number }) => `${name}=${number}`);
+  compareNames('services', services, named, report);
+  compareNames('transports', Object.keys(transports), manifest.transports, report);
   if (manifest.kind === 'ipc' && frontEnds.length === 0) {
     report('COTERIE_E_PLUGIN_MISMATCH', 'its kind is "ipc", but its plugin has no frontEnds');
   }
   const provided = provides.map(({ useClass }) => useClass);
+  // Finds parameters that a container would refuse, before anything is constructed.
   for (const type of [...engines, ...Object.values(transports), ...frontEnds, ...provided]) {
-    checkParameters(type, report);
+    for (const { code, message } of parameterProblems(type, type.name)) report(code, message);
   }
   return checked;
-}
-
-function compareServices(
-  { engines }: Plugin,
-  services: readonly { name: string; number: number }[],
-  report: Report,
-): void {
-  const built = engines.map((type) => {
-    const identity = engineIdentity(type);
-    if (identity === undefined) {
-      report('COTERIE_E_PLUGIN_MISMATCH', `its engine ${type.name} has no @ServiceEngine decorator`);
-      return '';
-    }
-    return `${identity.name}=${identity.service}`;
-  });
-  const named = services.map(({ name, number }) => `${name}=${number}`);
-  compareNames(
-    'services',
-    built.filter((name) => name !== ''),
-    named,
-    report,
-  );
 }
 
 function compareNames(
@@ -136,9 +115,4 @@ function compareNames(
     'COTERIE_E_PLUGIN_MISMATCH',
     `its manifest names the ${what} ${say || '(none)'}, but its code has ${have || '(none)'}`,
   );
-}
-
-/** Finds parameters that a container would refuse, before anything is constructed. */
-function checkParameters(type: Injectable<unknown>, report: Report): void {
-  for (const { code, message } of parameterProblems(type, type.name)) report(code, message);
 }

@@ -2,40 +2,28 @@ import { coreSchemas } from '@coterie/config';
 import { validateManifest, type Manifest } from '@coterie/sdk/manifest';
 import Range from 'semver/classes/range.js';
 import validRange from 'semver/ranges/valid.js';
-import type { PluginProblem } from './plugin-package.js';
-
-type Report = (code: PluginProblem['code'], message: string) => void;
+import { objectOrEmpty } from './json.js';
+import type { Report } from './problems.js';
 
 /** Checks the `coterie` key of a package.json. Undefined: it has problems, which are reported. */
 export function readManifest(json: unknown, report: Report): Manifest | undefined {
-  const { manifest: format, sdk } = isObject(json) ? json : {};
+  const { manifest: format, sdk } = objectOrEmpty(json);
   if (format !== undefined && format !== 1) {
-    report(
-      'COTERIE_E_MANIFEST_VERSION',
-      `coterie.manifest is ${JSON.stringify(format)}; this daemon reads manifests of version 1`,
-    );
-    return undefined;
+    const message = `coterie.manifest is ${JSON.stringify(format)}; this daemon reads manifests of version 1`;
+    return void report('COTERIE_E_MANIFEST_VERSION', message);
   }
   if (typeof sdk === 'string' && !isBounded(sdk)) {
-    report(
-      'COTERIE_E_PLUGIN_SDK_RANGE',
-      `coterie.sdk is "${sdk}"; it must be a range of versions with an upper end, such as "^1.2.0"`,
-    );
-    return undefined;
+    const message = `coterie.sdk is "${sdk}"; it must be a range of versions with an upper end, such as "^1.2.0"`;
+    return void report('COTERIE_E_PLUGIN_SDK_RANGE', message);
   }
   const result = validateManifest(json);
   if ('problems' in result) {
     for (const problem of result.problems) report('COTERIE_E_MANIFEST', problem);
     return undefined;
   }
-  if (coreSchemas.has(result.manifest.name)) {
-    report(
-      'COTERIE_E_PLUGIN_NAME',
-      `coterie.name is "${result.manifest.name}", the name of a section of the daemon itself`,
-    );
-    return undefined;
-  }
-  return result.manifest;
+  if (!coreSchemas.has(result.manifest.name)) return result.manifest;
+  const message = `coterie.name is "${result.manifest.name}", the name of a section of the daemon itself`;
+  return void report('COTERIE_E_PLUGIN_NAME', message);
 }
 
 /** True: each alternative of the range has an upper end. */
@@ -46,8 +34,4 @@ function isBounded(range: string): boolean {
       ({ operator, value }) => operator === '<' || operator === '<=' || (operator === '' && value !== ''),
     ),
   );
-}
-
-function isObject(json: unknown): json is Record<string, unknown> {
-  return typeof json === 'object' && json !== null && !Array.isArray(json);
 }

@@ -1,4 +1,5 @@
 import type { PluginPackage, PluginProblem } from './plugin-package.js';
+import { problemOf } from './problems.js';
 
 /**
  * The plugins in the order of their start: each comes after those whose capabilities it requires. Otherwise the names
@@ -45,12 +46,8 @@ function missing(plugin: PluginPackage, provided: readonly string[]): PluginProb
       const [name] = capability.split('@');
       const other = provided.filter((candidate) => candidate.split('@')[0] === name);
       const instead = other.length > 0 ? `; there is only ${other.join(', ')}` : '';
-      return {
-        code: 'COTERIE_E_PLUGIN_REQUIRES',
-        severity: 'error',
-        packageName: plugin.packageName,
-        message: `${plugin.packageName}: it requires ${capability}, which no installed plugin provides${instead}.`,
-      };
+      const message = `it requires ${capability}, which no installed plugin provides${instead}`;
+      return problemOf(plugin.packageName, 'COTERIE_E_PLUGIN_REQUIRES', message);
     });
 }
 

@@ -1,6 +1,7 @@
 import type { DoctorCheck, Examined, Finding } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
 import { rdmaDevices, type Device, type DevicePort } from '../devices.js';
+import { plain } from '../opening.js';
 
 type RdmaPort = Pick<DevicePort, 'port' | 'state' | 'linkLayer' | 'activeMtu'> & {
   readonly gids: readonly { readonly gid: string }[];
@@ -66,8 +67,4 @@ function findingsOf(ports: readonly Port[], address: string, netmtu: number): Fi
     `totem.netmtu is ${netmtu}, but ${place} has an MTU of only ${own.activeMtu} bytes: the daemon will not start.`,
     `Set "netmtu: ${own.activeMtu}" or "netmtu: auto" in the totem section on every node.`,
   );
-}
-
-function plain(gid: string): string {
-  return gid.replace(/^::ffff:(?=\d+\.)/, '');
 }
