@@ -24,7 +24,7 @@ const PROMETHEUS = 'http://127.0.0.1:9090';
 function documentedSettings(): string {
   const page = readFileSync(join(project, 'docs/monitoring.md'), 'utf8');
   const [, yaml = ''] =
-    /^### Dashboards of ha_cluster_exporter\n[^]*?^```yaml\n([^]*?)^```$/m.exec(page) ?? [];
+    /^## Dashboards of ha_cluster_exporter\n[^]*?^```yaml\n([^]*?)^```$/m.exec(page) ?? [];
   const single = yaml.replace(/\['node-1:(\d+)'.*\]/g, "['127.0.0.1:$1']");
   assert.equal(single.match(/127\.0\.0\.1/g)?.length, 2, yaml);
   return single;
