@@ -59,7 +59,7 @@ describeWith([program('setpriv')], 'The limiter of the examples on three daemons
     const daemons = NODES.map((id) => new DaemonFolder(join(workshop.folder, `daemon-${id}`)));
     for (const daemon of daemons) daemon.install(FIRST);
 
-    await withRing({ nodes: 3, token: 1000, project: (id) => daemons[id - 1]!.folder }, async (cluster) => {
+    await withRing({ nodes: 3, project: (id) => daemons[id - 1]!.folder }, async (cluster) => {
       const clients = cluster.nodes.map(({ runDir }) => use(limiter, { runDir }, { timeout: PATIENCE }));
       let [calls, calling] = [0, true];
       const callers = Promise.all(

@@ -171,9 +171,8 @@ describeWith([program('setpriv')], 'the bugs of an engine, on three daemons', fu
 
   it('does the same for an engine of defineEngine', async () => {
     const at = { runDir: cluster.node(1).runDir };
-    await using short = use(await describeEngine({ name: 'short', service: SHORT_SERVICE }, at), at, {
-      timeout: PATIENCE,
-    });
+    const engine = await describeEngine({ name: 'short', service: SHORT_SERVICE }, at);
+    await using short = use(engine, at, { timeout: PATIENCE });
     await assert.rejects(short.call('typo'), /Cannot read properties of undefined/);
     await short.call('roll');
     await logged(/\[SHORT ?\].* the replicated state has diverged/);
@@ -183,12 +182,14 @@ describeWith([program('setpriv')], 'the bugs of an engine, on three daemons', fu
     // The engine may restart before it has answered.
     await short.call('forget').catch(() => undefined);
     await logged(/short is suspended: a promise of delivery 0[^]*short takes part again/);
-    await assert.rejects(short.call('spin'));
+    // The first client may not have noticed the restart yet, and would send the command on a closed connection.
+    await using next = use(engine, at, { timeout: PATIENCE });
+    await assert.rejects(next.call('spin'));
     await logged(
       /\[SHORT ?\].* the watchdog stopped delivery 0 .* of CPU time, at .*spin .*short\/plugin.js:\d+/,
     );
     await othersServe();
-    assert.equal(await short.call('count'), 0);
+    assert.equal(await next.call('count'), 0);
   });
 
   it('starts a node again without an engine whose loop cannot be unwound', async () => {

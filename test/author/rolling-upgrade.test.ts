@@ -58,7 +58,7 @@ describeWith([program('setpriv')], 'a generated engine whose messages change', f
     };
     const project = (id: number) => daemons.get(id)!.folder;
     const sections = 'my-board {\n  keep: 10000\n}';
-    await withRing({ nodes: 3, token: 1000, project, sections }, async (cluster) => {
+    await withRing({ nodes: 3, project, sections }, async (cluster) => {
       const talkers = cluster.nodes.map(({ id, runDir }) => new Talker(id, MyBoardClient, runDir));
       try {
         await heard(talkers);

@@ -9,6 +9,7 @@ export interface ReplicaOptions {
   readonly folder?: string | undefined;
   readonly runDir?: string;
   readonly durable: boolean;
+  readonly settings?: { readonly totem: { readonly token: number } };
   /** Milliseconds by which its clock is wrong. */
   readonly clockError?: number;
 }

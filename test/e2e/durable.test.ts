@@ -13,6 +13,8 @@ import { LoopDisk } from './loop-disk.js';
 
 const NODES = [1, 2, 3];
 const PATIENCE = 60_000;
+/** A busy machine pauses a process for longer than the default token timeout of a member. */
+const STEADY = { settings: { totem: { token: 2000 } } };
 
 class Replica {
   output = '';
@@ -131,7 +133,7 @@ describe('durable state in real processes', function () {
       });
 
       it('keeps its ring and its tables in memory going while disks hang or are full', async () => {
-        await boot();
+        await boot(NODES, () => STEADY);
         await at(1).call('set', 'a');
         await at(1).call('inMemory');
         const rings = () => at(1).output.match(/ring .*: members/g)!.length;
@@ -216,14 +218,18 @@ describe('durable state in real processes', function () {
     };
     let [token, version] = [0n, 0];
     for (const [what, options] of Object.entries(lives)) {
-      await boot(NODES, options);
+      await boot(NODES, (node) => ({ ...STEADY, ...options(node) }));
       const next = [BigInt(await at(1).call('token')), Number(await at(1).call('set', 'a'))] as const;
       assert.ok(
         next[0] > token && next[1] > version,
         `${next.join()} after ${token},${version} when ${what}`,
       );
       [token, version] = next;
-      if (options(2).clockError! > 0) await at(1).says('the clock of node 2 is 108');
+      if (options(2).clockError! > 0) {
+        await at(1).says('the clock of node 2 is ');
+        // The nodes do not read their clocks at the same moment.
+        assert.match(at(1).output, /the clock of node 2 is 10(79|80)\d s ahead/);
+      }
       await killAll();
     }
   });

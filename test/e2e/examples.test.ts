@@ -109,6 +109,7 @@ describeWith([program('setpriv')], 'the examples on a cluster of three', functio
     await cat.join('cat');
     assert.deepEqual(await cat.list(), ['ann', 'bob', 'cat']);
     await bob.close();
+    await until('the first event', PATIENCE, () => (left.length === 1 ? undefined : left.join()));
     await cluster.node(3).kill();
     await until('two events', PATIENCE, () => (left.length === 2 ? undefined : left.join()));
     assert.deepEqual([left.sort(), await ann.list()], [['bob', 'cat'], ['ann']]);

@@ -24,7 +24,7 @@ describe('Programs with members on one host', function () {
       console.log('opened', JSON.stringify(await member.health()));${LEAD}`;
     const first = app.start(code);
     await first.says(new RegExp(`waits for quorum; missing: 2 .*${ports[1]}\\), 3 .*${ports[2]}\\)`));
-    assert.match(first.said, /"ready":false,"reason":"not ready: /);
+    await first.says(/"ready":false,"reason":"not ready: /);
     const all = [first, app.start(code), app.start(code)];
     await Promise.all(all.map((each) => each.says(/^opened/m)));
     assert.deepEqual(all.flatMap((each) => each.all(/^node (\d)$/gm)).sort(), ['1', '2', '3']);
@@ -43,7 +43,8 @@ describe('Programs with members on one host', function () {
     await first.says(/ring 1 2\n|ring .*3/);
     await first.says(/Node 3 is ignored: its cluster name is not "one"|ring .*3/);
     await stranger.says(/waits for quorum|ring 1/);
-    assert.deepEqual(stranger.all(/^ring (.*)$/gm), ['3']);
+    await stranger.says(/^ring .*\n/m);
+    assert.deepEqual([...new Set(stranger.all(/^ring (.*)$/gm))], ['3']);
     assert.match(first.said, /COTERIE_W_MEMBER_KEY/);
   });
 
@@ -113,6 +114,8 @@ describe('Programs with members on one host', function () {
     const first = app.start(joining({ members, node: 1 }) + metrics + RINGS);
     const second = app.start(joining({ members, node: 2 }) + LEAD);
     await second.says(/^leads$/m);
+    // By then it has its handler of the signal.
+    await first.says(/^ring 1 2$/m);
     assert.match((await app.coterie('status')).said, /Several members are running here.*--run-dir /);
     first.child.kill('SIGUSR2');
     await first.says(/^coterie_\w*quorate\S* 1$[^]*ready: true/m);

@@ -15,7 +15,7 @@ describeWith([program('setpriv')], 'The LockManager of engine-locks', function (
   let others: LockManager;
 
   before(async () => {
-    cluster = await startRing({ nodes: 2, token: 1000 });
+    cluster = await startRing({ nodes: 2 });
     clients = await Promise.all(
       [1, 2].map((node) => LocksClient.connect({ runDir: cluster.node(node).runDir })),
     );
