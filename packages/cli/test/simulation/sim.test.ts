@@ -37,7 +37,7 @@ describe('coterie sim', function () {
     assert.deepEqual(failures, []);
     assert.ok(complete);
     const third = await run('--seeds', '7..9', '--results', file);
-    assert.match(third.out, /^Continuing .*: 3 of 3 schedules are done\.\n3 random/);
+    assert.match(third.out, /^Resuming .*: 3 of 3 schedules are done\.\n3 random/);
   });
 
   it('stops at Ctrl-C, and keeps the figures', async () => {
