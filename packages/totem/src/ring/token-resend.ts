@@ -44,7 +44,7 @@ export class TokenResend {
 
   private start(): void {
     const { settings, timers } = this.r;
-    const quick = SLACK + 2 * this.shortest;
+    const quick = SLACK + Math.ceil(2 * this.shortest);
     const timeout =
       this.attempts < QUICK_ATTEMPTS ? quick : quick * 2 ** (this.attempts + 1 - QUICK_ATTEMPTS);
     this.slow = timeout >= settings.tokenRetransmit;
