@@ -9,7 +9,8 @@ import type { Ajv2020, Options, ValidateFunction } from 'ajv/dist/2020.js';
 /** The exports of such a file, by the key of schema and options. */
 type Validators = Readonly<Record<string, (formats: Options['formats']) => ValidateFunction>>;
 
-const require = createRequire(import.meta.url);
+/** Lazy: in a CommonJS bundle there is no `import.meta.url`, and `join` has to get far enough to say so. */
+const require = (id: string): unknown => createRequire(import.meta.url)(id);
 
 /** What {@link precompiled} has not found, by key. The build compiles these. */
 export const notPrecompiled = new Map<string, { file: URL; schema: object; options: Options }>();
