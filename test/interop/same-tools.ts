@@ -21,9 +21,9 @@ const additional = startsWith(
   'runtime\\.config\\.totem\\.(accelerated_window|failure_timeout) ',
   'runtime\\.(plugins|links|ring|state)\\.',
   'runtime\\.force_state ',
-  'runtime\\.services\\.(checkpoints|cluster-map|confdb|history|locks|reload|sam|store)\\.',
-  'internal_configuration\\.service\\.(65|70|71|72|74|80|81|82)\\.',
-  'stats\\.(cfg|checkpoints|cluster-map|cmap|confdb|cpg|history|iba|locks|members|metrics|qb|quorum|reload|sam|store|udp|votequorum|service|transport)\\.',
+  'runtime\\.services\\.(admin|checkpoints|cluster-map|confdb|history|locks|reload|sam|store)\\.',
+  'internal_configuration\\.service\\.(65|70|71|72|74|75|80|81|82)\\.',
+  'stats\\.(admin|cfg|checkpoints|cluster-map|cmap|confdb|cpg|history|iba|locks|members|metrics|qb|quorum|reload|sam|store|udp|votequorum|service|transport)\\.',
   'stats\\.srp\\.rx_dropped\\.',
   'stats\\.knet\\.(failures|restarts|slow_handlers)',
 );
