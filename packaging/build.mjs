@@ -1,6 +1,6 @@
 /**
- * `npm run package` builds the packages that the folders beside this file describe, for x64 and arm64, as Debian and RPM
- * packages. The README here has the options.
+ * `npm run package` builds the packages that the folders beside this file describe, in the format and for the architecture
+ * of this machine. The README here has the options.
  */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
@@ -9,11 +9,13 @@ import { dirname, join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ready, root } from '../scripts/ready.mjs';
 import { buildDeb } from './deb.mjs';
+import { progress } from './progress.mjs';
 import { buildRpm } from './rpm.mjs';
 
 /**
  * @typedef {object} Target what a package is built for
  * @property {'x64' | 'arm64'} architecture as Node.js names it
+ * @property {'deb' | 'rpm'} format
  *
  * @typedef {object} Package the default export of a package's `package.mjs`
  * @property {string} name
@@ -31,39 +33,63 @@ import { buildRpm } from './rpm.mjs';
 
 const here = import.meta.dirname;
 const output = join(root, 'build', 'packages');
+const ARCHITECTURES = ['x64', 'arm64'];
 const FORMATS = {
   deb: { program: 'dpkg-deb', from: 'dpkg', build: buildDeb },
   rpm: { program: 'rpmbuild', from: 'rpm', build: buildRpm },
 };
 
-const { values: only, positionals: names } = parseArgs({
+const { values, positionals: names } = parseArgs({
   allowPositionals: true,
   options: {
-    format: { type: 'string', multiple: true, default: Object.keys(FORMATS) },
-    architecture: { type: 'string', multiple: true, default: ['x64', 'arm64'] },
+    all: { type: 'boolean', default: false },
+    format: { type: 'string', multiple: true },
+    architecture: { type: 'string', multiple: true },
+    list: { type: 'boolean', default: false },
   },
 });
+const only = {
+  format:
+    values.format ??
+    (values.all ? Object.keys(FORMATS) : [existsSync('/etc/debian_version') ? 'deb' : 'rpm']),
+  architecture: values.architecture ?? (values.all ? ARCHITECTURES : [process.arch]),
+};
 
+for (const architecture of only.architecture)
+  if (!ARCHITECTURES.includes(architecture))
+    fail(`--architecture is ${ARCHITECTURES.join(' or ')}, not ${architecture}`);
 for (const format of only.format) {
   if (FORMATS[format] === undefined) fail(`--format is ${Object.keys(FORMATS).join(' or ')}, not ${format}`);
   const { program, from } = FORMATS[format];
-  if (!isInstalled(program))
+  if (!values.list && !isInstalled(program))
     fail(`there is no ${program}: install the package ${from}, or choose another --format`);
 }
 const known = readdirSync(here).filter((name) => existsSync(join(here, name, 'package.mjs')));
 const unknown = names.find((name) => !known.includes(name));
 if (unknown !== undefined) fail(`there is no package ${unknown}, only ${known.join(', ')}`);
-if (!(await ready())) process.exit(1);
 
 const { version, license } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-mkdirSync(output, { recursive: true });
+const jobs = [];
 for (const name of names.length > 0 ? names : known) {
   /** @type {{ default: Package }} */
-  const { default: description } = await import(join(here, name, 'package.mjs'));
-  const complete = { version, license, ...description, scripts: join(here, name) };
-  const [first] = only.architecture;
-  for (const architecture of description.anyArchitecture ? [first] : only.architecture)
-    await build(complete, { architecture });
+  const { default: own } = await import(join(here, name, 'package.mjs'));
+  const description = { version, license, ...own, scripts: join(here, name) };
+  for (const architecture of own.anyArchitecture ? only.architecture.slice(0, 1) : only.architecture)
+    for (const format of only.format) {
+      const title = `${name} (${format}, ${own.anyArchitecture ? 'any architecture' : architecture})`;
+      jobs.push({ title, description, target: { architecture, format } });
+    }
+}
+
+if (values.list) for (const { title } of jobs) console.log(title);
+else {
+  if (!(await ready())) process.exit(1);
+  mkdirSync(output, { recursive: true });
+  for (const [index, { title, description, target }] of jobs.entries()) {
+    console.error(`[${index + 1}/${jobs.length}] ${title}`);
+    await build(description, target);
+  }
+  progress('done');
 }
 
 /** @param {Package} description */
@@ -80,10 +106,9 @@ async function build(description, target) {
     }
     // Whatever the umask of this user: everybody may read the files, and only root may change them.
     execFileSync('chmod', ['-R', 'u=rwX,go=rX', folder]);
-    for (const format of only.format) {
-      const file = FORMATS[format].build(description, target, { work, folder, output });
-      console.log(relative(process.cwd(), file));
-    }
+    progress('compressing');
+    const file = FORMATS[target.format].build(description, target, { work, folder, output });
+    console.log(relative(process.cwd(), file));
   } finally {
     rmSync(work, { recursive: true, force: true });
   }

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { followPolicy } from './deb-policy.mjs';
 
 const ARCHITECTURES = { x64: 'amd64', arm64: 'arm64' };
 
@@ -14,6 +15,7 @@ export function buildDeb(description, { architecture }, { folder, output }) {
   // "~" sorts before the release; "-" would begin Debian's own revision.
   const version = description.version.replace('-', '~');
   const machine = anyArchitecture ? 'all' : ARCHITECTURES[architecture];
+  followPolicy(name, architecture, folder);
   const fields = {
     Package: name,
     Version: version,
@@ -38,7 +40,8 @@ export function buildDeb(description, { architecture }, { folder, output }) {
     chmodSync(join(control, script), 0o755);
   }
   const file = join(output, `${name}_${version}_${machine}.deb`);
-  execFileSync('dpkg-deb', ['--root-owner-group', '--build', folder, file], {
+  // Debian 11 cannot unpack zstd, and xz's default level takes several times as long.
+  execFileSync('dpkg-deb', ['--root-owner-group', '-Zxz', '-z1', '--build', folder, file], {
     stdio: ['ignore', 'ignore', 'inherit'],
   });
   rmSync(control, { recursive: true });

@@ -1,5 +1,5 @@
 import { copyFileSync, mkdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 /** @type {import('../build.mjs').Package} */
 export default {
@@ -15,9 +15,15 @@ starts the next time. So does the way back when this package is removed.`,
   anyArchitecture: true,
   deb: { Depends: 'corosync, coterie' },
   rpm: { Requires: 'corosync, coterie' },
-  install(folder) {
-    const place = join(folder, 'usr/lib/systemd/system/corosync.service.d');
-    mkdirSync(place, { recursive: true });
-    copyFileSync(join(import.meta.dirname, 'coterie.conf'), join(place, 'coterie.conf'));
+  install(folder, { format }) {
+    const places = {
+      'coterie.conf': 'usr/lib/systemd/system/corosync.service.d/coterie.conf',
+      // dpkg diverts corosync's program. rpm cannot, so its script "post" puts a link earlier in the PATH.
+      'corosync-blackbox': `${format === 'deb' ? 'usr/bin' : 'usr/libexec/coterie'}/corosync-blackbox`,
+    };
+    for (const [file, place] of Object.entries(places)) {
+      mkdirSync(dirname(join(folder, place)), { recursive: true });
+      copyFileSync(join(import.meta.dirname, file), join(folder, place));
+    }
   },
 };

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { progress } from '../progress.mjs';
 
 /** The release of Node.js. */
 const VERSION = '24.24.0';
@@ -23,6 +24,7 @@ the system's. No other program sees it.`,
     try {
       // These packages have the programs that nodejs.org publishes.
       const source = `node-linux-${architecture}@${VERSION}`;
+      progress(`fetching ${source}`);
       const name = execFileSync('npm', ['pack', '--silent', source], { cwd: work, encoding: 'utf8' }).trim();
       execFileSync('tar', ['xzf', name, '--strip-components=1'], { cwd: work });
       mkdirSync(join(folder, 'usr/lib/coterie/bin'), { recursive: true });

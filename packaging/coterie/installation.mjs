@@ -11,6 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../../scripts/ready.mjs';
+import { progress } from '../progress.mjs';
 
 let made;
 
@@ -32,6 +33,7 @@ function install(plugins) {
 
   const tarballs = join(work, 'tarballs');
   mkdirSync(tarballs);
+  progress('packing the workspaces');
   npm(root, 'pack', '--silent', '--workspace', 'packages', '--pack-destination', tarballs);
 
   const project = join(work, 'project');
@@ -52,9 +54,11 @@ function install(plugins) {
     '--omit=dev',
     '--omit=optional',
     '--ignore-scripts',
+    '--prefer-offline',
     '--no-audit',
     '--no-fund',
   ];
+  progress('installing them with their dependencies');
   npm(project, 'install', '--silent', ...options, ...files.map((name) => join(tarballs, name)));
   // Packages of others bring what only their developers need. Templates have tests because the projects have them.
   const development = [

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { progress } from '../progress.mjs';
 import { installation } from './installation.mjs';
 
 const packaging = join(import.meta.dirname, '..');
@@ -20,23 +21,25 @@ It is the Corosync Cluster Engine rebuilt in TypeScript. Nodes of both kinds
 work in one cluster.`,
   anyArchitecture: false,
   deb: {
-    Depends: 'nodejs (>= 20.19) | coterie-node',
+    Depends: 'nodejs (>= 20.19) | coterie-node, libc6 (>= 2.28), libstdc++6, libgcc-s1',
+    // Programs that use corosync's C libraries connect through it.
+    Recommends: 'libqb100',
     Suggests: 'npm, librdmacm1, ibverbs-providers',
   },
   rpm: {
     // Fedora gives nodejs the epoch 1, and without it any version would do.
     Requires: '(nodejs >= 1:20.19 or coterie-node)',
+    Recommends: 'libqb',
   },
   configuration: [CONFIGURATION, `${PLUGINS}/package.json`],
   install(folder, { architecture }) {
     const project = join(folder, 'usr/lib/coterie');
     cpSync(installation({ plugins: PLUGINS }), project, { recursive: true, verbatimSymlinks: true });
     keepNativePartsFor(`linux-${architecture}`, project);
-    // "coterie doctor" looks for the configuration in the daemon's project.
-    symlinkSync(CONFIGURATION, join(project, 'corosync.conf'));
 
     cpSync(join(import.meta.dirname, 'files'), folder, { recursive: true });
     place(join(packaging, 'coterie.service'), join(folder, 'usr/lib/systemd/system/coterie.service'));
+    progress('writing the manual and the shell completion');
     execFileSync(process.execPath, [join(packaging, 'manual.mjs'), folder], { stdio: 'inherit' });
   },
 };

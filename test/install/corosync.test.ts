@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { describeWith, until } from '@coterie/test-support';
+import { reloads } from './daemon.js';
 import { build } from './packages.js';
 import { needs, System } from './system.js';
 
 const PATIENCE = 60_000;
+const CONFIGURATION = '/etc/corosync/corosync.conf';
 const APT = ['apt-get', '-qq', '-y', '--no-install-recommends'];
 
 /** A node with the configuration that Debian's corosync brings. */
@@ -66,6 +68,13 @@ describeWith(needs, 'The package coterie-corosync', function () {
     assert.match(system.attempt('systemctl', 'is-active', 'coterie'), /inactive/);
   });
 
+  it('reloads corosync, which still runs, without killing it', () => {
+    const before = running();
+    system.run('systemctl', 'reload', 'corosync');
+    assert.match(system.run('corosync-blackbox'), /Dumping the contents/);
+    assert.deepEqual(running(), before);
+  });
+
   it('runs Coterie when corosync.service is restarted', async () => {
     await restart('/usr/bin/node');
     assert.match(
@@ -77,6 +86,42 @@ describeWith(needs, 'The package coterie-corosync', function () {
   it('writes each line of the log once to the journal', () => {
     const lines = system.run('journalctl', '-o', 'cat', '-u', 'corosync').split('\n');
     assert.equal(lines.filter((line) => line.includes('ready for clients')).length, 1, lines.join('\n'));
+  });
+
+  it("has corosync's pid file", () => {
+    assert.equal(system.run('cat', '/run/corosync.pid'), `${mainProcess('corosync')}\n`);
+  });
+
+  it('is reloaded by systemctl', () => reloads(system, 'corosync', CONFIGURATION));
+
+  /** The sample of the package coterie has another cluster name, and its state folder has no history. */
+  const diagnoses = () => {
+    assert.match(system.run('coterie', 'history'), /node1/);
+    assert.match(system.run('coterie', 'why'), /node1/);
+    const doctor = system.attempt('coterie', 'doctor');
+    assert.match(doctor, new RegExp(`^(ok|warning) +${CONFIGURATION}`, 'm'));
+    assert.doesNotMatch(doctor, /\/etc\/coterie/);
+    system.run(
+      'sh',
+      '-ec',
+      'cd /mnt; rm -rf report.tgz coterie-report; coterie report report.tgz; tar xf report.tgz',
+    );
+    assert.match(system.run('cat', '/mnt/coterie-report/corosync.conf'), /cluster_name: debian/);
+    assert.match(system.run('ls', '/mnt/coterie-report/history'), /\.jsonl/);
+    assert.match(system.run('corosync-blackbox'), /==== coterie history --since 7d\n\d[^]*ready for clients/);
+  };
+
+  it("is diagnosed from corosync's files while it runs", diagnoses);
+
+  it("is diagnosed from corosync's files while it is down", async () => {
+    system.run('systemctl', 'stop', 'corosync');
+    try {
+      assert.match(system.attempt('cat', '/run/corosync.pid'), /No such file/);
+      diagnoses();
+    } finally {
+      system.run('systemctl', 'start', 'corosync', 'pacemaker');
+    }
+    await works('/usr/bin/node');
   });
 
   it('works with crm', () => {
@@ -102,6 +147,8 @@ describeWith(needs, 'The package coterie-corosync', function () {
     const before = running();
     system.run(...APT, 'remove', 'coterie-corosync');
     assert.deepEqual(running(), before);
+    assert.match(system.attempt('coterie', 'doctor'), new RegExp(`^(ok|warning) +${CONFIGURATION}`, 'm'));
     await restart('/usr/sbin/corosync');
+    assert.match(system.run('cat', '/usr/bin/corosync-blackbox'), /qb-blackbox/);
   });
 });

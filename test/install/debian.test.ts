@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync, cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith } from '@coterie/test-support';
-import { CONFIGURATION, isReady, mainProcess } from './daemon.js';
+import { CONFIGURATION, isReady, mainProcess, reloads } from './daemon.js';
 import { build, packExample } from './packages.js';
 import { needs, System } from './system.js';
 
@@ -44,6 +44,8 @@ describeWith(needs, 'The Debian package', function () {
       for (const area of ['plugins', 'native parts', CONFIGURATION, 'daemon'])
         assert.match(checked, new RegExp(`^ok +${area}$`, 'm'));
     });
+
+    it('is reloaded by systemctl', () => reloads(system, 'coterie', CONFIGURATION));
 
     it('runs plugins that an administrator has added', async () => {
       const given = join(system.folder, 'mnt');

@@ -12,7 +12,7 @@ const EXPOSURE = 60;
 
 describe('The unit of the packages', () => {
   it('has the settings of the unit that "generate daemon" writes', () => {
-    const own = /^(Description|Documentation|ExecStart|WorkingDirectory)=/;
+    const own = /^(Description|Documentation|ExecStart|ExecReload|ReadWritePaths|WorkingDirectory)=/;
     const settings = (text: string): string[] =>
       text.split('\n').filter((line) => /^\w+=/.test(line) && !own.test(line));
     const template = readFileSync(join(ROOT, 'templates/daemon/__name__.service'), 'utf8');
@@ -29,7 +29,7 @@ describeWith([program('systemd-analyze')], 'systemd', function () {
     folder = mkdtempSync(join(tmpdir(), 'coterie-unit-'));
     path = join(folder, 'coterie.service');
     // The program is not installed here.
-    writeFileSync(path, unit.replace('/usr/sbin/coteried', '/bin/true'));
+    writeFileSync(path, unit.replaceAll('/usr/sbin/coteried', '/bin/true'));
   });
   after(() => rmSync(folder, { recursive: true }));
 
@@ -40,6 +40,13 @@ describeWith([program('systemd-analyze')], 'systemd', function () {
 
   it('accepts the unit', () => {
     assert.deepEqual(analyze('verify', '--man=no', path), { status: 0, output: '' });
+  });
+
+  it("accepts the drop-in for corosync's unit", () => {
+    const dropIn = readFileSync(join(ROOT, 'packaging/coterie-corosync/coterie.conf'), 'utf8');
+    const both = join(folder, 'both.service');
+    writeFileSync(both, `[Service]\nType=notify\n${dropIn.replaceAll('/usr/sbin/coteried', '/bin/true')}`);
+    assert.deepEqual(analyze('verify', '--man=no', both), { status: 0, output: '' });
   });
 
   it('finds the unit no more exposed than it was', () => {

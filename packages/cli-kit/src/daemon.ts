@@ -4,6 +4,7 @@ import { SOCKET_NAME, SYSTEM_RUN_DIR, defaultRunDir, membersRunDir } from '@cote
 import { CoterieError } from '@coterie/sdk';
 import { runningCluster, type RunningCluster } from './running-cluster.js';
 import { paint } from './paint.js';
+import { machineService } from './service.js';
 
 /** Called if the first nodes of a development cluster do not run: with these nodes, and the node that answers instead. */
 export type OnSkipped = (nodes: readonly number[], instead: number) => void;
@@ -51,7 +52,13 @@ function daemonOrMember(): string {
       `${paint.quiet(`Several members are running here; using the newest. The others: ${choices}`)}\n`,
     );
   }
-  return first ?? (system ? SYSTEM_RUN_DIR : daemon);
+  return first ?? (system ? SYSTEM_RUN_DIR : (movedRunDir() ?? daemon));
+}
+
+/** An administrator may have given the system's daemon another run folder in its unit. */
+function movedRunDir(): string | undefined {
+  const runDir = process.env['COTERIE_RUN_DIR'] ? undefined : machineService()?.runDir;
+  return runDir === SYSTEM_RUN_DIR ? undefined : runDir;
 }
 
 function isOwn(runDir: string): boolean {

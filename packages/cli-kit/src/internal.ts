@@ -4,3 +4,4 @@ export { runDirOf, type DaemonChoice } from './daemon.js';
 export { stamp } from './event-lines.js';
 export { outputWritten } from './output.js';
 export { claim, projectAt, runningCluster, workFolder, type RunningCluster } from './running-cluster.js';
+export { machineService, type Service, type ServiceHost } from './service.js';

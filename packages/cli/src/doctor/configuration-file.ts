@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { runningCluster } from '@coterie/cli-kit/internal';
+import { machineService, runningCluster } from '@coterie/cli-kit/internal';
 
 /**
  * The corosync.conf of a project's daemon, and which of its nodes that is.
@@ -8,9 +8,8 @@ import { runningCluster } from '@coterie/cli-kit/internal';
  */
 export function configurationOf(project: string, node = 1): { file: string; node?: string } {
   const own = join(project, 'corosync.conf');
-  // Packages of a Linux distribution have a link to the file in /etc there.
   if (existsSync(own)) return { file: realpathSync(own) };
   const cluster = runningCluster(project);
   if (cluster) return { file: cluster.configuration, node: `${node}` };
-  return { file: '/etc/corosync/corosync.conf' };
+  return { file: machineService()?.configuration ?? '/etc/corosync/corosync.conf' };
 }

@@ -1,15 +1,15 @@
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { Flags } from '@coterie/cli-kit';
-import { runningCluster } from '@coterie/cli-kit/internal';
+import { machineService, runningCluster } from '@coterie/cli-kit/internal';
 import { CoterieError } from '@coterie/sdk';
 import { defaultStateDir } from '@coterie/sdk/internal';
 import { HISTORY_FOLDER, historyFiles, readHistory, type NodeHistory } from '@coterie/sdk/history';
 
 /** The largest file that is read, in bytes. A daemon begins a new one after a sixteenth of this. */
 const LARGEST = 16 * 1024 * 1024;
-/** The state folder of the packages for Linux distributions. */
-const PACKAGED = '/var/lib/coterie';
+/** The default state folder of root's daemon. */
+const SYSTEM = '/var/lib/coterie';
 
 /** For commands that read the history of this machine's node, whether its daemon runs or not. */
 export const stateDir = Flags.string({
@@ -28,7 +28,9 @@ export async function stateFolders(given?: string, node = 1): Promise<readonly [
     return [folder(node), ...others.map(({ nodeId }) => folder(nodeId))];
   }
   const own = defaultStateDir();
-  return [existsSync(join(own, HISTORY_FOLDER)) ? own : PACKAGED];
+  if (own !== SYSTEM && existsSync(join(own, HISTORY_FOLDER))) return [own];
+  // In corosync's place the service has another folder, and this one may have the history of the package's sample.
+  return [machineService()?.stateDir ?? SYSTEM];
 }
 
 /**

@@ -1,0 +1,115 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { SYSTEM_RUN_DIR } from '@coterie/sdk/client';
+
+/** Where the system's daemon has its files. */
+export interface Service {
+  /** The systemd unit that runs it. Undefined: it was started in another way. */
+  readonly unit: string | undefined;
+  /** Its corosync.conf. */
+  readonly configuration: string;
+  readonly stateDir: string;
+  readonly runDir: string;
+}
+
+/** What {@link machineService} asks. Undefined: there is no such file, or no systemd runs. */
+export interface ServiceHost {
+  read(path: string): string | undefined;
+  /** The output of `systemctl show`. */
+  show(unit: string): string | undefined;
+}
+
+/** In the order of precedence: with the package coterie-corosync, the package coterie and its sample are installed too. */
+const UNITS = [
+  { name: 'corosync.service', file: 'corosync.service.d/coterie.conf' },
+  { name: 'coterie.service', file: 'coterie.service' },
+] as const;
+
+/**
+ * Finds the system's daemon, whether it runs or not. Undefined: none runs, and none is installed as a service.
+ * A running daemon has the last word, because its unit and its configuration may have changed since it started.
+ */
+export function machineService(host: ServiceHost = thisHost): Service | undefined {
+  const declared = UNITS.flatMap(({ name, file }) => {
+    const text =
+      host.show(name) ??
+      host.read(join('/etc/systemd/system', file)) ??
+      host.read(join('/usr/lib/systemd/system', file));
+    return text === undefined ? [] : declaredBy(name, text, host);
+  });
+  const service = (declared.find(({ active }) => active) ?? declared[0])?.service;
+  return runningIn(service?.runDir ?? SYSTEM_RUN_DIR, host) ?? service;
+}
+
+/** @param text `Key=value` lines, from systemctl or from a unit file */
+function declaredBy(unit: string, text: string, host: ServiceHost): { service: Service; active: boolean }[] {
+  const setting = (key: string): string =>
+    [...text.matchAll(new RegExp(`^${key}=(.*)$`, 'gm'))].at(-1)?.[1] ?? '';
+  const start = setting('ExecStart');
+  const words = (/argv\[\]=(.*?) ;/.exec(start)?.[1] ?? start).split(/\s+/);
+  const program = words.findIndex((word) => /(^|\/)coteried(\.js)?$/.test(word));
+  if (program < 0) return [];
+  const { values } = parseArgs({
+    args: words.slice(program + 1),
+    strict: false,
+    options: {
+      config: { type: 'string', short: 'c' },
+      'state-dir': { type: 'string' },
+      'run-dir': { type: 'string' },
+    },
+  });
+  // systemctl marks a folder that may be missing with "!".
+  const folder = setting('WorkingDirectory').replace(/^[!-]/, '');
+  const path = (given: unknown): string | undefined =>
+    typeof given === 'string' ? resolve('/', folder, given) : undefined;
+  const configuration = path(values['config']) ?? '/etc/corosync/corosync.conf';
+  // A file with errors, which may be why the daemon is down, still names its state folder.
+  const named = /^[ \t]*state_dir[ \t]*:[ \t]*(\S(?:.*\S)?)/m.exec(host.read(configuration) ?? '')?.[1];
+  const [ofUnit] = setting('StateDirectory').split(' ');
+  const stateDir = path(values['state-dir']) ?? path(named) ?? join('/var/lib', ofUnit || 'coterie');
+  const ofEnvironment = /(?:^|\s)COTERIE_RUN_DIR=(\S+)/.exec(setting('Environment'))?.[1];
+  const runDir = path(values['run-dir']) ?? path(ofEnvironment) ?? SYSTEM_RUN_DIR;
+  const active = /^(active|activating|reloading)$/.test(setting('ActiveState'));
+  return [{ service: { unit, configuration, stateDir, runDir }, active }];
+}
+
+function runningIn(runDir: string, host: ServiceHost): Service | undefined {
+  const pid = Number(host.read(join(runDir, 'coteried.pid')));
+  // A killed daemon leaves its files behind.
+  const groups = pid > 0 ? host.read(`/proc/${pid}/cgroup`) : undefined;
+  if (groups === undefined) return undefined;
+  try {
+    const { configuration, stateDir } = JSON.parse(host.read(join(runDir, 'coteried.json')) ?? '') as Service;
+    if (typeof configuration !== 'string' || typeof stateDir !== 'string') return undefined;
+    const unit = UNITS.find(({ name }) => groups.includes(`/${name}\n`))?.name;
+    return { unit, configuration, stateDir, runDir };
+  } catch {
+    // Earlier releases do not write the file.
+    return undefined;
+  }
+}
+
+const thisHost: ServiceHost = {
+  read(path) {
+    try {
+      return readFileSync(path, 'utf8');
+    } catch {
+      return undefined;
+    }
+  },
+  show(unit) {
+    if (!existsSync('/run/systemd/system')) return undefined;
+    const properties = '--property=ActiveState,Environment,ExecStart,StateDirectory,WorkingDirectory';
+    try {
+      return execFileSync('systemctl', ['show', properties, unit], {
+        encoding: 'utf8',
+        stdio: ['ignore', 'pipe', 'ignore'],
+        timeout: 5000,
+      });
+    } catch {
+      return undefined;
+    }
+  },
+};
