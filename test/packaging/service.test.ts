@@ -74,12 +74,8 @@ describe("The system's daemon", () => {
     assert.equal(find({ ...DROP_IN, [IN_PLACE.configuration]: text })?.stateDir, '/srv/my state');
   });
 
-  it('keeps the files with which it started for as long as it runs', () => {
-    const left = {
-      ...UNIT,
-      '/run/coterie/coteried.pid': '77\n',
-      '/run/coterie/coteried.json': JSON.stringify(IN_PLACE),
-    };
+  it("stays in corosync's place until it stops, if coterie-corosync is removed", () => {
+    const left = { ...UNIT, '/run/coterie/coteried.pid': '77\n' };
     assert.deepEqual(find({ ...left, '/proc/77/cgroup': '0::/system.slice/corosync.service\n' }), IN_PLACE);
     assert.deepEqual(find(left), OWN);
   });

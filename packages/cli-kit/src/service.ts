@@ -6,8 +6,8 @@ import { SYSTEM_RUN_DIR } from '@coterie/sdk/client';
 
 /** Where the system's daemon has its files. */
 export interface Service {
-  /** The systemd unit that runs it. Undefined: it was started in another way. */
-  readonly unit: string | undefined;
+  /** The systemd unit that runs it. */
+  readonly unit: string;
   /** Its corosync.conf. */
   readonly configuration: string;
   readonly stateDir: string;
@@ -21,16 +21,18 @@ export interface ServiceHost {
   show(unit: string): string | undefined;
 }
 
+interface Declared {
+  readonly service: Service;
+  readonly active: boolean;
+}
+
 /** In the order of precedence: with the package coterie-corosync, the package coterie and its sample are installed too. */
 const UNITS = [
   { name: 'corosync.service', file: 'corosync.service.d/coterie.conf' },
   { name: 'coterie.service', file: 'coterie.service' },
 ] as const;
 
-/**
- * Finds the system's daemon, whether it runs or not. Undefined: none runs, and none is installed as a service.
- * A running daemon has the last word, because its unit and its configuration may have changed since it started.
- */
+/** Finds the system's daemon, whether it runs or not. Undefined: none is installed as a service. */
 export function machineService(host: ServiceHost = thisHost): Service | undefined {
   const declared = UNITS.flatMap(({ name, file }) => {
     const text =
@@ -39,12 +41,12 @@ export function machineService(host: ServiceHost = thisHost): Service | undefine
       host.read(join('/usr/lib/systemd/system', file));
     return text === undefined ? [] : declaredBy(name, text, host);
   });
-  const service = (declared.find(({ active }) => active) ?? declared[0])?.service;
-  return runningIn(service?.runDir ?? SYSTEM_RUN_DIR, host) ?? service;
+  const [first] = [...declared.filter(({ active }) => active), ...leftInPlace(host), ...declared];
+  return first?.service;
 }
 
 /** @param text `Key=value` lines, from systemctl or from a unit file */
-function declaredBy(unit: string, text: string, host: ServiceHost): { service: Service; active: boolean }[] {
+function declaredBy(unit: string, text: string, host: ServiceHost): Declared[] {
   const setting = (key: string): string =>
     [...text.matchAll(new RegExp(`^${key}=(.*)$`, 'gm'))].at(-1)?.[1] ?? '';
   const start = setting('ExecStart');
@@ -75,20 +77,11 @@ function declaredBy(unit: string, text: string, host: ServiceHost): { service: S
   return [{ service: { unit, configuration, stateDir, runDir }, active }];
 }
 
-function runningIn(runDir: string, host: ServiceHost): Service | undefined {
-  const pid = Number(host.read(join(runDir, 'coteried.pid')));
-  // A killed daemon leaves its files behind.
-  const groups = pid > 0 ? host.read(`/proc/${pid}/cgroup`) : undefined;
-  if (groups === undefined) return undefined;
-  try {
-    const { configuration, stateDir } = JSON.parse(host.read(join(runDir, 'coteried.json')) ?? '') as Service;
-    if (typeof configuration !== 'string' || typeof stateDir !== 'string') return undefined;
-    const unit = UNITS.find(({ name }) => groups.includes(`/${name}\n`))?.name;
-    return { unit, configuration, stateDir, runDir };
-  } catch {
-    // Earlier releases do not write the file.
-    return undefined;
-  }
+/** When coterie-corosync is removed, corosync.service runs Coterie until its next restart, but no longer says so. */
+function leftInPlace(host: ServiceHost): Declared[] {
+  const pid = Number(host.read(join(SYSTEM_RUN_DIR, 'coteried.pid')));
+  if (!host.read(`/proc/${pid}/cgroup`)?.includes('/corosync.service\n')) return [];
+  return declaredBy('corosync.service', 'ExecStart=coteried\nStateDirectory=corosync', host);
 }
 
 const thisHost: ServiceHost = {
