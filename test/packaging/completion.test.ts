@@ -40,6 +40,9 @@ const shells = {
       `function cat; command cat ${folder}/corosync.conf; end`,
     ];
     writeFileSync(join(folder, 'init.fish'), commands.join('\n'));
+    // Without this folder (fish 3, fish 4), fish starts a job that fills it from the man pages, and outlives the shell.
+    for (const data of ['.local/share', '.cache'])
+      mkdirSync(join(folder, data, 'fish/generated_completions'), { recursive: true });
     return `HOME=${folder} XDG_DATA_DIRS=${share}:/usr/share fish -i -C 'source ${folder}/init.fish'`;
   },
 };
