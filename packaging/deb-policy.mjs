@@ -1,6 +1,6 @@
 /** What Debian's policy asks of the files of every package. lintian checks it. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, copyFileSync, existsSync, readdirSync } from 'node:fs';
+import { chmodSync, copyFileSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../scripts/ready.mjs';
 
@@ -12,6 +12,14 @@ export function followPolicy(name, architecture, folder) {
   copyFileSync(join(root, 'CHANGELOG.md'), changelog);
   chmodSync(changelog, 0o644);
   execFileSync('gzip', ['-9nr', ...[changelog, join(folder, 'usr/share/man')].filter(existsSync)]);
+
+  const overrides = join(import.meta.dirname, name, 'lintian-overrides');
+  if (existsSync(overrides)) {
+    const place = join(folder, 'usr/share/lintian/overrides');
+    mkdirSync(place, { recursive: true });
+    copyFileSync(overrides, join(place, name));
+    execFileSync('chmod', ['-R', 'u=rwX,go=rX', join(place, '..')]);
+  }
 
   const binaries = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && /(^|\.)node$/.test(entry.name))

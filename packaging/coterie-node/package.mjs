@@ -29,8 +29,10 @@ the system's. No other program sees it.`,
       execFileSync('tar', ['xzf', name, '--strip-components=1'], { cwd: work });
       mkdirSync(join(folder, 'usr/lib/coterie/bin'), { recursive: true });
       copyFileSync(join(work, 'bin/node'), join(folder, 'usr/lib/coterie/bin/node'));
-      mkdirSync(join(folder, 'usr/share/doc/coterie-node'), { recursive: true });
-      copyFileSync(join(work, 'LICENSE'), join(folder, 'usr/share/doc/coterie-node/copyright'));
+      const docs = join(folder, 'usr/share/doc/coterie-node');
+      mkdirSync(docs, { recursive: true });
+      copyFileSync(join(work, 'LICENSE'), join(docs, 'LICENSE'));
+      copyFileSync(join(import.meta.dirname, 'copyright'), join(docs, 'copyright'));
     } finally {
       rmSync(work, { recursive: true, force: true });
     }

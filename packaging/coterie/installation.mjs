@@ -61,20 +61,13 @@ function install(plugins) {
   progress('installing them with their dependencies');
   npm(project, 'install', '--silent', ...options, ...files.map((name) => join(tarballs, name)));
   // Packages of others bring what only their developers need. Templates have tests because the projects have them.
-  const development = [
-    '-name',
-    'templates',
-    '-prune',
-    '-o',
-    '(',
-    '-name',
-    'test',
-    '-o',
-    '-name',
-    '*.map',
-    ')',
-  ];
-  execFileSync('find', [project, ...development, '-prune', '-exec', 'rm', '-r', '{}', '+']);
+  const development = ['test', '*.map', '.eslintrc*', '.npmignore', '.gitattributes'];
+  const named = development.flatMap((name) => ['-o', '-name', name]).slice(1);
+  const outsideTemplates = [project, '-name', 'templates', '-prune', '-o'];
+  execFileSync('find', [...outsideTemplates, '(', ...named, ')', '-prune', '-exec', 'rm', '-r', '{}', '+']);
+  // Nothing starts their command-line tools.
+  const foreign = ['-name', '*.js', '!', '-path', '*coterie/bin/*', '!', '-path', '*/@coterie/*'];
+  execFileSync('find', [project, '-type', 'f', ...foreign, '-exec', 'chmod', 'a-x', '{}', '+']);
   // Both have paths of this machine.
   for (const lock of ['package-lock.json', 'node_modules/.package-lock.json']) rmSync(join(project, lock));
   return project;
