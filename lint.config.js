@@ -206,7 +206,7 @@ export default defineConfig({
         outsideOwnPackage,
         onlyOurs([
           ...['sdk', 'cli-kit', 'config', 'observe', 'core', 'testkit', 'create-coterie'],
-          ...['engine-cfg', 'engine-confdb', 'engine-cpg', 'engine-history', 'engine-quorum'],
+          ...['engine-admin', 'engine-cfg', 'engine-confdb', 'engine-cpg', 'engine-history', 'engine-quorum'],
         ]),
         { regex: '^@coterie/engine-[a-z]+$', message: 'Import the client of an engine, not the engine.' },
       ),

@@ -1,6 +1,7 @@
 export { readHost, type HostOptions } from './adapters/host.js';
 export { readConfiguration, textOf, type Place } from './adapters/read.js';
 export { isHostName } from './address.js';
+export { agreedSettings } from './agreed-settings.js';
 export { settingsByCapabilities, transportNamed } from './capabilities.js';
 export type * from './configuration.js';
 export { parseCorosyncConf, type Section } from './corosync-conf.js';

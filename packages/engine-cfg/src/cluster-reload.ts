@@ -10,6 +10,7 @@ import {
   type Timer,
   type Token,
 } from '@coterie/sdk';
+import { FileComparison } from './file-comparison.js';
 import { findOutliers } from './protection.js';
 import type { NodeReport } from './reload-wire.js';
 
@@ -20,7 +21,7 @@ export interface ReloadMessages {
 }
 
 /** Gets the result of a reload for the program that has asked. OK means that it has taken effect on this node. */
-export type Done = (error: CsError, nodes: readonly NodeReport[]) => void;
+export type Done = (error: CsError, nodes: readonly NodeReport[], files?: FileComparison) => void;
 
 interface Round {
   readonly number: number;
@@ -28,6 +29,7 @@ interface Round {
   readonly waiting: Set<NodeId>;
   readonly nodes: NodeReport[];
   readonly protections: Map<NodeId, Protection>;
+  readonly files: FileComparison;
   readonly done: Done;
   applying: boolean;
 }
@@ -87,6 +89,7 @@ export class ClusterReload {
       waiting: new Set(this.participants),
       nodes: [],
       protections: new Map(),
+      files: new FileComparison(),
       done,
       applying: false,
     };
@@ -105,14 +108,20 @@ export class ClusterReload {
   verdict(from: NodeId, round: number, report: ReloadReport): void {
     const { round: own } = this;
     if (own?.number !== round || !own.waiting.delete(from)) return;
-    const { protection, ...rest } = report;
-    own.nodes.push({ node: from, ...rest });
+    const { protection, changed, warnings, errors } = report;
+    own.nodes.push({ node: from, changed, warnings, errors });
+    own.files.add(from, report);
     if (protection !== undefined) own.protections.set(from, protection);
-    for (const error of report.errors) this.log.error(`the reload was cancelled: on node ${from} ${error}`);
+    if (!report.unlisted) this.cancelled(from, errors);
     if (own.waiting.size > 0) return;
     own.nodes.sort((a, b) => a.node - b.node);
+    for (const [at, each] of own.nodes.entries()) {
+      if (own.files.removed.includes(each.node)) own.nodes[at] = { ...each, errors: [] };
+      else if (own.files.unlisted.includes(each.node)) this.cancelled(each.node, each.errors);
+    }
     this.compare(own);
     if (own.nodes.some(({ errors }) => errors.length > 0)) return this.end(CsError.INVALID_PARAM);
+    for (const line of own.files.differences) this.log.warn(`the files of the nodes differ: ${line}`);
     own.applying = true;
     // All nodes will apply their files, however long that takes. A timeout would say that nothing has changed.
     this.timer.stop();
@@ -121,8 +130,10 @@ export class ClusterReload {
 
   /** Applies this node's file, as all nodes do now. @param mine whether this node has started the reload */
   async apply(mine: boolean): Promise<void> {
-    const { errors } = await this.read((file) => file.reload());
-    if (mine && this.round?.applying) this.end(errors.length > 0 ? CsError.INVALID_PARAM : CsError.OK);
+    const { errors, unlisted } = await this.read((file) => file.reload());
+    if (!mine || !this.round?.applying) return;
+    const isRemoved = unlisted === true && this.round.files.removed.length > 0;
+    this.end(errors.length > 0 && !isRemoved ? CsError.INVALID_PARAM : CsError.OK);
   }
 
   /** Ends a reload, because its nodes may have left before they reported, and new nodes were not asked. */
@@ -134,6 +145,10 @@ export class ClusterReload {
   synchronised(participants: readonly NodeId[]): void {
     this.participants = participants;
     this.keys?.proceed();
+  }
+
+  private cancelled(node: NodeId, errors: readonly string[]): void {
+    for (const error of errors) this.log.error(`the reload was cancelled: on node ${node} ${error}`);
   }
 
   /** If the keys of the files differ, adds an error to the report of each node that could no longer talk to the others. */
@@ -160,7 +175,7 @@ export class ClusterReload {
     if (round === undefined) return;
     this.round = undefined;
     this.timer.stop();
-    round.done(error, round.nodes);
+    round.done(error, round.nodes, round.files);
   }
 }
 

@@ -21,7 +21,9 @@ const protection = {
   properties: { method: text, fingerprint: text },
   required: ['method', 'fingerprint'],
 };
-const verdict = { ...report, properties: { ...report.properties, protection } };
+const settings = { type: 'object', additionalProperties: text };
+const unlisted = { type: 'boolean' };
+const verdict = { ...report, properties: { ...report.properties, protection, settings, unlisted } };
 
 /** Tells that the sender takes part, in the ring that is being synchronised. */
 export const Present = struct({ ring: struct({ representative: u32, sequence: safeU64 }) });
@@ -31,7 +33,7 @@ export const Check = struct({ round: u32 });
 export const Verdict = struct({ asker: u32, round: u32, report: json<ReloadReport>(verdict, validators) });
 
 /** The changes that a reload has made on a node, or would have made. */
-export interface NodeReport extends Omit<ReloadReport, 'protection'> {
+export interface NodeReport extends Omit<ReloadReport, 'protection' | 'settings' | 'unlisted'> {
   readonly node: number;
 }
 
@@ -39,8 +41,15 @@ export interface NodeReport extends Omit<ReloadReport, 'protection'> {
 export interface ReloadResult {
   readonly applied: boolean;
   readonly nodes: readonly NodeReport[];
+  /** The settings that must agree and differ between the files, a line each. Absent: there are none. */
+  readonly differences?: readonly string[];
+  /** The members whose files were not compared: they run corosync or an earlier release. Absent: there are none. */
+  readonly uncompared?: readonly number[];
+  /** The running nodes that no file lists any more. They keep their old configuration. Absent: there are none. */
+  readonly removed?: readonly number[];
 }
 
+const ids = { type: 'array', items: { type: 'integer' } };
 const nodeReport = {
   ...report,
   properties: { node: { type: 'integer' }, ...report.properties },
@@ -50,7 +59,7 @@ export const ReloadAnswer = struct({
   result: json<ReloadResult>(
     {
       type: 'object',
-      properties: { applied: { type: 'boolean' }, nodes: { type: 'array', items: nodeReport } },
+      properties: { applied: { type: 'boolean' }, nodes: { type: 'array', items: nodeReport }, differences: lines, uncompared: ids, removed: ids },
       required: ['applied', 'nodes'],
     },
     validators,

@@ -48,11 +48,12 @@ export class ReloadEngine implements Engine {
 
   @Request(ReloadRequest.reload, empty, { flowControl: true })
   onReload(_: undefined, client: Client): void {
-    this.reload.begin((error, nodes) => {
+    const { members } = this.cluster.view;
+    this.reload.begin((error, nodes, files) => {
       // An error in a file is part of the result. The request fails only if there was no result at all.
       const hasResult = error === CsError.OK || nodes.some(({ errors }) => errors.length > 0);
       if (!hasResult) return client.respond(ReloadResponse.reload, error);
-      const result = { applied: error === CsError.OK, nodes };
+      const result = { applied: error === CsError.OK, nodes, ...(error === CsError.OK && files?.summary(members)) };
       client.respond(ReloadResponse.reload, CsError.OK, ReloadAnswer, { result });
     });
   }

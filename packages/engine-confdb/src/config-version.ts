@@ -1,5 +1,6 @@
 import type { Cluster, Database, Infer, Logger, NodeId, Outbox, SyncView, Synchroniser } from '@coterie/sdk';
 import { ValueType, value } from '@coterie/sdk';
+import { CATCHING_UP } from '@coterie/sdk/internal';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
 import { ANNOUNCE, Announcement, Reason } from './wire.js';
 
@@ -14,6 +15,8 @@ export class ConfigVersion implements Synchroniser {
   /** Whether a member of the previous ring is in this one too. After a start there is none, not even this node. */
   private accompanied = false;
   private compared = false;
+  /** The version that this node must have when it has tried to catch up. */
+  private required: bigint | undefined;
 
   constructor(
     private readonly cluster: Cluster,
@@ -26,6 +29,12 @@ export class ConfigVersion implements Synchroniser {
     this.database.track(KEY, false, () =>
       this.outbox.duringSync.send(ANNOUNCE, Announcement, this.announcement(Reason.configVersionChanged)),
     );
+    this.database.track(CATCHING_UP, false, () => {
+      const { required } = this;
+      if (required === undefined || this.database.get(CATCHING_UP) !== undefined) return;
+      this.required = undefined;
+      if (this.own() < required) this.stop(required);
+    });
   }
 
   init(view: SyncView): void {
@@ -45,9 +54,8 @@ export class ConfigVersion implements Synchroniser {
     this.compared = true;
     const own = this.own();
     if (own === 0n || this.highest === own) return;
-    const reason = `config_version ${own} of this node is older than ${this.highest} of another member`;
-    this.logger.error(reason);
-    this.cluster.shutdown(reason, 'configVersion');
+    if (this.database.get(CATCHING_UP) === undefined) this.stop(this.highest);
+    else this.required = this.highest;
   }
 
   abort(): void {}
@@ -58,6 +66,12 @@ export class ConfigVersion implements Synchroniser {
     const version = stored?.type === ValueType.uint64 ? stored.value : 0n;
     if (from !== this.cluster.nodeId && version > this.highest) this.highest = version;
     this.database.set(`runtime.members.${from}.config_version`, value.u64(version));
+  }
+
+  private stop(highest: bigint): void {
+    const reason = `config_version ${this.own()} of this node is older than ${highest} of another member`;
+    this.logger.error(reason);
+    this.cluster.shutdown(reason, 'configVersion');
   }
 
   private own(): bigint {

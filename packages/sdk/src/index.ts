@@ -33,6 +33,7 @@ export {
   type SyncView,
 } from './ports/cluster.js';
 export {
+  type AgreedSettings,
   Config,
   type ConfigurationFault,
   ConfigurationFile,

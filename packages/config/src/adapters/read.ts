@@ -24,16 +24,18 @@ export interface Place {
  * Reads the configuration file and makes all checks.
  * @param strict no daemon starts with it now: problems with which one would start are errors too
  * @param running at a reload, the id of this daemon's node
+ * @param text is checked instead of the text of the file
  * @throws CoterieError COTERIE_E_CONFIG_READ
  */
 export async function readConfiguration(
   place: Place,
   plan: Installed,
   strict = false,
-  { running, ...options }: HostOptions & { readonly running?: number } = {},
+  { running, text, ...options }: HostOptions & { readonly running?: number; readonly text?: string } = {},
 ): Promise<Loaded> {
   const sources = {
     ...readSource(place.config),
+    ...(text === undefined ? {} : { text, isLegacy: false }),
     ...declarationsOf(plan),
     running,
     uidgidFiles: readFolder(join(dirname(place.config), 'uidgid.d')),

@@ -1,21 +1,32 @@
+import { readFileSync, watch, type FSWatcher } from 'node:fs';
+import { basename, dirname, resolve } from 'node:path';
 import {
+  agreedSettings,
   formatProblem,
   planReload,
   readConfiguration,
   sameKey,
+  textOf,
   type Configuration,
   type Reload,
 } from '@coterie/config';
-import type { ConfigurationFile, Logger, ReloadReport } from '@coterie/sdk';
+import type { AgreedSettings, ConfigurationFile, Logger, ReloadReport } from '@coterie/sdk';
+import type { ConfigurationEditor } from '@coterie/sdk/internal';
 import type { Logging } from '@coterie/platform';
 import type { Executive } from '../executive.js';
 import type { PluginPlan } from '../plugins/plan.js';
 import type { CommandLine } from './command-line.js';
+import { FileReplacement } from './file-replacement.js';
 import { logFileProblems } from './places.js';
 import { protectionOf } from './protection.js';
 
+const UNLISTED: readonly string[] = ['COTERIE_E_CONFIG_LOCAL_NODE', 'COTERIE_E_CONFIG_RELOAD_LOCAL'];
+
 /** The corosync.conf of a running daemon. */
-export class DaemonConfigurationFile implements ConfigurationFile {
+export class DaemonConfigurationFile implements ConfigurationFile, ConfigurationEditor {
+  readonly path: string;
+  private readonly replacement: FileReplacement;
+  private readonly listeners = new Set<() => void>();
   private executive: Executive | undefined;
   private readonly log: Logger;
   /** The last reload, which may still be running. */
@@ -29,6 +40,12 @@ export class DaemonConfigurationFile implements ConfigurationFile {
     private readonly logging: Logging,
   ) {
     this.log = logging.logs('main');
+    this.path = resolve(line.config);
+    this.replacement = new FileReplacement(this.path, `.new-${configuration.local.nodeId}`);
+  }
+
+  get settings(): AgreedSettings {
+    return agreedSettings(this.configuration);
   }
 
   /** Tells which executive to reload. */
@@ -36,8 +53,46 @@ export class DaemonConfigurationFile implements ConfigurationFile {
     this.executive = executive;
   }
 
-  async check(challenge?: string): Promise<ReloadReport> {
-    const { reload, report } = await this.read();
+  read(): string {
+    return textOf(readFileSync(this.path)).text;
+  }
+
+  preview(text: string): Promise<ReloadReport> {
+    return this.check(undefined, text);
+  }
+
+  stage(text: string): Promise<void> {
+    return this.replacement.stage(text);
+  }
+
+  discard(): Promise<void> {
+    return this.replacement.discard();
+  }
+
+  install(text: string): Promise<void> {
+    return this.replacement.install(text);
+  }
+
+  onChange(listener: () => void): () => void {
+    this.listeners.add(listener);
+    let watcher: FSWatcher | undefined;
+    const unwatched = (error: unknown): void => this.log.debug(`cannot watch ${this.path}: ${String(error)}`);
+    try {
+      // Editors replace the file, so a watch on the file itself would see only the first change.
+      watcher = watch(dirname(this.path), { persistent: false }, (_, name) => {
+        if (name === basename(this.path)) listener();
+      }).on('error', unwatched);
+    } catch (error) {
+      unwatched(error);
+    }
+    return () => {
+      this.listeners.delete(listener);
+      watcher?.close();
+    };
+  }
+
+  async check(challenge?: string, text?: string): Promise<ReloadReport> {
+    const { reload, report } = await this.load(text);
     if (reload === undefined) return report;
     const { configuration } = reload;
     const protection = challenge === undefined ? undefined : protectionOf(configuration, challenge);
@@ -71,7 +126,7 @@ export class DaemonConfigurationFile implements ConfigurationFile {
       // The new configuration may name a better file.
       this.log.warn((error as Error).message);
     }
-    const { reload, report } = await this.read();
+    const { reload, report } = await this.load();
     for (const warning of report.warnings) this.log.warn(warning);
     for (const error of report.errors) this.log.error(error);
     if (reload === undefined) {
@@ -81,14 +136,16 @@ export class DaemonConfigurationFile implements ConfigurationFile {
     this.logging.open(reload.configuration.logging);
     this.configuration = reload.configuration;
     this.executive?.reload(reload);
+    for (const listener of this.listeners) listener();
     return report;
   }
 
   /** Reads the file and plans the reload. If the file has errors, there is no plan. */
-  private async read(): Promise<{ reload: Reload | undefined; report: ReloadReport }> {
+  private async load(text?: string): Promise<{ reload: Reload | undefined; report: ReloadReport }> {
     const { configuration, problems } = await readConfiguration(this.line, this.plan, false, {
       purpose: 'reload',
       running: this.configuration.local.nodeId,
+      ...(text === undefined ? {} : { text }),
     });
     const database = this.executive?.database;
     const reload = configuration && database && planReload(this.configuration, configuration, database);
@@ -97,11 +154,12 @@ export class DaemonConfigurationFile implements ConfigurationFile {
       all.filter((problem) => problem.severity === severity).map(formatProblem);
     const errors = lines('error');
     const changed = reload === undefined ? [] : this.changes(reload);
-    if (errors.length > 0) configuration?.key?.wipe();
-    return {
-      reload: errors.length > 0 ? undefined : reload,
-      report: { changed: errors.length > 0 ? [] : changed, warnings: lines('warning'), errors },
-    };
+    const warnings = lines('warning');
+    if (errors.length === 0 && configuration !== undefined)
+      return { reload, report: { changed, warnings, errors, settings: agreedSettings(configuration) } };
+    configuration?.key?.wipe();
+    const unlisted = all.every(({ severity, code }) => severity !== 'error' || UNLISTED.includes(code));
+    return { reload: undefined, report: { changed: [], warnings, errors, ...(unlisted && { unlisted }) } };
   }
 
   /** A new key in the same file is a change too, although no key of the database shows it. */

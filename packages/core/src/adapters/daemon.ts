@@ -22,7 +22,7 @@ import {
   TraceFile,
   UnixListener,
 } from '@coterie/platform';
-import { LOOP, defaultStateDir } from '@coterie/sdk/internal';
+import { ConfigurationEditor, LOOP, defaultStateDir } from '@coterie/sdk/internal';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
@@ -152,6 +152,7 @@ class Daemon {
       logs,
       processes: systemProcesses,
       configurationFile: file,
+      hostPorts: new Map([[ConfigurationEditor, file]]),
       httpListener: new SystemHttpListener(),
       clientFiles: new SharedFolders(),
       ringIds: this.ringIds(),

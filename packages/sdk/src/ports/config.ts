@@ -51,7 +51,14 @@ export interface ReloadReport {
    * challenge.
    */
   readonly protection?: Protection;
+  /** Absent if the file has errors. */
+  readonly settings?: AgreedSettings;
+  /** True: the only error of the file is that its nodelist lacks this node. */
+  readonly unlisted?: boolean;
 }
+
+/** The settings of a file that must be the same on all nodes, as text, by name. */
+export type AgreedSettings = Readonly<Record<string, string>>;
 
 /** Nodes understand each other if this is the same on both. It does not reveal the key. */
 export interface Protection {

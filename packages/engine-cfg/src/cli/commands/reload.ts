@@ -1,4 +1,4 @@
-import { DaemonCommand, explainErrors } from '@coterie/cli-kit';
+import { DaemonCommand, explainErrors, paint, printable } from '@coterie/cli-kit';
 import { CsError } from '@coterie/sdk';
 import { CfgClient, type ReloadResult } from '../../client.js';
 
@@ -20,8 +20,26 @@ export default class Reload extends DaemonCommand {
       this.log(`node ${node}: ${errors.length > 0 ? 'cannot be reloaded' : `changes: ${keys}`}`);
       for (const line of [...warnings, ...errors]) this.log(`  ${line}`);
     }
-    this.log(result.applied ? 'All nodes use the new configuration.' : 'Nothing has changed.');
-    if (!result.applied) process.exitCode = 1;
+    if (result.applied) this.conclude(result);
+    else {
+      this.log('Nothing has changed.');
+      process.exitCode = 1;
+    }
     return result;
+  }
+
+  /** Files that differ are no failure, because an administrator may be editing them node by node. */
+  private conclude({ differences = [], uncompared = [], removed = [] }: ReloadResult): void {
+    for (const node of removed) this.log(`Node ${node} is no longer in the cluster: stop its daemon.`);
+    if (differences.length > 0) {
+      this.log(paint.warn('Warning: each node has reloaded its own file, but the files differ in what must agree:'));
+      for (const line of differences) this.log(`  ${printable(line)}`);
+      this.log('Make them agree and reload again, or install one on all nodes with "coterie config apply FILE".');
+    } else if (uncompared.length > 0) {
+      const nodes = `node${uncompared.length > 1 ? 's' : ''} ${uncompared.join(', ')}`;
+      this.log(`Reloaded. Not compared: the file of ${nodes} (corosync, or an earlier release).`);
+    } else {
+      this.log(`All ${removed.length > 0 ? 'other ' : ''}nodes use the new configuration.`);
+    }
   }
 }

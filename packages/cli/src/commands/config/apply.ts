@@ -1,0 +1,54 @@
+import { readFile } from 'node:fs/promises';
+import { Args, DaemonCommand, Flags, paint, printable } from '@coterie/cli-kit';
+import type { ApplyResult } from '@coterie/engine-admin/client';
+import { CoterieError } from '@coterie/sdk';
+
+export default class ConfigApply extends DaemonCommand {
+  static override summary = 'Check a corosync.conf on all nodes, and install it on all of them or on none';
+  static override description =
+    'Shows the difference to the file of this node, raises totem.config_version, keeps the old file as corosync.conf.previous, and reloads. A node that is down gets the file when it returns. Exit code 1: the file was refused, or a node has not confirmed it.';
+  static override enableJsonFlag = true;
+  static override args = { file: Args.string({ description: 'The new file', required: true }) };
+  static override flags = {
+    'dry-run': Flags.boolean({ summary: 'Only check the file and show the difference' }),
+    force: Flags.boolean({ summary: 'Install it even without quorum, or if it would cost quorum' }),
+    'override-owner': Flags.boolean({ summary: 'Write the file even where pcs or Proxmox VE manages it' }),
+  };
+
+  async run(): Promise<ApplyResult> {
+    const { args, flags } = await this.parse(ConfigApply);
+    // "--help" imports every command.
+    const { textOf } = await import('@coterie/config');
+    const { AdminClient, comparable } = await import('@coterie/engine-admin/client');
+    const { structuredPatch } = await import('diff');
+    const bytes = await readFile(args.file).catch((cause: Error) => {
+      throw new CoterieError('COTERIE_E_CONFIG_READ', `cannot read ${args.file}: ${cause.message}`, { cause });
+    });
+    const { text } = textOf(bytes);
+    await using admin = await AdminClient.connect({ runDir: this.runDir(flags) });
+    const { path, text: base } = await admin.read();
+    const { hunks = [] } =
+      structuredPatch(path, args.file, comparable(base), comparable(text), '', '', { timeout: 2000 }) ?? {};
+    if (hunks.length > 0) this.log(`--- ${printable(path)}\n+++ ${printable(args.file)}`);
+    for (const { oldStart, oldLines, newStart, newLines, lines } of hunks) {
+      this.log(`@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`);
+      for (const line of lines.map((each) => printable(each.replaceAll('\t', '    ').trimEnd())))
+        this.log(line.startsWith('+') ? paint.good(line) : line.startsWith('-') ? paint.bad(line) : line);
+    }
+    const { 'dry-run': dryRun, 'override-owner': overrideOwner, force } = flags;
+    const result = await admin.apply(text, { base, dryRun, force, overrideOwner });
+    this.report(result, dryRun);
+    return result;
+  }
+
+  private report({ applied, version, nodes, absent }: ApplyResult, dryRun: boolean): void {
+    for (const { node, changed, warnings } of nodes) {
+      this.log(printable(`node ${node}: changes: ${changed.join(' ') || 'nothing'}`));
+      for (const warning of warnings) this.log(`  ${printable(warning)}`);
+    }
+    for (const node of absent) this.log(`node ${node}: not in the ring; it gets the file when it returns`);
+    if (applied) this.log(`Installed version ${version} on all running nodes.`);
+    else if (dryRun) this.log('All running nodes accept the file. Nothing has changed.');
+    else this.log('All running nodes have this file already.');
+  }
+}

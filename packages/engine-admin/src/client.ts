@@ -1,0 +1,71 @@
+import { CoterieError, CsError, empty, type NodeId } from '@coterie/sdk';
+import { Channel, Connections, ServiceError, retry, type DaemonOptions } from '@coterie/sdk/client';
+import './errors.js';
+import {
+  AdminRequest,
+  ApplyAnswer,
+  ApplyRequest,
+  LONGEST,
+  LocalFile,
+  SERVICE,
+  Stop,
+  type ApplyOptions,
+  type ApplyResult,
+} from './wire.js';
+
+export { comparable } from './stamp.js';
+export type { ApplyOptions, ApplyResult, LocalFile, NodeChange } from './wire.js';
+
+/** Changes the corosync.conf of all nodes. Every method throws the errors of `Connection.call`. */
+export class AdminClient implements AsyncDisposable {
+  private constructor(
+    private readonly connections: Connections,
+    private readonly channel: Channel,
+  ) {}
+
+  /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
+  static async connect({ signal, ...daemon }: DaemonOptions = {}): Promise<AdminClient> {
+    const connections = new Connections(daemon);
+    const service = { service: SERVICE, requests: AdminRequest };
+    return new AdminClient(connections, await Channel.open(connections, service, signal));
+  }
+
+  /** The file of the local daemon. It may contain the key, so read-only users cannot ask for it. */
+  read(): Promise<LocalFile> {
+    return this.channel.ask(AdminRequest.read, empty, undefined, LocalFile);
+  }
+
+  /**
+   * Checks the text on all members, then installs and reloads it on all of them or on none. It raises `totem.config_version`, and
+   * stops the members that the text does not list.
+   * @throws CoterieError COTERIE_E_APPLY with all reasons
+   */
+  async apply(text: string, options: ApplyOptions = {}): Promise<ApplyResult> {
+    if (Buffer.byteLength(text) > LONGEST)
+      throw new CoterieError('COTERIE_E_APPLY', `the file has more than ${LONGEST / 1024} KiB`);
+    const given = Object.entries(options).filter(([, value]) => value !== undefined);
+    const request = { ...Object.fromEntries(given), text };
+    const { failures, ...result } = await retry(() =>
+      this.channel.call(AdminRequest.apply, ApplyRequest, request, ApplyAnswer),
+    ).catch((error: unknown) => {
+      if (!(error instanceof ServiceError) || error.csError !== CsError.TRY_AGAIN) throw error;
+      const message = 'another apply is running, or the ring keeps changing. Nothing has changed.';
+      throw new CoterieError('COTERIE_E_APPLY', message, { cause: error });
+    });
+    if (failures.length > 0) throw new CoterieError('COTERIE_E_APPLY', failures.join('\n'));
+    return result;
+  }
+
+  /** Makes a member leave the ring and exit with code 0. Throws ServiceError with NOT_EXIST if it is none, or lacks this plugin. */
+  async stop(node: NodeId): Promise<void> {
+    await retry(() => this.channel.call(AdminRequest.stop, Stop, { node }, empty));
+  }
+
+  async close(): Promise<void> {
+    await this.connections.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

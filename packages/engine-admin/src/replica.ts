@@ -1,0 +1,152 @@
+import type { AgreedSettings, Logger, ReloadReport } from '@coterie/sdk';
+import { settingDifferences, type ConfigurationEditor } from '@coterie/sdk/internal';
+import { ownerOf } from './owner.js';
+import { stampOf, stamped, supersedes, versionOf, type Stamp } from './stamp.js';
+import type { LocalFile, NodeState, Proposal, Vote } from './wire.js';
+
+export type Verdict = Omit<Vote, 'coordinator' | 'round'>;
+
+/** They change with the handshake of `coterie reload`, and a node that was down could not follow. */
+const KEYS = /^totem\.(keyfile|secauth|crypto_cipher|crypto_hash)$/;
+/** The limits of a verdict: the lines of each kind, and the characters of a line. */
+const LINES = 200;
+const LINE = 400;
+
+/** This node's copy of the cluster's corosync.conf. Its operations run one after the other, and do not throw. */
+export class Replica {
+  /** The files that are being installed, oldest first. */
+  private readonly pending: string[] = [];
+  private onDisk: AgreedSettings | undefined;
+  private last: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    private readonly editor: ConfigurationEditor,
+    private readonly log: Logger,
+  ) {}
+
+  get installing(): boolean {
+    return this.pending.length > 0;
+  }
+
+  /** The file as it is about to be. Empty: it cannot be read. */
+  get text(): string {
+    return this.pending.at(-1) ?? this.read();
+  }
+
+  get file(): LocalFile {
+    const [{ path }, text] = [this.editor, this.read()];
+    return { path, text, owner: ownerOf(path, text) };
+  }
+
+  /** It counts a file that is being installed, so that a node that joins meanwhile gets that one. */
+  get state(): NodeState {
+    const { text, onDisk } = this;
+    const inForce = this.editor.settings;
+    const [written, running] = [versionOf(text), this.runningVersion];
+    const version = `${written > running ? written : running}`;
+    const stamp = stampOf(text);
+    return { version, stamp: stamp?.version === version ? stamp : undefined, inForce, onDisk };
+  }
+
+  /** Whether this node has to install the file with this stamp, or at least to reload it. */
+  lacks(offered: Stamp): boolean {
+    const { version, stamp } = this.state;
+    if (supersedes(offered, BigInt(version), stamp)) return true;
+    const isWritten = stamp?.version === offered.version && stamp.ring === offered.ring;
+    return isWritten && !this.installing && this.runningVersion < BigInt(offered.version);
+  }
+
+  /** Looks at the file again, which somebody may have edited. */
+  refresh(): Promise<Verdict> {
+    return this.queue(async () => {
+      this.onDisk = undefined;
+      const report = await this.editor.preview(this.read());
+      const both = new Map([this.editor.settings, report.settings ?? {}].entries());
+      if (settingDifferences(both).length > 0) this.onDisk = report.settings;
+      return report;
+    });
+  }
+
+  /** Checks a file, and writes nothing. */
+  check(proposal: Proposal): Promise<Verdict> {
+    return this.queue(() => this.examine(proposal));
+  }
+
+  /** The first phase of an apply: checks the file and stages it. */
+  prepare(proposal: Proposal): Promise<Verdict> {
+    return this.queue(async () => {
+      const verdict = await this.examine(proposal);
+      if (verdict.errors.length === 0) await this.editor.stage(proposal.text);
+      return verdict;
+    });
+  }
+
+  discard(): void {
+    void this.queue(() => this.editor.discard().then(() => refused()));
+  }
+
+  /** The second phase, and a catch-up: installs the file and reloads it. */
+  async install(proposal: Proposal): Promise<Verdict> {
+    const { text } = proposal;
+    this.pending.push(text);
+    const verdict = await this.queue(async () => {
+      // A node that catches up has not voted.
+      const examined = await this.examine(proposal);
+      if (examined.errors.length > 0) return examined;
+      await this.editor.install(text);
+      this.log.info(`installed version ${versionOf(text)} of ${this.editor.path}`);
+      this.onDisk = undefined;
+      return examined.unlisted ? examined : this.editor.reload();
+    });
+    this.pending.shift();
+    for (const error of verdict.errors) this.log.error(`cannot install version ${versionOf(text)}: ${error}`);
+    return verdict;
+  }
+
+  private get runningVersion(): bigint {
+    return BigInt(this.editor.settings['totem.config_version'] ?? 0);
+  }
+
+  private async examine({ text, overrideOwner }: Proposal): Promise<Verdict> {
+    const { path, text: old, owner } = this.file;
+    if (owner !== undefined && !overrideOwner)
+      return refused(`${owner} manages ${path}: change it with ${owner}, or pass --override-owner`);
+    const report: ReloadReport = await this.editor.preview(text);
+    if (report.unlisted)
+      return { ...refused(), warnings: ['it is not in the new nodelist, so its daemon stops'], unlisted: true };
+    if (report.changed.some((key) => KEYS.test(key)))
+      return refused('the key, cipher or hash would change: copy the files to all nodes, and run "coterie reload"');
+    const stamp = stampOf(text);
+    if (report.errors.length === 0 && report.settings?.['totem.config_version'] !== stamp?.version)
+      return refused('the version cannot be raised: add "config_version: 1" to the section totem');
+    const same =
+      stamp !== undefined &&
+      stampOf(old) !== undefined &&
+      stamped(old, stamp) === text &&
+      versionOf(old) === this.runningVersion;
+    return { ...report, same };
+  }
+
+  private read(): string {
+    try {
+      return this.editor.read();
+    } catch {
+      return '';
+    }
+  }
+
+  private queue(operation: () => Promise<Verdict>): Promise<Verdict> {
+    const next = this.last.then(operation).then(shortened, (error: unknown) => refused(String(error)));
+    this.last = next;
+    return next;
+  }
+}
+
+export function refused(...errors: string[]): Verdict {
+  return { changed: [], warnings: [], errors };
+}
+
+function shortened({ changed, warnings, errors, ...rest }: Verdict): Verdict {
+  const few = (lines: readonly string[]): string[] => lines.slice(0, LINES).map((line) => line.slice(0, LINE));
+  return { ...rest, changed: few(changed), warnings: few(warnings), errors: few(errors) };
+}

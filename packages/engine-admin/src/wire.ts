@@ -1,0 +1,125 @@
+import { struct, u32, type AgreedSettings, type NodeId } from '@coterie/sdk';
+import { json } from '@coterie/sdk/json';
+import type { Stamp } from './stamp.js';
+
+export const SERVICE = 75;
+/** The longest file, in bytes. */
+export const LONGEST = 128 * 1024;
+
+/** The requests of programs. Each response has the number of its request. */
+export const AdminRequest = { read: 0, apply: 1, stop: 2 } as const;
+export const AdminMessage = { state: 0, propose: 1, vote: 2, cancel: 3, install: 4, installed: 5, stop: 6 } as const;
+
+export interface ApplyOptions {
+  /** Only check the file on all nodes. */
+  readonly dryRun?: boolean | undefined;
+  /** Install it even without quorum, or if it would cost quorum. */
+  readonly force?: boolean | undefined;
+  /** Write it even where pcs or Proxmox VE owns it. */
+  readonly overrideOwner?: boolean | undefined;
+  /** Refuse if the local file no longer has this text. */
+  readonly base?: string | undefined;
+}
+
+/** What the file changes on a node, or would change. */
+export interface NodeChange {
+  readonly node: NodeId;
+  readonly changed: readonly string[];
+  readonly warnings: readonly string[];
+  readonly errors: readonly string[];
+}
+
+export interface ApplyResult {
+  /** False: a dry run, or all nodes have this file already. */
+  readonly applied: boolean;
+  /** `totem.config_version` of the file. */
+  readonly version: string;
+  readonly nodes: readonly NodeChange[];
+  /** The nodes of the new nodelist that are not in the ring. */
+  readonly absent: readonly NodeId[];
+}
+
+export interface ApplyAnswer extends ApplyResult {
+  /** Empty after a success. */
+  readonly failures: readonly string[];
+}
+
+export interface LocalFile {
+  readonly path: string;
+  readonly text: string;
+  /** The tool that manages the file. */
+  readonly owner?: string | undefined;
+}
+
+/** What a member tells the others about its configuration. */
+export interface NodeState {
+  /** The sequence of the ring, if the message is part of its synchronisation. */
+  readonly ring?: number | undefined;
+  /** The highest `config_version` of the file and the configuration in force. */
+  readonly version: string;
+  readonly stamp?: Stamp | undefined;
+  readonly inForce: AgreedSettings;
+  /** Absent: the same as `inForce`, or the file has errors. */
+  readonly onDisk?: AgreedSettings | undefined;
+}
+
+/** `round` is the coordinator's number of this apply. */
+export interface Proposal {
+  readonly round: number;
+  readonly text: string;
+  readonly overrideOwner: boolean;
+}
+
+export interface Vote extends Omit<NodeChange, 'node'> {
+  readonly coordinator: NodeId;
+  readonly round: number;
+  readonly settings?: AgreedSettings | undefined;
+  readonly unlisted?: boolean | undefined;
+  /** The node has this file already, apart from its version. */
+  readonly same?: boolean | undefined;
+}
+
+const validators = new URL('validators.cjs', import.meta.url);
+const text = { type: 'string' };
+const flag = { type: 'boolean' };
+const integer = { type: 'integer', minimum: 0 };
+const version = { type: 'string', pattern: '^[0-9]{1,21}$' };
+const lines = { type: 'array', items: text };
+const settings = { type: 'object', additionalProperties: text };
+const report = { changed: lines, warnings: lines, errors: lines };
+
+function object(required: object, optional: object = {}): Record<string, unknown> {
+  return { type: 'object', properties: { ...required, ...optional }, required: Object.keys(required) };
+}
+
+export const LocalFile = json<LocalFile>(object({ path: text, text }, { owner: text }), validators);
+export const ApplyRequest = json<ApplyOptions & { readonly text: string }>(
+  object({ text }, { dryRun: flag, force: flag, overrideOwner: flag, base: text }),
+  validators,
+);
+export const ApplyAnswer = json<ApplyAnswer>(
+  object({
+    applied: flag,
+    version,
+    nodes: { type: 'array', items: object({ node: integer, ...report }) },
+    absent: { type: 'array', items: integer },
+    failures: lines,
+  }),
+  validators,
+);
+export const NodeState = json<NodeState>(
+  object(
+    { version, inForce: settings },
+    { ring: integer, stamp: object({ version, ring: integer }), onDisk: settings },
+  ),
+  validators,
+);
+/** Also the message `install`. There, round 0 is a catch-up, for which no coordinator waits. */
+export const Proposal = json<Proposal>(object({ round: integer, text, overrideOwner: flag }), validators);
+/** Also the message `installed`. */
+export const Vote = json<Vote>(
+  object({ coordinator: integer, round: integer, ...report }, { settings, unlisted: flag, same: flag }),
+  validators,
+);
+export const Cancel = struct({ round: u32 });
+export const Stop = struct({ node: u32 });

@@ -1,0 +1,29 @@
+import type { AgreedSettings, ReloadReport } from './config.js';
+import { token } from './token.js';
+
+/** Replaces this daemon's corosync.conf. The caller runs one `stage`, `install` or `discard` at a time. */
+export interface ConfigurationEditor {
+  readonly path: string;
+  /** Of the configuration that is in force. */
+  readonly settings: AgreedSettings;
+  /** The file as it is on the disk now. */
+  read(): string;
+  /** Reports what a reload would do if the file had this text. */
+  preview(text: string): Promise<ReloadReport>;
+  /** Writes the text and a copy of the file beside the file, so that `install` needs no more disk space. */
+  stage(text: string): Promise<void>;
+  /** Removes what `stage` has written. */
+  discard(): Promise<void>;
+  /** Replaces the file atomically and durably, and keeps the old one as `PATH.previous`. */
+  install(text: string): Promise<void>;
+  reload(): Promise<ReloadReport>;
+  /** Calls `listener` after each reload, and when the file may have changed. Returns the function that removes it. */
+  onChange(listener: () => void): () => void;
+}
+export const ConfigurationEditor = token<ConfigurationEditor>('ConfigurationEditor');
+
+/**
+ * The database has this key while a plugin may still fetch a newer configuration from the other members. Until it is
+ * deleted, an outdated `config_version` does not stop the node.
+ */
+export const CATCHING_UP = 'runtime.config.catching_up';
