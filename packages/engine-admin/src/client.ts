@@ -45,8 +45,10 @@ export class AdminClient implements AsyncDisposable {
       throw new CoterieError('COTERIE_E_APPLY', `the file has more than ${LONGEST / 1024} KiB`);
     const given = Object.entries(options).filter(([, value]) => value !== undefined);
     const request = { ...Object.fromEntries(given), text };
-    const { failures, ...result } = await retry(() =>
-      this.channel.call(AdminRequest.apply, ApplyRequest, request, ApplyAnswer),
+    const { failures, ...result } = await retry(
+      () => this.channel.call(AdminRequest.apply, ApplyRequest, request, ApplyAnswer),
+      // Long enough for a new ring to form.
+      { timeout: 30_000 },
     ).catch((error: unknown) => {
       if (!(error instanceof ServiceError) || error.csError !== CsError.TRY_AGAIN) throw error;
       const message = 'another apply is running, or the ring keeps changing. Nothing has changed.';

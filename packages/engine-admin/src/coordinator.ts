@@ -60,7 +60,15 @@ export class Coordinator {
     const text = stamped(file, { version: `${own > next ? own : next}`, ring: cluster.view.ring.sequence });
     const proposal = { round: ++this.rounds, text, overrideOwner: options.overrideOwner ?? false };
     const waiting = new Set(cluster.view.members);
-    const round: Round = { proposal, options, done, verdicts: new Map(), phase: 'local', waiting, absent: [] };
+    const round: Round = {
+      proposal,
+      options,
+      done,
+      verdicts: new Map(),
+      phase: 'local',
+      waiting,
+      absent: [],
+    };
     this.round = round;
     const obstacles = this.obstacles(file, options);
     if (obstacles.length > 0) return this.end(obstacles);

@@ -147,7 +147,8 @@ export class AdminEngine implements Engine {
   @Delivery(AdminMessage.install, Proposal, { when: 'safe' })
   onInstall(proposal: Proposal, coordinator: NodeId): void {
     const { round, text } = proposal;
-    if (this.prepared?.coordinator === coordinator && this.prepared.round === round) this.prepared = undefined;
+    if (this.prepared?.coordinator === coordinator && this.prepared.round === round)
+      this.prepared = undefined;
     const stamp = stampOf(text);
     if (stamp !== undefined && this.replica.lacks(stamp)) return void this.install(proposal, coordinator);
     if (round === 0) return;
@@ -162,7 +163,8 @@ export class AdminEngine implements Engine {
 
   @Delivery(AdminMessage.stop, Stop)
   onStop({ node }: Infer<typeof Stop>, from: NodeId): void {
-    if (node === this.cluster.nodeId) this.cluster.shutdown(`removed from the cluster by node ${from}`, 'asked');
+    if (node === this.cluster.nodeId)
+      this.cluster.shutdown(`removed from the cluster by node ${from}`, 'asked');
   }
 
   private async install(proposal: Proposal, coordinator: NodeId): Promise<void> {
@@ -192,7 +194,10 @@ export class AdminEngine implements Engine {
       process: () => {
         if (told) return 'done';
         const { state } = this.replica;
-        told = this.cluster.multicast(AdminMessage.state, NodeState, { ...state, ring: this.cluster.view.ring.sequence });
+        told = this.cluster.multicast(AdminMessage.state, NodeState, {
+          ...state,
+          ring: this.cluster.view.ring.sequence,
+        });
         if (told) this.announced = JSON.stringify(state);
         return told ? 'done' : 'again';
       },
@@ -207,7 +212,11 @@ export class AdminEngine implements Engine {
     const { newest } = peers;
     peers.publish();
     if (newest?.node === this.cluster.nodeId && peers.anyLacks(newest.stamp))
-      this.outbox.send(AdminMessage.install, Proposal, { round: 0, text: replica.text, overrideOwner: false });
+      this.outbox.send(AdminMessage.install, Proposal, {
+        round: 0,
+        text: replica.text,
+        overrideOwner: false,
+      });
     if (replica.installing || (newest !== undefined && replica.lacks(newest.stamp)))
       this.patience.start(CATCH_UP_TIMEOUT);
     else this.stopCatchingUp();

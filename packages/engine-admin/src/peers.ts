@@ -1,10 +1,4 @@
-import {
-  value,
-  type AgreedSettings,
-  type Cluster,
-  type Database,
-  type NodeId,
-} from '@coterie/sdk';
+import { value, type AgreedSettings, type Cluster, type Database, type NodeId } from '@coterie/sdk';
 import { settingDifferences } from '@coterie/sdk/internal';
 import { supersedes, type Stamp } from './stamp.js';
 import type { NodeState } from './wire.js';

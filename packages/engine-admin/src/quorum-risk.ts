@@ -5,7 +5,11 @@ import { listedNodes } from '@coterie/sdk/internal';
  * Why these members would have no quorum with the settings; undefined if they would have it. A tie-breaker does not count.
  * @param device the votes that a quorum device casts now
  */
-export function quorumRisk(settings: AgreedSettings, members: readonly NodeId[], device: number): string | undefined {
+export function quorumRisk(
+  settings: AgreedSettings,
+  members: readonly NodeId[],
+  device: number,
+): string | undefined {
   if (settings['quorum.provider'] !== 'corosync_votequorum') return undefined;
   const number = (name: string): number => Number(settings[name] ?? 0);
   const votesOf = (nodes: readonly NodeId[]): number =>

@@ -113,9 +113,15 @@ export class Replica {
       return refused(`${owner} manages ${path}: change it with ${owner}, or pass --override-owner`);
     const report: ReloadReport = await this.editor.preview(text);
     if (report.unlisted)
-      return { ...refused(), warnings: ['it is not in the new nodelist, so its daemon stops'], unlisted: true };
+      return {
+        ...refused(),
+        warnings: ['it is not in the new nodelist, so its daemon stops'],
+        unlisted: true,
+      };
     if (report.changed.some((key) => KEYS.test(key)))
-      return refused('the key, cipher or hash would change: copy the files to all nodes, and run "coterie reload"');
+      return refused(
+        'the key, cipher or hash would change: copy the files to all nodes, and run "coterie reload"',
+      );
     const stamp = stampOf(text);
     if (report.errors.length === 0 && report.settings?.['totem.config_version'] !== stamp?.version)
       return refused('the version cannot be raised: add "config_version: 1" to the section totem');
@@ -147,6 +153,7 @@ export function refused(...errors: string[]): Verdict {
 }
 
 function shortened({ changed, warnings, errors, ...rest }: Verdict): Verdict {
-  const few = (lines: readonly string[]): string[] => lines.slice(0, LINES).map((line) => line.slice(0, LINE));
+  const few = (lines: readonly string[]): string[] =>
+    lines.slice(0, LINES).map((line) => line.slice(0, LINE));
   return { ...rest, changed: few(changed), warnings: few(warnings), errors: few(errors) };
 }

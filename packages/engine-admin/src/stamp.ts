@@ -18,7 +18,10 @@ export function stamped(text: string, { version, ring }: Stamp): string {
   const versioned =
     plain.search(VERSION) >= 0
       ? plain.replace(VERSION, (_, key: string) => `${key}${version}`)
-      : plain.replace(TOTEM, (line, end: string, indent: string) => `${line}${indent}config_version: ${version}${end}`);
+      : plain.replace(
+          TOTEM,
+          (line, end: string, indent: string) => `${line}${indent}config_version: ${version}${end}`,
+        );
   const body = versioned.endsWith('\n') ? versioned : `${versioned}\n`;
   return `${body}# coterie config apply: version ${version}, ring ${ring}, checksum ${checksum(body)}\n`;
 }
@@ -46,7 +49,9 @@ function checksum(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 
-/** The text as a diff may show it: without the stamp, and without a key that stands in the file. */
+/** The text as a diff may show it: without the stamp, the version that apply sets, and a key that stands in the file. */
 export function comparable(text: string): string {
-  return unstamped(text).replace(/^([ \t]*key[ \t]*:).*$/gm, '$1 (hidden)');
+  return unstamped(text)
+    .replace(VERSION, '$1(automatic)')
+    .replace(/^([ \t]*key[ \t]*:).*$/gm, '$1 (hidden)');
 }

@@ -8,7 +8,15 @@ export const LONGEST = 128 * 1024;
 
 /** The requests of programs. Each response has the number of its request. */
 export const AdminRequest = { read: 0, apply: 1, stop: 2 } as const;
-export const AdminMessage = { state: 0, propose: 1, vote: 2, cancel: 3, install: 4, installed: 5, stop: 6 } as const;
+export const AdminMessage = {
+  state: 0,
+  propose: 1,
+  vote: 2,
+  cancel: 3,
+  install: 4,
+  installed: 5,
+  stop: 6,
+} as const;
 
 export interface ApplyOptions {
   /** Only check the file on all nodes. */

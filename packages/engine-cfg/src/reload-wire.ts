@@ -59,7 +59,13 @@ export const ReloadAnswer = struct({
   result: json<ReloadResult>(
     {
       type: 'object',
-      properties: { applied: { type: 'boolean' }, nodes: { type: 'array', items: nodeReport }, differences: lines, uncompared: ids, removed: ids },
+      properties: {
+        applied: { type: 'boolean' },
+        nodes: { type: 'array', items: nodeReport },
+        differences: lines,
+        uncompared: ids,
+        removed: ids,
+      },
       required: ['applied', 'nodes'],
     },
     validators,

@@ -53,7 +53,11 @@ export class ReloadEngine implements Engine {
       // An error in a file is part of the result. The request fails only if there was no result at all.
       const hasResult = error === CsError.OK || nodes.some(({ errors }) => errors.length > 0);
       if (!hasResult) return client.respond(ReloadResponse.reload, error);
-      const result = { applied: error === CsError.OK, nodes, ...(error === CsError.OK && files?.summary(members)) };
+      const result = {
+        applied: error === CsError.OK,
+        nodes,
+        ...(error === CsError.OK && files?.summary(members)),
+      };
       client.respond(ReloadResponse.reload, CsError.OK, ReloadAnswer, { result });
     });
   }

@@ -41,7 +41,8 @@ export class FileReplacement {
       const { staged } = this;
       // Another daemon with the same file may have been faster. Its copy of the old file must stay.
       if (staged === undefined || staged.old.equals(Buffer.from(text))) return;
-      for (const name of [`${staged.file}.previous`, staged.file]) await rename(`${name}${this.suffix}`, name);
+      for (const name of [`${staged.file}.previous`, staged.file])
+        await rename(`${name}${this.suffix}`, name);
       const folder = await open(dirname(staged.file), 'r');
       await folder.sync().finally(() => folder.close());
     } finally {

@@ -22,7 +22,9 @@ export default class ConfigApply extends DaemonCommand {
     const { AdminClient, comparable } = await import('@coterie/engine-admin/client');
     const { structuredPatch } = await import('diff');
     const bytes = await readFile(args.file).catch((cause: Error) => {
-      throw new CoterieError('COTERIE_E_CONFIG_READ', `cannot read ${args.file}: ${cause.message}`, { cause });
+      throw new CoterieError('COTERIE_E_CONFIG_READ', `cannot read ${args.file}: ${cause.message}`, {
+        cause,
+      });
     });
     const { text } = textOf(bytes);
     await using admin = await AdminClient.connect({ runDir: this.runDir(flags) });

@@ -32,9 +32,13 @@ export default class Reload extends DaemonCommand {
   private conclude({ differences = [], uncompared = [], removed = [] }: ReloadResult): void {
     for (const node of removed) this.log(`Node ${node} is no longer in the cluster: stop its daemon.`);
     if (differences.length > 0) {
-      this.log(paint.warn('Warning: each node has reloaded its own file, but the files differ in what must agree:'));
+      this.log(
+        paint.warn('Warning: each node has reloaded its own file, but the files differ in what must agree:'),
+      );
       for (const line of differences) this.log(`  ${printable(line)}`);
-      this.log('Make them agree and reload again, or install one on all nodes with "coterie config apply FILE".');
+      this.log(
+        'Make them agree and reload again, or install one on all nodes with "coterie config apply FILE".',
+      );
     } else if (uncompared.length > 0) {
       const nodes = `node${uncompared.length > 1 ? 's' : ''} ${uncompared.join(', ')}`;
       this.log(`Reloaded. Not compared: the file of ${nodes} (corosync, or an earlier release).`);

@@ -1,0 +1,160 @@
+import assert from 'node:assert/strict';
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, watch, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { CfgClient } from '@coterie/engine-cfg/client';
+import { freeUdpPorts, until } from '@coterie/test-support';
+import { Coterie } from '../coterie.js';
+
+const root = join(import.meta.dirname, '../../../..');
+const ALL = [1, 2, 3];
+
+describe('coterie config apply and reload, with a file for each daemon', function () {
+  this.timeout(120_000);
+  const daemons = new Map<number, ChildProcess>();
+  const logs = new Map<number, string>();
+  let folder: string;
+  let ports: number[];
+
+  const path = (node: number): string => join(folder, `${node}`, 'corosync.conf');
+  const read = (node: number): string => readFileSync(path(node), 'utf8');
+  const runDir = (node: number): string => join(folder, `${node}`, 'run');
+  const text = (token: number, nodes = ALL, debug = 'off'): string =>
+    `totem {\n  version: 2\n  cluster_name: apply\n  config_version: 1\n  crypto_cipher: none\n  crypto_hash: none\n  token: ${token}\n}\n` +
+    `quorum {\n  provider: corosync_votequorum\n}\nlogging {\n  to_syslog: no\n  debug: ${debug}\n}\nnodelist {\n` +
+    nodes
+      .map(
+        (id) =>
+          `  node {\n    nodeid: ${id}\n    ring0_addr: 127.0.0.1\n    ring0_port: ${ports[id - 1]}\n  }\n`,
+      )
+      .join('') +
+    '}\n';
+
+  function start(node: number): void {
+    const places = [
+      '-c',
+      path(node),
+      '--run-dir',
+      runDir(node),
+      '--state-dir',
+      join(folder, `${node}`, 'state'),
+    ];
+    const program = join(root, 'packages/core/bin/coteried.js');
+    const child = spawn(process.execPath, [program, '-f', '--node', `${node}`, '--project', root, ...places]);
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (chunk: Buffer) => logs.set(node, (logs.get(node) ?? '') + chunk.toString()));
+    daemons.set(node, child);
+  }
+
+  async function kill(node: number): Promise<void> {
+    const child = daemons.get(node);
+    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
+    child.kill('SIGKILL');
+    await once(child, 'exit');
+  }
+
+  async function coterie(node: number, ...args: string[]): Promise<{ code: number | null; all: string }> {
+    const command = new Coterie([...args, '--run-dir', runDir(node)], folder);
+    const code = await command.code();
+    return { code, all: command.out + command.err };
+  }
+
+  function apply(node: number, content: string): ReturnType<typeof coterie> {
+    writeFileSync(join(folder, 'new.conf'), content);
+    return coterie(node, 'config', 'apply', 'new.conf');
+  }
+
+  /** Waits until these nodes form a ring, and all have put their files into force. */
+  async function agreed(nodes = ALL): Promise<void> {
+    const check = async (): Promise<boolean> => {
+      if (new Set(nodes.map(read)).size > 1) return false;
+      await using client = await CfgClient.connect({ runDir: runDir(nodes[0]!) });
+      const result = await client.reload();
+      const unchanged = result.nodes.filter(({ changed }) => !changed.includes('totem.token'));
+      return result.applied && result.nodes.length === nodes.length && unchanged.length === nodes.length;
+    };
+    const pause = (): Promise<boolean> => new Promise((resolve) => setTimeout(resolve, 100, false));
+    await until(
+      async () => (await check().catch(() => false)) || pause(),
+      () => [...logs.values()].map((log) => log.slice(-2000)).join('\n\n'),
+      60_000,
+    );
+  }
+
+  beforeEach(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'coterie-apply-'));
+    ports = await freeUdpPorts(3);
+    logs.clear();
+    for (const node of ALL) {
+      mkdirSync(runDir(node), { recursive: true });
+      writeFileSync(path(node), text(2000), { mode: 0o600 });
+      start(node);
+    }
+    await agreed();
+  });
+
+  afterEach(async () => {
+    await Promise.all(ALL.map(kill));
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  it('installs a file everywhere or nowhere, also if daemons are killed', async () => {
+    const refused = await apply(1, text(2000).replace('token: 2000', 'token: soon'));
+    assert.equal(refused.code, 1, refused.all);
+    assert.deepEqual(ALL.map(read), [text(2000), text(2000), text(2000)]);
+
+    const applied = await apply(2, text(2100));
+    assert.equal(applied.code, 0, applied.all);
+    assert.match(applied.all, /^- {2}token: 2000\n\+ {2}token: 2100$/m);
+    for (const node of ALL) {
+      assert.match(read(node), /config_version: 2\n[^]*token: 2100\n/);
+      assert.equal(readFileSync(`${path(node)}.previous`, 'utf8'), text(2000));
+      assert.equal(statSync(path(node)).mode & 0o777, 0o600);
+    }
+    assert.match((await coterie(3, 'db', 'get', 'totem.token')).all, /2100/);
+
+    // Node 3 dies when it stages the file, and catches up when it returns.
+    const staging = watch(join(folder, '3'), () => daemons.get(3)?.kill('SIGKILL'));
+    const without = await apply(1, text(2200)).finally(() => staging.close());
+    assert.match(read(1), /token: 2200\n/, without.all);
+    await kill(3);
+    start(3);
+    await agreed();
+
+    // The coordinator dies when the first node has the file.
+    const installing = watch(join(folder, '2'), (_, name) => {
+      if (name === 'corosync.conf') daemons.get(1)?.kill('SIGKILL');
+    });
+    await apply(1, text(2300)).finally(() => installing.close());
+    await kill(1);
+    start(1);
+    await agreed();
+    assert.match(read(1), /token: 2300\n/);
+  });
+
+  it('reports files that differ in what must agree, and removes a running node', async () => {
+    const differences = (): ReturnType<typeof coterie> =>
+      coterie(1, 'db', 'get', 'runtime.admin.differences.files');
+    const difference = /totem\.token is \d+ on nodes 1, 2 but \d+ on node 3/;
+    writeFileSync(path(3), text(2500));
+    await until(async () => difference.test((await differences()).all), 'the difference, before a reload');
+    const differing = await coterie(1, 'reload');
+    assert.equal(differing.code, 0, differing.all);
+    assert.match(differing.all, difference);
+    assert.doesNotMatch(differing.all, /All nodes use/);
+
+    writeFileSync(path(3), text(2000, [3, 2, 1], 'on'));
+    assert.match((await coterie(1, 'reload')).all, /All nodes use the new configuration/);
+    await until(async () => !difference.test((await differences()).all), 'the end of the difference');
+
+    writeFileSync(path(3), text(2000, [1, 2]));
+    assert.equal((await coterie(1, 'reload')).code, 1);
+    for (const node of [1, 2]) writeFileSync(path(node), text(2000, [1, 2]));
+    const removal = await coterie(1, 'reload');
+    assert.equal(removal.code, 0, removal.all);
+    assert.match(removal.all, /Node 3 is no longer in the cluster/);
+    await agreed([1, 2]);
+  });
+});
