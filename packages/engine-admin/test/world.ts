@@ -84,10 +84,14 @@ export class World {
   }
 
   async apply(id: NodeId, text: string, options: object = {}): Promise<Answer> {
-    const call = this.ask(id, text, options);
-    await this.c.runUntil(() => call.answer !== undefined);
-    assert(typeof call.answer === 'object');
-    return call.answer;
+    for (let attempt = 0; attempt < 10; attempt++) {
+      const call = this.ask(id, text, options);
+      assert(await this.c.runUntil(() => call.answer !== undefined), 'no answer');
+      if (typeof call.answer === 'object') return call.answer;
+      // As the real client does: the last apply may not have been cancelled yet.
+      await this.c.run(100);
+    }
+    assert.fail('the daemon stays busy');
   }
 
   key(id: NodeId, key: string): unknown {
