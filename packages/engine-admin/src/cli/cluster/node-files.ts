@@ -1,0 +1,128 @@
+/** The configuration, the key and the state of this machine, before it is a node. */
+import {
+  closeSync,
+  fsyncSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { makeFolderSync } from '@coterie/sdk/internal';
+import { nodesOf, settingsOf } from './conf-text.js';
+import { refusal } from './refusal.js';
+
+/** Where `coterie.service` looks. It is never corosync's file. */
+export const CONF = '/etc/coterie/corosync.conf';
+export const KEY = '/etc/coterie/authkey';
+
+/** The file of the packages for Linux distributions. */
+const SAMPLE = new Map([
+  ['totem.version', '2'],
+  ['totem.cluster_name', 'coterie'],
+  ['totem.crypto_cipher', 'none'],
+  ['totem.crypto_hash', 'none'],
+  ['nodelist.node.nodeid', '1'],
+  ['nodelist.node.name', 'node1'],
+  ['nodelist.node.ring0_addr', '127.0.0.1'],
+  ['quorum.provider', 'corosync_votequorum'],
+]);
+
+/** True: nobody has changed a setting of the sample. */
+export function isSample(text: string): boolean {
+  const settings = [...settingsOf(text)];
+  return (
+    nodesOf(text).length === 1 &&
+    settings.length === SAMPLE.size &&
+    settings.every(([key, value]) => SAMPLE.get(key) === value)
+  );
+}
+
+/** Undefined: there is no such file. */
+export function contentOf(path: string): Buffer | undefined {
+  try {
+    return readFileSync(path);
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw failure(`read ${path}`, cause);
+  }
+}
+
+export function inTheWay(path: string): Error {
+  return refusal(
+    `${path} exists, and nothing was changed on this machine: --force replaces it, and keeps a copy`,
+  );
+}
+
+/** Fails before anything has changed if this user cannot write the configuration. */
+export function mustBeWritable(): void {
+  const probe = `${CONF}.${process.pid}`;
+  writeWhole(probe, Buffer.of(), 0o600);
+  rmSync(probe);
+}
+
+/** Writes a file, and keeps a different earlier one under a name with the time. */
+export function install(path: string, content: Buffer, mode: number, say: (line: string) => void): void {
+  const earlier = contentOf(path);
+  if (earlier?.equals(content)) return;
+  if (earlier !== undefined) {
+    const copy = `${path}.${stamp()}`;
+    writeWhole(copy, earlier, 0o600);
+    say(`Kept the earlier ${path} as ${copy}.`);
+  }
+  writeWhole(path, content, mode);
+  say(`Wrote ${path}.`);
+}
+
+/**
+ * Moves the state of an earlier cluster into a subfolder. When two states meet, the older one wins, so even that of the
+ * packages' sample could replace the state of the whole cluster. Ring numbers stay: they must never repeat.
+ */
+export function setStateAside(folder: string, say: (line: string) => void): void {
+  const aside = join(folder, stamp());
+  try {
+    const names = readdirSync(folder).filter((name) => !/^(ringid_|before-|lost\+found$)/.test(name));
+    if (names.length === 0) return;
+    makeFolderSync(aside, 0o700);
+    for (const name of names) renameSync(join(folder, name), join(aside, name));
+    for (const path of [aside, folder]) sync(path);
+    say(`Moved the earlier state of this machine to ${aside}.`);
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code !== 'ENOENT')
+      throw failure(`move the state in ${folder}`, cause);
+  }
+}
+
+/** After a kill or a power loss, the file is the old one or the new one. */
+function writeWhole(path: string, content: Buffer, mode: number): void {
+  const temporary = `${path}.partial`;
+  try {
+    makeFolderSync(dirname(path));
+    rmSync(temporary, { force: true });
+    writeFileSync(temporary, content, { mode, flag: 'wx', flush: true });
+    renameSync(temporary, path);
+    sync(dirname(path));
+  } catch (cause) {
+    throw failure(`write to ${dirname(path)}`, cause);
+  }
+}
+
+function sync(folder: string): void {
+  const descriptor = openSync(folder, 'r');
+  try {
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+function stamp(): string {
+  return `before-${new Date().toISOString().replaceAll(/[-:]/g, '')}`;
+}
+
+function failure(what: string, cause: unknown): Error {
+  const { code } = cause as NodeJS.ErrnoException;
+  return refusal(`cannot ${what} (${code})${code === 'EACCES' ? ': run the command as root' : ''}`, cause);
+}

@@ -1,0 +1,151 @@
+import { execFile } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { connect } from 'node:net';
+import { dirname, join } from 'node:path';
+import { SOCKET_NAME, defaultRunDir } from '@coterie/sdk/client';
+import { defaultStateDir } from '@coterie/sdk/internal';
+import { ownerOf } from '../../owner.js';
+import { connectAdmin } from './admin.js';
+import { keyfileOf, settingsOf } from './conf-text.js';
+import { CONF, contentOf, install, mustBeWritable, setStateAside } from './node-files.js';
+import { nodeView } from './node-view.js';
+import { refusal, waitFor } from './refusal.js';
+
+const UNIT = 'coterie.service';
+const COROSYNC_CONF = '/etc/corosync/corosync.conf';
+
+/** Milliseconds for a daemon to stop, as in the unit, and to become ready. */
+const TIMEOUT = 100_000;
+
+/** The daemon of this machine: `coterie.service` if systemd has that unit, otherwise a detached process. */
+export class Service {
+  private readonly runDir = defaultRunDir();
+
+  private constructor(
+    readonly kind: 'systemd' | 'detached',
+    /** The folder of the package of the command `coterie`. */
+    private readonly cli: string,
+    private readonly say: (line: string) => void,
+  ) {}
+
+  /** Refuses a machine that serves a cluster with another configuration file. */
+  static async find(cli: string, say: (line: string) => void): Promise<Service> {
+    const theirs = existsSync(COROSYNC_CONF) ? contentOf(COROSYNC_CONF)?.toString() : undefined;
+    const owner = theirs === undefined ? undefined : ownerOf(COROSYNC_CONF, theirs);
+    if (owner !== undefined)
+      throw refusal(`${COROSYNC_CONF} belongs to ${owner}, which manages the cluster of this machine`);
+    const systemd = existsSync('/run/systemd/system');
+    // The units conflict, so the start of ours would stop it.
+    if (systemd && (await property('corosync.service', 'ActiveState')) === 'active')
+      throw refusal('corosync.service runs on this machine: stop and disable it first');
+    const unit = systemd && (await property(UNIT, 'LoadState')) === 'loaded';
+    const service = new Service(unit ? 'systemd' : 'detached', cli, say);
+    mustBeWritable();
+    if (await service.listens()) await service.mustUseOurFile();
+    return service;
+  }
+
+  /** Runs the daemon with this configuration and key, and waits until it is ready. After a kill it can be repeated. */
+  async become(text: string, key: Buffer, { keepState }: { readonly keepState: boolean }): Promise<void> {
+    const conf = Buffer.from(text);
+    const keyfile = keyfileOf(text);
+    if (!contentOf(CONF)?.equals(conf) || !contentOf(keyfile)?.equals(key)) {
+      await this.stop();
+      if (!keepState) setStateAside(settingsOf(text).get('system.state_dir') ?? defaultStateDir(), this.say);
+      install(keyfile, key, 0o400, this.say);
+      install(CONF, conf, 0o644, this.say);
+    }
+    await this.start();
+    await waitFor(TIMEOUT, async () => {
+      const { waiting } = await nodeView(this.runDir).catch((error: Error) => ({ waiting: error.message }));
+      return (
+        waiting &&
+        `the daemon is not ready: ${waiting}. Check that UDP port 5405 is open between all nodes, and repeat the command`
+      );
+    });
+  }
+
+  private async start(): Promise<void> {
+    if (this.kind === 'systemd') {
+      await run('systemctl', 'enable', UNIT);
+      await run('systemctl', 'start', UNIT);
+      return this.say(`The daemon runs as ${UNIT} of systemd, and starts with the machine.`);
+    }
+    const core = dirname(createRequire(join(this.cli, 'package.json')).resolve('@coterie/core/package.json'));
+    if (!(await this.listens())) {
+      await run(process.execPath, join(core, 'bin', 'coteried.js'), '-c', CONF).catch(
+        async (error: unknown) => {
+          // The daemon of an interrupted command may have been faster.
+          if (!(await this.listens())) throw error;
+        },
+      );
+    }
+    this.say(
+      `The daemon runs detached, because this machine has no ${UNIT}. After a reboot, start it with: coteried -c ${CONF}`,
+    );
+  }
+
+  private async stop(): Promise<void> {
+    if (this.kind === 'systemd') await run('systemctl', 'stop', UNIT);
+    // A daemon that starts listens before it writes its pid, and one that stops removes its pid before it has saved all.
+    let pid: number | undefined;
+    await waitFor(TIMEOUT, async () => {
+      if (pid === undefined) {
+        if (!(await this.listens())) return undefined;
+        pid = this.pid();
+        if (pid !== undefined) process.kill(pid, 'SIGTERM');
+      }
+      return pid === undefined || isDaemon(pid) ? 'the earlier daemon has not stopped' : undefined;
+    });
+  }
+
+  private pid(): number | undefined {
+    const pid = Number(contentOf(join(this.runDir, 'coteried.pid'))?.toString());
+    return pid > 0 && isDaemon(pid) ? pid : undefined;
+  }
+
+  private listens(): Promise<boolean> {
+    return new Promise((resolve) => {
+      const socket = connect(join(this.runDir, SOCKET_NAME), () => socket.destroy());
+      socket.on('error', () => undefined).on('close', (failed) => resolve(!failed));
+    });
+  }
+
+  private async mustUseOurFile(): Promise<void> {
+    const inTheWay = `a daemon runs in ${this.runDir}`;
+    await using admin = await connectAdmin(this.runDir).catch((cause: Error) => {
+      throw refusal(
+        `${inTheWay}, and does not tell its configuration (${cause.message}): stop it first`,
+        cause,
+      );
+    });
+    const { path } = await admin.read();
+    if (path !== CONF) throw refusal(`${inTheWay} with ${path}: stop it first`);
+  }
+}
+
+/** False for a zombie, and for another program that has got the pid of a stale file. */
+function isDaemon(pid: number): boolean {
+  try {
+    return readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes('coteried');
+  } catch {
+    return false;
+  }
+}
+
+async function property(unit: string, name: string): Promise<string> {
+  return (await run('systemctl', 'show', '--value', '--property', name, unit)).trim();
+}
+
+function run(program: string, ...args: readonly string[]): Promise<string> {
+  return new Promise((resolve, reject) => {
+    execFile(program, args, { cwd: '/' }, (error, stdout, stderr) => {
+      if (error)
+        reject(
+          refusal(`"${[program, ...args].join(' ')}" has failed: ${stderr.trim() || error.message}`, error),
+        );
+      else resolve(stdout);
+    });
+  });
+}

@@ -1,0 +1,74 @@
+import { Args, Command, Flags } from '@coterie/cli-kit';
+import { defaultRunDir } from '@coterie/sdk/client';
+import { thisMachine } from '../../cluster/applicant.js';
+import { keyfileOf, nodesOf } from '../../cluster/conf-text.js';
+import { Conversation } from '../../cluster/conversation.js';
+import { withdraw } from '../../cluster/inviter.js';
+import { CONF, KEY, contentOf, inTheWay, isSample } from '../../cluster/node-files.js';
+import { nodeView } from '../../cluster/node-view.js';
+import { refusal } from '../../cluster/refusal.js';
+import { Service } from '../../cluster/service.js';
+import { fingerprintOf, parseToken } from '../../cluster/token.js';
+
+/** Milliseconds for an answer of the inviting node, which admits one machine at a time. */
+const TIMEOUT = 600_000;
+
+export default class Join extends Command {
+  static override summary = 'Make this machine a node of the cluster that has invited it';
+  static override description =
+    'Gets the configuration and the key over TLS, and starts the daemon. If the command is interrupted, repeat it.';
+  static override enableJsonFlag = true;
+  static override args = {
+    token: Args.string({
+      description: 'From "coterie cluster create" or "coterie cluster invite"',
+      required: true,
+    }),
+  };
+  static override flags = {
+    address: Flags.string({
+      summary: 'IP address of this node, once for each link; default: the one that reaches the inviting node',
+      multiple: true,
+    }),
+    force: Flags.boolean({ summary: 'Replace the configuration and key of this machine, and keep copies' }),
+  };
+
+  async run(): Promise<{ node: number; file: string; service: string }> {
+    const { args, flags } = await this.parse(Join);
+    const token = parseToken(args.token);
+    const service = await Service.find(this.config.root, (line) => this.log(line));
+    const result = (node: number) => ({ node, file: CONF, service: service.kind });
+    const isForeign = (keyfile: string): boolean | undefined => {
+      const key = contentOf(keyfile);
+      return key && fingerprintOf(key) !== token.fingerprint;
+    };
+
+    const earlier = contentOf(CONF)?.toString();
+    const configured = earlier !== undefined && !isSample(earlier);
+    const ours = configured && isForeign(keyfileOf(earlier)) === false;
+    if (!flags.force && configured && !ours) throw inTheWay(CONF);
+    if (!flags.force && !configured && isForeign(KEY)) throw inTheWay(KEY);
+    const opened = await Conversation.open(token).catch((error: Error) => error);
+    if (opened instanceof Error) {
+      // The inviting node may have finished an interrupted join, and so used the invitation up.
+      const view = ours ? await nodeView(defaultRunDir()).catch(() => undefined) : undefined;
+      if (view === undefined || view.votes === 0 || view.members.length < 2) throw opened;
+      this.log(`This machine is node ${view.node} of the cluster already.`);
+      return result(view.node);
+    }
+
+    using inviter = opened;
+    const machine = thisMachine(flags.address ?? [inviter.socket.localAddress!]);
+    inviter.send({ ...machine });
+    const { node, text, key } = await inviter.receive(TIMEOUT);
+    if (typeof node !== 'number' || typeof text !== 'string' || typeof key !== 'string')
+      throw refusal('the inviting node has sent no configuration: install the same release on both machines');
+    if (!flags.force && isForeign(keyfileOf(text))) throw inTheWay(keyfileOf(text));
+    await withdraw(defaultRunDir());
+    const resumed = ours && nodesOf(earlier).some(({ id, name }) => id === node && name === machine.name);
+    await service.become(text, Buffer.from(key, 'base64'), { keepState: resumed });
+    inviter.send({ ready: true });
+    await inviter.receive(TIMEOUT);
+    this.log(`${machine.name} is node ${node} of the cluster, and has a vote.`);
+    return result(node);
+  }
+}

@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { Conversation } from '../dist/cli/cluster/conversation.js';
+import { Invitations } from '../dist/cli/cluster/invitations.js';
+import { fingerprintOf, formatToken, newToken, parseToken, type Token } from '../dist/cli/cluster/token.js';
+
+const PATIENCE = 30_000;
+const key = randomBytes(256);
+const REFUSED = { code: 'COTERIE_E_INVITATION' };
+
+describe('invitations', function () {
+  this.timeout(PATIENCE);
+  let invitations: Invitations | undefined;
+  let steps: string[];
+
+  async function offer(lifetime = PATIENCE): Promise<[Token, Token]> {
+    steps = [];
+    invitations = await Invitations.offer(
+      { address: '127.0.0.1', port: 0, count: 2, lifetime, fingerprint: fingerprintOf(key) },
+      {
+        list: async ({ name }) => {
+          steps.push(`list ${name}`);
+          return { node: 2, text: 'file', key };
+        },
+        promote: async (node) => void steps.push(`promote ${node}`),
+      },
+    );
+    return invitations.tokens.map(parseToken) as [Token, Token];
+  }
+
+  async function join(token: Token, name: string, finish = true): Promise<void> {
+    using inviter = await Conversation.open(token);
+    inviter.send({ name, addresses: ['192.0.2.2'] });
+    assert.deepEqual(await inviter.receive(PATIENCE), { node: 2, text: 'file', key: key.toString('base64') });
+    if (!finish) return;
+    inviter.send({ ready: true });
+    assert.deepEqual(await inviter.receive(PATIENCE), { joined: true });
+  }
+
+  afterEach(() => invitations?.withdraw());
+
+  it('have tokens that are read back, also with IPv6, and refused when cut short', () => {
+    const token = newToken('2001:db8::1', 5405, fingerprintOf(key));
+    assert.deepEqual(parseToken(formatToken(token)), token);
+    for (const text of ['', 'hello', formatToken(token).slice(0, 40)])
+      assert.throws(() => parseToken(text), REFUSED);
+  });
+
+  it('work once each, and close the port after the last', async () => {
+    const [first, second] = await offer();
+    await join(first, 'b');
+    await assert.rejects(join(first, 'b'), REFUSED);
+    await join(second, 'c');
+    await invitations!.closed;
+    assert.deepEqual(steps, ['list b', 'promote 2', 'list c', 'promote 2']);
+  });
+
+  it('need both the id and the secret', async () => {
+    const [first, second] = await offer();
+    await assert.rejects(join({ ...first, secret: second.secret }, 'b'), REFUSED);
+    await assert.rejects(join({ ...first, id: 'unknown' }, 'b'), REFUSED);
+    assert.deepEqual(steps, []);
+    await join(first, 'b');
+  });
+
+  it('let only the machine that got the key repeat an interrupted join', async () => {
+    const [first] = await offer();
+    await join(first, 'b', false);
+    await assert.rejects(join(first, 'c'), /another machine has used it/);
+    await join(first, 'b');
+    assert.deepEqual(steps, ['list b', 'list b', 'promote 2']);
+  });
+
+  it('expire', async () => {
+    const [first] = await offer(1);
+    await invitations!.closed;
+    await assert.rejects(join(first, 'b'), REFUSED);
+  });
+
+  it('are of no use to a connection that was opened before they ended', async () => {
+    const [first] = await offer();
+    using early = await Conversation.open(first);
+    invitations!.withdraw();
+    early.send({ name: 'b', addresses: ['192.0.2.2'] });
+    await assert.rejects(early.receive(PATIENCE), REFUSED);
+    assert.deepEqual(steps, []);
+  });
+});

@@ -1,0 +1,99 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { project, type Outcome } from '../../interop/nodes.js';
+import type { Node } from '../node.js';
+import type { Site } from '../site.js';
+
+export const CONF = '/etc/coterie/corosync.conf';
+export const KEY = '/etc/coterie/authkey';
+export const CLI = join(project, 'packages/cli/bin/coterie.js');
+export const SAMPLE = readFileSync(join(project, 'packaging/coterie/files', CONF), 'utf8');
+
+/** Runs `coterie cluster`, which must succeed. */
+export function cluster(node: Node, ...args: readonly string[]): Promise<string> {
+  return node.machine.must(process.execPath, CLI, 'cluster', ...args);
+}
+
+export async function refused(outcome: Promise<Outcome>, why: RegExp): Promise<void> {
+  const { code, output } = await outcome;
+  assert.notEqual(code, 0, output);
+  assert.match(output.replaceAll(/\s+(›\s+)?/g, ' '), why);
+}
+
+export function tokensIn(output: string): string[] {
+  return Array.from(output.matchAll(/^ {2}coterie cluster join (\S+)$/gm), ([, token]) => token!);
+}
+
+export async function invitation(node: Node, ...args: readonly string[]): Promise<string> {
+  return tokensIn(await cluster(node, 'invite', ...args))[0]!;
+}
+
+/** Runs a join that must be killed at this step. */
+export async function killedJoin({ machine }: Node, token: string, step: string): Promise<void> {
+  const node = [process.execPath, '--import', join(import.meta.dirname, 'kill-at.js')];
+  const { code, output } = await machine.run(
+    'env',
+    `KILL_AT=${step}`,
+    ...node,
+    CLI,
+    'cluster',
+    'join',
+    token,
+  );
+  assert.equal(code, -1, `not killed at "${step}": ${output}`);
+}
+
+/** Undefined: there is no such file. */
+export async function bytesOf({ machine }: Node, path: string): Promise<Buffer | undefined> {
+  const { code, output } = await machine.run('base64', path);
+  return code === 0 ? Buffer.from(output, 'base64') : undefined;
+}
+
+/** The listening TCP sockets of a machine, with their processes. */
+export async function listeners({ machine }: Node): Promise<string | undefined> {
+  return (
+    (await machine.must('ss', '--no-header', '--listening', '--tcp', '--numeric', '--processes')).trim() ||
+    undefined
+  );
+}
+
+/** Writes to a replicated table, and checks that it has all earlier writes and no others. */
+export class Ledger {
+  private readonly keys: string[] = [];
+
+  async write({ machine }: Node, key = `write${this.keys.length}`): Promise<void> {
+    this.keys.push(key);
+    const output = await machine.must(process.execPath, join(import.meta.dirname, 'table-program.js'), key);
+    assert.equal(output.trim(), this.keys.toSorted().join(' '));
+  }
+}
+
+/** Returns all packets of a node during `action`. */
+export async function captured(site: Site, id: number, action: () => Promise<unknown>): Promise<Buffer> {
+  const file = join(site.folder, 'capture.pcap');
+  const [program, ...args] = site.hosts.on(
+    id,
+    'tcpdump',
+    '-i',
+    'eth0',
+    '--immediate-mode',
+    '-B',
+    '65536',
+    '-U',
+    '-Z',
+    'root',
+    '-w',
+    file,
+  );
+  const tcpdump = spawn(program, args, { stdio: ['ignore', 'ignore', 'pipe'] });
+  let said = '';
+  tcpdump.stderr.on('data', (text: Buffer) => (said += text.toString()));
+  await site.until('tcpdump', () => (said.includes('listening on') ? undefined : said));
+  await action();
+  tcpdump.kill('SIGINT');
+  await once(tcpdump, 'exit');
+  return readFileSync(file);
+}
