@@ -156,7 +156,8 @@ describeScenarios('Forming a cluster', [
       await killedJoin(three, other, 'before write .*"ready"');
       process.kill(Number(/pid=(\d+)/.exec((await listeners(one))!)![1]), 'SIGKILL');
       await ledger.write(one);
-      await cluster(three, 'join', await invitation(one));
+      const piped = `echo ${await invitation(one)} | "$0" "$1" cluster join`;
+      await three.machine.must('sh', '-c', piped, process.execPath, CLI);
       await ledger.write(three);
       await mustHaveSameFiles(site.nodes);
       assert.match((await one.coterie('status')).output, /3 of 3 votes/);

@@ -30,9 +30,9 @@ export class AdminClient implements AsyncDisposable {
     return new AdminClient(connections, await Channel.open(connections, service, signal));
   }
 
-  /** The file of the local daemon. It may contain the key, so read-only users cannot ask for it. */
+  /** The file of the local daemon. Like `apply`, it is only for root and the user of the daemon. */
   read(): Promise<LocalFile> {
-    return this.channel.ask(AdminRequest.read, empty, undefined, LocalFile);
+    return this.channel.ask(AdminRequest.read, empty, undefined, LocalFile).catch(explainAccess);
   }
 
   /**
@@ -50,7 +50,7 @@ export class AdminClient implements AsyncDisposable {
       // Long enough for a new ring to form.
       { timeout: 30_000 },
     ).catch((error: unknown) => {
-      if (!(error instanceof ServiceError) || error.csError !== CsError.TRY_AGAIN) throw error;
+      if (!(error instanceof ServiceError) || error.csError !== CsError.TRY_AGAIN) explainAccess(error);
       const message = 'another apply is running, or the ring keeps changing. Nothing has changed.';
       throw new CoterieError('COTERIE_E_APPLY', message, { cause: error });
     });
@@ -70,4 +70,10 @@ export class AdminClient implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
+
+function explainAccess(cause: unknown): never {
+  if (!(cause instanceof ServiceError) || cause.csError !== CsError.ACCESS) throw cause;
+  const message = 'only root and the user of the daemon may read or change its configuration';
+  throw new CoterieError('COTERIE_E_APPLY', message, { cause });
 }

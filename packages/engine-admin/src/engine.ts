@@ -91,11 +91,13 @@ export class AdminEngine implements Engine {
 
   @Request(AdminRequest.read, empty)
   read(_: undefined, client: Client): void {
+    if (!isAdministrator(client)) return client.respond(AdminRequest.read, CsError.ACCESS);
     client.respond(AdminRequest.read, CsError.OK, LocalFile, this.replica.file);
   }
 
   @Request(AdminRequest.apply, ApplyRequest, { flowControl: true })
   apply({ text, ...options }: Infer<typeof ApplyRequest>, client: Client): void {
+    if (!isAdministrator(client)) return client.respond(AdminRequest.apply, CsError.ACCESS);
     if (this.prepared !== undefined) return client.respond(AdminRequest.apply, CsError.TRY_AGAIN);
     void this.coordinator.begin(text, options, (answer) => {
       if (answer === undefined) client.respond(AdminRequest.apply, CsError.TRY_AGAIN);
@@ -238,4 +240,12 @@ export class AdminEngine implements Engine {
     if (this.prepared !== undefined) this.replica.discard();
     this.prepared = undefined;
   }
+}
+
+/**
+ * The file may contain the key, admits users, and names commands that the daemon runs, so `uidgid` is not enough.
+ * -1: the mode of the socket has admitted the client.
+ */
+function isAdministrator({ uid }: Client): boolean {
+  return uid === 0 || uid === -1 || uid === process.getuid?.();
 }

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { CsError, type Client } from '@coterie/sdk';
+import { AdminEngine } from '../dist/engine.js';
 import { World, file } from './world.js';
 
 describe('config apply', () => {
@@ -80,6 +82,18 @@ describe('config apply', () => {
     await world.settle();
     assert.match((await world.apply(1, file(1200))).failures[0] ?? '', /no quorum/);
     assert.equal((await world.apply(1, file(1200), { force: true })).applied, true);
+  });
+
+  it('lets a user of uidgid neither read nor apply a file', async () => {
+    const world = await new World().start();
+    const errors: number[] = [];
+    const client = { uid: 54_321, respond: (_: number, error: number) => void errors.push(error) } as Client;
+    const engine = world.c.node(1).engine(AdminEngine);
+    engine.read(undefined, client);
+    engine.apply({ text: file(1200) }, client);
+    await world.settle();
+    assert.deepEqual(errors, [CsError.ACCESS, CsError.ACCESS]);
+    assert.deepEqual(world.tokens, [1000, 1000, 1000]);
   });
 
   it('names a node that lacks the plugin, and finds no difference to it', async () => {

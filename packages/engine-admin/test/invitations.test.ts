@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { Conversation } from '../dist/cli/cluster/conversation.js';
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import { createServer } from 'node:tls';
+import { Conversation, TLS } from '../dist/cli/cluster/conversation.js';
 import { Invitations } from '../dist/cli/cluster/invitations.js';
 import { fingerprintOf, formatToken, newToken, parseToken, type Token } from '../dist/cli/cluster/token.js';
 
@@ -13,10 +16,10 @@ describe('invitations', function () {
   let invitations: Invitations | undefined;
   let steps: string[];
 
-  async function offer(lifetime = PATIENCE): Promise<[Token, Token]> {
+  async function offer(lifetime = PATIENCE, keyThen = key): Promise<[Token, Token]> {
     steps = [];
     invitations = await Invitations.offer(
-      { address: '127.0.0.1', port: 0, count: 2, lifetime, fingerprint: fingerprintOf(key) },
+      { address: '127.0.0.1', port: 0, count: 2, lifetime, fingerprint: fingerprintOf(keyThen) },
       {
         list: async ({ name }) => {
           steps.push(`list ${name}`);
@@ -69,6 +72,38 @@ describe('invitations', function () {
     await assert.rejects(join(first, 'c'), /another machine has used it/);
     await join(first, 'b');
     assert.deepEqual(steps, ['list b', 'list b', 'promote 2']);
+  });
+
+  it('are not followed to a server that lacks the secret', async () => {
+    let connections = 0;
+    const server = createServer({ ...TLS, pskCallback: () => randomBytes(24) }, () => connections++);
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const token = newToken('127.0.0.1', (server.address() as AddressInfo).port, fingerprintOf(key));
+    await assert.rejects(Conversation.open(token), REFUSED).finally(() => server.close());
+    assert.equal(connections, 0);
+  });
+
+  it('do not hand out a key that has replaced theirs', async () => {
+    const [first] = await offer(PATIENCE, randomBytes(256));
+    await assert.rejects(join(first, 'b'), /the key of the cluster has changed/);
+  });
+
+  it('outlast input that is malformed or too long, which reaches no file', async () => {
+    const [first] = await offer();
+    const name = 'b\n}\nsam {';
+    for (const [input, why] of [
+      ['no JSON\n', /not JSON/],
+      ['null\n', /host name/],
+      [`${JSON.stringify({ name, addresses: ['192.0.2.2'] })}\n`, /host name/],
+      [`${JSON.stringify({ name: 'b', addresses: ['192.0.2.2\n}'] })}\n`, /IP addresses/],
+      ['x'.repeat(5 << 20), /connection .* is lost/],
+    ] as const) {
+      using inviter = await Conversation.open(first);
+      inviter.socket.write(input);
+      await assert.rejects(inviter.receive(PATIENCE), why);
+    }
+    assert.deepEqual(steps, []);
+    await join(first, 'b');
   });
 
   it('expire', async () => {

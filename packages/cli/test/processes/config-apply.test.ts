@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, watch, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, watch, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { AdminClient } from '@coterie/engine-admin/client';
 import { CfgClient } from '@coterie/engine-cfg/client';
 import { freeUdpPorts, until } from '@coterie/test-support';
 import { Coterie } from '../coterie.js';
@@ -12,7 +13,7 @@ const root = join(import.meta.dirname, '../../../..');
 const ALL = [1, 2, 3];
 
 describe('coterie config apply and reload, with a file for each daemon', function () {
-  this.timeout(120_000);
+  this.timeout(240_000);
   const daemons = new Map<number, ChildProcess>();
   const logs = new Map<number, string>();
   let folder: string;
@@ -21,6 +22,7 @@ describe('coterie config apply and reload, with a file for each daemon', functio
   const path = (node: number): string => join(folder, `${node}`, 'corosync.conf');
   const read = (node: number): string => readFileSync(path(node), 'utf8');
   const runDir = (node: number): string => join(folder, `${node}`, 'run');
+  const order = (node: number): string => join(folder, `kill-${node}`);
   const text = (token: number, nodes = ALL, debug = 'off'): string =>
     `totem {\n  version: 2\n  cluster_name: apply\n  config_version: 1\n  crypto_cipher: none\n  crypto_hash: none\n  token: ${token}\n}\n` +
     `quorum {\n  provider: corosync_votequorum\n}\nlogging {\n  to_syslog: no\n  debug: ${debug}\n}\nnodelist {\n` +
@@ -42,7 +44,7 @@ describe('coterie config apply and reload, with a file for each daemon', functio
       join(folder, `${node}`, 'state'),
     ];
     const program = join(root, 'packages/core/bin/coteried.js');
-    const child = spawn(process.execPath, [program, '-f', '--node', `${node}`, '--project', root, ...places]);
+    const child = spawn(process.execPath, ['--import', join(import.meta.dirname, 'kill-at-write.js'), program, '-f', '--node', `${node}`, '--project', root, ...places], { env: { ...process.env, KILL_AT: order(node) } });
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (chunk: Buffer) => logs.set(node, (logs.get(node) ?? '') + chunk.toString()));
     daemons.set(node, child);
@@ -100,7 +102,7 @@ describe('coterie config apply and reload, with a file for each daemon', functio
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('installs a file everywhere or nowhere, also if daemons are killed', async () => {
+  it('installs a file everywhere or nowhere, also if the command is killed', async () => {
     const refused = await apply(1, text(2000).replace('token: 2000', 'token: soon'));
     assert.equal(refused.code, 1, refused.all);
     assert.deepEqual(ALL.map(read), [text(2000), text(2000), text(2000)]);
@@ -115,23 +117,39 @@ describe('coterie config apply and reload, with a file for each daemon', functio
     }
     assert.match((await coterie(3, 'db', 'get', 'totem.token')).all, /2100/);
 
-    // Node 3 dies when it stages the file, and catches up when it returns.
-    const staging = watch(join(folder, '3'), () => daemons.get(3)?.kill('SIGKILL'));
-    const without = await apply(1, text(2200)).finally(() => staging.close());
-    assert.match(read(1), /token: 2200\n/, without.all);
-    await kill(3);
-    start(3);
-    await agreed();
+    const supervising = await apply(1, `${text(2100)}sam {\n  process {\n    name: a\n    command: true\n  }\n}\n`);
+    assert.match(supervising.all, /a ring without a key cannot change sam\.process\.name/);
 
-    // The coordinator dies when the first node has the file.
-    const installing = watch(join(folder, '2'), (_, name) => {
-      if (name === 'corosync.conf') daemons.get(1)?.kill('SIGKILL');
-    });
-    await apply(1, text(2300)).finally(() => installing.close());
-    await kill(1);
-    start(1);
-    await agreed();
-    assert.match(read(1), /token: 2300\n/);
+    writeFileSync(join(folder, 'new.conf'), text(2200));
+    const command = new Coterie(['config', 'apply', 'new.conf', '--run-dir', runDir(1)], folder);
+    const staging = watch(join(folder, '3'), (_, name) => name === 'corosync.conf.new-3' && command.child.kill('SIGKILL'));
+    await command.code().finally(() => staging.close());
+    await until(() => ALL.every((node) => read(node).includes('token: 2200')), 'the new file', 60_000);
+  });
+
+  it('leaves whole files and one configuration if a daemon is killed at any step', async () => {
+    let token = 2000;
+    for (const [step, victims, committed] of [
+      ['after open .*conf.new', [1], false],
+      ['after open .*previous.new', [3], false],
+      ['before rename .*previous.new', [1], true],
+      ['before rename .*conf.new', [2, 3], true],
+      ['after rename .*conf.new', [1], true],
+    ] as const) {
+      const [old, next] = [read(1), ++token];
+      for (const node of victims) writeFileSync(order(node), step);
+      const deaths = victims.map((node) => once(daemons.get(node)!, 'exit'));
+      await using admin = await AdminClient.connect({ runDir: runDir(1) });
+      const applied = admin.apply(text(next)).then(() => true, () => false);
+      await Promise.all(deaths);
+      assert.ok(!victims.some((node) => existsSync(order(node))), `not killed at "${step}"`);
+      for (const file of ALL.map(read))
+        if (file !== old) assert.match(file, new RegExp(`^totem [^]*token: ${next}\\n[^]*checksum \\w{16}\\n$`), step);
+      for (const node of victims) start(node);
+      const answered = await applied;
+      await agreed();
+      if (committed || answered) assert.match(read(1), new RegExp(`token: ${next}\\n`), step);
+    }
   });
 
   it('reports files that differ in what must agree, and removes a running node', async () => {

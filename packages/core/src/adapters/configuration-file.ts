@@ -18,6 +18,7 @@ import type { PluginPlan } from '../plugins/plan.js';
 import type { CommandLine } from './command-line.js';
 import { FileReplacement } from './file-replacement.js';
 import { logFileProblems } from './places.js';
+import { privilegedChanges } from './privileged-settings.js';
 import { protectionOf } from './protection.js';
 
 const UNLISTED: readonly string[] = ['COTERIE_E_CONFIG_LOCAL_NODE', 'COTERIE_E_CONFIG_RELOAD_LOCAL'];
@@ -57,8 +58,12 @@ export class DaemonConfigurationFile implements ConfigurationFile, Configuration
     return textOf(readFileSync(this.path)).text;
   }
 
-  preview(text: string): Promise<ReloadReport> {
-    return this.check(undefined, text);
+  async preview(text: string): Promise<ReloadReport> {
+    // Without a key, anybody on the network could have sent the text.
+    const keys = this.configuration.key === undefined ? privilegedChanges(this.read(), text) : [];
+    if (keys.length === 0) return this.check(undefined, text);
+    const error = `a ring without a key cannot change ${keys.slice(0, 5).join(', ')}: edit the file on every node, and run "coterie reload"`;
+    return { changed: [], warnings: [], errors: [error] };
   }
 
   stage(text: string): Promise<void> {

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
+import { isAbsolute } from 'node:path';
 import { nextNodeId, nodesOf, settingsOf, keyfileOf, type ListedNode } from './conf-text.js';
 import { refusal } from './refusal.js';
 
@@ -90,5 +91,7 @@ export function keyfileToShare(text: string): string {
     throw refusal(
       'only a cluster that is encrypted with a key file can invite: "coterie cluster create" makes one',
     );
-  return keyfileOf(text);
+  const keyfile = keyfileOf(text);
+  if (!isAbsolute(keyfile)) throw refusal(`totem.keyfile is ${keyfile}: a new machine needs an absolute path`);
+  return keyfile;
 }

@@ -17,7 +17,7 @@ interface Section {
   readonly settings: Map<string, { readonly value: string; readonly line: number }>;
 }
 
-const REMOVED = /^\s*# nodeid (\d+) was removed/gm;
+const REMOVED = /^[ \t]*# nodeid (\d+) was removed/gm;
 
 export function firstFile(cluster: string, keyfile: string, node: ListedNode): string {
   return [

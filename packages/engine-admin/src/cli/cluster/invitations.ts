@@ -5,7 +5,7 @@ import { CoterieError } from '@coterie/sdk';
 import { applicantOf, type Applicant } from './applicant.js';
 import { Conversation, HANDSHAKE_TIMEOUT, TLS } from './conversation.js';
 import { refusal } from './refusal.js';
-import { formatToken, newToken, type Token } from './token.js';
+import { fingerprintOf, formatToken, newToken, type Token } from './token.js';
 
 /** What a join does to the cluster. Both steps can be repeated. */
 export interface Admission {
@@ -122,6 +122,8 @@ export class Invitations {
         'the invitation has expired, or another machine has used it',
       );
     const { node, text, key } = await this.admission.list(applicant);
+    if (fingerprintOf(key) !== invitation.token.fingerprint)
+      throw new CoterieError('COTERIE_E_INVITATION', 'the key of the cluster has changed since the invitation');
     invitation.holder = { identity, socket: peer.socket };
     peer.send({ node, text, key: key.toString('base64') });
     const { ready } = await peer.receive(START_TIMEOUT);

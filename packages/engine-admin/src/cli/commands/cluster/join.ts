@@ -8,6 +8,7 @@ import { CONF, KEY, contentOf, inTheWay, isSample } from '../../cluster/node-fil
 import { nodeView } from '../../cluster/node-view.js';
 import { refusal } from '../../cluster/refusal.js';
 import { Service } from '../../cluster/service.js';
+import { tokenText } from '../../cluster/token-input.js';
 import { fingerprintOf, parseToken } from '../../cluster/token.js';
 
 /** Milliseconds for an answer of the inviting node, which admits one machine at a time. */
@@ -20,8 +21,8 @@ export default class Join extends Command {
   static override enableJsonFlag = true;
   static override args = {
     token: Args.string({
-      description: 'From "coterie cluster create" or "coterie cluster invite"',
-      required: true,
+      description: 'From "coterie cluster create" or "coterie cluster invite"; default: standard input, which other users cannot see',
+      ignoreStdin: true,
     }),
   };
   static override flags = {
@@ -34,7 +35,7 @@ export default class Join extends Command {
 
   async run(): Promise<{ node: number; file: string; service: string }> {
     const { args, flags } = await this.parse(Join);
-    const token = parseToken(args.token);
+    const token = parseToken(await tokenText(args.token));
     const service = await Service.find(this.config.root, (line) => this.log(line));
     const result = (node: number) => ({ node, file: CONF, service: service.kind });
     const isForeign = (keyfile: string): boolean | undefined => {
