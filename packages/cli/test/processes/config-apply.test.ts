@@ -1,7 +1,16 @@
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, watch, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  watch,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { AdminClient } from '@coterie/engine-admin/client';
@@ -44,7 +53,21 @@ describe('coterie config apply and reload, with a file for each daemon', functio
       join(folder, `${node}`, 'state'),
     ];
     const program = join(root, 'packages/core/bin/coteried.js');
-    const child = spawn(process.execPath, ['--import', join(import.meta.dirname, 'kill-at-write.js'), program, '-f', '--node', `${node}`, '--project', root, ...places], { env: { ...process.env, KILL_AT: order(node) } });
+    const child = spawn(
+      process.execPath,
+      [
+        '--import',
+        join(import.meta.dirname, 'kill-at-write.js'),
+        program,
+        '-f',
+        '--node',
+        `${node}`,
+        '--project',
+        root,
+        ...places,
+      ],
+      { env: { ...process.env, KILL_AT: order(node) } },
+    );
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (chunk: Buffer) => logs.set(node, (logs.get(node) ?? '') + chunk.toString()));
     daemons.set(node, child);
@@ -117,12 +140,18 @@ describe('coterie config apply and reload, with a file for each daemon', functio
     }
     assert.match((await coterie(3, 'db', 'get', 'totem.token')).all, /2100/);
 
-    const supervising = await apply(1, `${text(2100)}sam {\n  process {\n    name: a\n    command: true\n  }\n}\n`);
+    const supervising = await apply(
+      1,
+      `${text(2100)}sam {\n  process {\n    name: a\n    command: true\n  }\n}\n`,
+    );
     assert.match(supervising.all, /a ring without a key cannot change sam\.process\.name/);
 
     writeFileSync(join(folder, 'new.conf'), text(2200));
     const command = new Coterie(['config', 'apply', 'new.conf', '--run-dir', runDir(1)], folder);
-    const staging = watch(join(folder, '3'), (_, name) => name === 'corosync.conf.new-3' && command.child.kill('SIGKILL'));
+    const staging = watch(
+      join(folder, '3'),
+      (_, name) => name === 'corosync.conf.new-3' && command.child.kill('SIGKILL'),
+    );
     await command.code().finally(() => staging.close());
     await until(() => ALL.every((node) => read(node).includes('token: 2200')), 'the new file', 60_000);
   });
@@ -140,11 +169,15 @@ describe('coterie config apply and reload, with a file for each daemon', functio
       for (const node of victims) writeFileSync(order(node), step);
       const deaths = victims.map((node) => once(daemons.get(node)!, 'exit'));
       await using admin = await AdminClient.connect({ runDir: runDir(1) });
-      const applied = admin.apply(text(next)).then(() => true, () => false);
+      const applied = admin.apply(text(next)).then(
+        () => true,
+        () => false,
+      );
       await Promise.all(deaths);
       assert.ok(!victims.some((node) => existsSync(order(node))), `not killed at "${step}"`);
       for (const file of ALL.map(read))
-        if (file !== old) assert.match(file, new RegExp(`^totem [^]*token: ${next}\\n[^]*checksum \\w{16}\\n$`), step);
+        if (file !== old)
+          assert.match(file, new RegExp(`^totem [^]*token: ${next}\\n[^]*checksum \\w{16}\\n$`), step);
       for (const node of victims) start(node);
       const answered = await applied;
       await agreed();

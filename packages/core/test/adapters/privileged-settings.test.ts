@@ -6,7 +6,8 @@ describe('the settings that a ring without a key cannot change', () => {
 
   it('are not timers, nodes, votes or the level of the log', () => {
     const sam = 'sam { process { command: a; }; }; ';
-    const ordinary = 'totem { token: 1; }; nodelist { node { nodeid: 1; }; }; quorum { two_node: 1; }; logging { debug: on; }';
+    const ordinary =
+      'totem { token: 1; }; nodelist { node { nodeid: 1; }; }; quorum { two_node: 1; }; logging { debug: on; }';
     assert.deepEqual(privilegedChanges(file(sam), file(sam + ordinary)), []);
   });
 

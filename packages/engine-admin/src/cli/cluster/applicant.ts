@@ -92,6 +92,7 @@ export function keyfileToShare(text: string): string {
       'only a cluster that is encrypted with a key file can invite: "coterie cluster create" makes one',
     );
   const keyfile = keyfileOf(text);
-  if (!isAbsolute(keyfile)) throw refusal(`totem.keyfile is ${keyfile}: a new machine needs an absolute path`);
+  if (!isAbsolute(keyfile))
+    throw refusal(`totem.keyfile is ${keyfile}: a new machine needs an absolute path`);
   return keyfile;
 }

@@ -123,7 +123,10 @@ export class Invitations {
       );
     const { node, text, key } = await this.admission.list(applicant);
     if (fingerprintOf(key) !== invitation.token.fingerprint)
-      throw new CoterieError('COTERIE_E_INVITATION', 'the key of the cluster has changed since the invitation');
+      throw new CoterieError(
+        'COTERIE_E_INVITATION',
+        'the key of the cluster has changed since the invitation',
+      );
     invitation.holder = { identity, socket: peer.socket };
     peer.send({ node, text, key: key.toString('base64') });
     const { ready } = await peer.receive(START_TIMEOUT);

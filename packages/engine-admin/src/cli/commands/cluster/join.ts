@@ -21,7 +21,8 @@ export default class Join extends Command {
   static override enableJsonFlag = true;
   static override args = {
     token: Args.string({
-      description: 'From "coterie cluster create" or "coterie cluster invite"; default: standard input, which other users cannot see',
+      description:
+        'From "coterie cluster create" or "coterie cluster invite"; default: standard input, which other users cannot see',
       ignoreStdin: true,
     }),
   };
