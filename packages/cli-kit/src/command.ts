@@ -1,6 +1,8 @@
 import { CoterieError, type ErrorCode } from '@coterie/sdk';
 import { Args, Flags, Command as OclifCommand } from '@oclif/core';
 import { runDirOf, type OnSkipped } from './daemon.js';
+import { whenHung } from './hang.js';
+import { outputWritten } from './output.js';
 import { paint } from './paint.js';
 
 /** Exit code of a command that reads, when the node is not quorate. */
@@ -19,6 +21,24 @@ export const numberArg = Args.custom<number>({
 
 /** An oclif command that prints an error under `--json` as `{ error: { code, message } }`. */
 export abstract class Command extends OclifCommand {
+  readonly #ended = new AbortController();
+
+  /** Ends this process with COTERIE_E_CLIENT_TIMEOUT if the daemon stops responding. For commands that only read. Returns `runDir`. */
+  protected exitIfHung(runDir: string): string {
+    void whenHung(runDir, this.#ended.signal).then(async (error) => {
+      if (this.jsonEnabled()) this.logJson(this.toErrorJson(error));
+      else process.stderr.write(`${paint.bad(error.code)}: ${error.message}\n`);
+      await outputWritten();
+      process.exit(1);
+    });
+    return runDir;
+  }
+
+  protected override finally(error: Error | undefined): Promise<unknown> {
+    this.#ended.abort();
+    return super.finally(error);
+  }
+
   protected override toErrorJson(error: unknown): unknown {
     return {
       error: { code: errorCode(error), message: error instanceof Error ? error.message : String(error) },

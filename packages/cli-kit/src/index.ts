@@ -5,6 +5,7 @@ export { Command, DaemonCommand, NOT_QUORATE, checkLength, numberArg } from './c
 export type { DoctorCheck, DoctorContext, Examined, Finding } from './doctor.js';
 export { EventLines, times } from './event-lines.js';
 export { explainErrors } from './explain-errors.js';
+export { unlessHung, type Probe } from './hang.js';
 export { interruption } from './interruption.js';
 export { readerGone } from './output.js';
 export { columns, paint, printable } from './paint.js';

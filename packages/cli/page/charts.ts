@@ -45,6 +45,8 @@ export class Charts {
   }
 
   take(points: readonly Point[], now: number): void {
+    // The clock may have been set back.
+    this.points = this.points.filter(({ at }) => at <= now);
     const last = this.points.at(-1)?.at ?? 0;
     this.points.push(...points.filter(({ at }) => at > last));
     this.points = this.points.filter(({ at }) => at > now - SPAN * 1000);

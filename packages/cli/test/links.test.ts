@@ -9,6 +9,9 @@ interface Path {
   readonly reason?: string;
   readonly mtu?: number;
   readonly latency?: number;
+  /** In percent. */
+  readonly loss?: number;
+  readonly uncertain?: boolean;
 }
 
 /** A cluster over knet as node 1 sees it. A path without a reason is up. */
@@ -53,11 +56,13 @@ function seen({
     state(`runtime.links.${link}`, `198.51.100.${link}`, closed[link]);
     for (const id of ids.slice(1)) {
       const prefix = `runtime.links.${link}.peers.${id}`;
-      const { reason = closed[link], code, mtu = 1409, latency = 0.2 } = path(link, id);
+      const { reason = closed[link], code, mtu = 1409, latency = 0.2, loss, uncertain } = path(link, id);
       state(prefix, `203.0.113.${id}`, reason);
       if (code !== undefined) keys.set(`${prefix}.code`, value.string(code));
       keys.set(`${prefix}.latency_us`, value.u32(1000 * latency));
       keys.set(`${prefix}.mtu`, value.u32(mtu));
+      if (loss !== undefined) keys.set(`${prefix}.loss_percent`, value.u8(loss));
+      if (uncertain) keys.set(`${prefix}.mtu_uncertain`, value.u8(1));
     }
   }
   const members = ids.filter((id) => !absent.includes(id));
@@ -73,6 +78,53 @@ const only =
     on === link && nodes.includes(node) ? path : {};
 
 describe('The findings of status about links', () => {
+  it('report packet loss, and not the MTU that it has lowered', () => {
+    assert.deepEqual(wrong({ path: only(1, [3], { loss: 60, mtu: 473, uncertain: true }) }), [
+      'Link 1 loses packets: of the recent pings, 60 % to node 3.',
+    ]);
+    assert.deepEqual(wrong({ path: only(1, [3], { mtu: 473, uncertain: true }) }), []);
+  });
+
+  it('begin with the own link of an isolated node, and name no other node', () => {
+    const stall = { cause: 'gather', nodes: [2], reason: 'it waits for node 2', overdue: true };
+    const now = seen({ links: 1, absent: [2, 3], closed: { 0: 'no carrier' } });
+    for (const quorate of [false, true]) {
+      const found = findings({ ...now, quorate, stall, broken: [{ from: 2, to: 1 }] });
+      assert.equal(found[0]?.what, 'The link at 198.51.100.0 is down: no carrier.');
+      assert.doesNotMatch(JSON.stringify(found), /nodes?[- ]\d/i);
+    }
+  });
+
+  describe('name a slow node', () => {
+    /** Each text is like `1>3:200`: node 1 reports 200 ms to node 3. */
+    const named = (nodes: number, ...reports: string[]): string[] => {
+      const slow = reports.map((text) => {
+        const [from = 0, to = 0, latency = 0] = text.split(/[>:]/).map(Number);
+        return { from, to, latency };
+      });
+      return findings({ ...seen({ nodes }), slow }).map(({ what }) => what);
+    };
+
+    it('by the reports of the others, or by its own', () => {
+      assert.deepEqual(named(3, '1>3:200', '2>3:210'), [
+        'Node 3 is slow: its round trips to most members take 200 ms or more.',
+      ]);
+      assert.match(named(3, '1>2:60', '1>3:60').join(), /^Node 1 \(this node\) is slow[^,]*$/);
+      const two = [1, 2, 3].flatMap((from) => [`${from}>4:90`, `${from}>5:300`]);
+      assert.match(named(5, ...two).join(), /^Node 4 is slow.* 90 ms.*,Node 5 is slow.* 300 ms/);
+    });
+
+    it('only if it stands out', () => {
+      assert.deepEqual(named(3, '1>3:200', '3>1:200'), [], 'one path');
+      assert.deepEqual(named(2, '1>2:200', '2>1:200'), [], 'two nodes');
+      assert.deepEqual(named(3, '1>2:90', '1>3:200', '2>3:200'), [], 'all far apart');
+      assert.deepEqual(named(3, '1>2:45', '1>3:55', '2>3:55'), [], 'little contrast');
+      assert.deepEqual(named(3, '1>3:40', '2>3:40'), [], 'below the threshold');
+      assert.deepEqual(named(4, '1>3:80', '1>4:80', '2>3:80', '2>4:80'), [], 'two equal sites');
+      assert.deepEqual(named(3, '1>4:200', '2>4:200'), [], 'no member');
+    });
+  });
+
   it('are empty if all links are up', () => {
     assert.deepEqual(wrong({}), []);
     assert.deepEqual(wrong({ nodes: 1, links: 1 }), []);
@@ -100,7 +152,7 @@ describe('The findings of status about links', () => {
     const alone = findings(seen({ closed: { 0: 'gone', 1: 'gone' }, absent: [2, 3] }));
     assert.deepEqual(
       alone.map(({ severity }) => severity),
-      ['error', 'error', 'warning'],
+      ['error', 'error'],
     );
   });
 

@@ -89,7 +89,7 @@ export class PrimaryComponent {
   /** Takes the verdict of a provider that belongs to another plugin and has told it to the executive. */
   adopt(verdict: Verdict): void {
     if (verdict.quorate !== this.verdict.quorate) {
-      this.logger.info(
+      this.logger[verdict.quorate ? 'info' : 'warn'](
         verdict.quorate
           ? 'This node is in the primary component and provides service'
           : 'This node is not in the primary component and provides no service',

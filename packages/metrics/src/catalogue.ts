@@ -1,3 +1,4 @@
+import type { PeerStatus } from '@coterie/sdk';
 import { compatible } from './compatible.js';
 import { counter, gauge, histogram, type Give, type Metric } from './metric.js';
 import { nodeName, type PluginCount, type Reading } from './reading.js';
@@ -24,6 +25,17 @@ const ofEachPlugin =
     for (const { plugin, name, value } of plugins) if (name === wanted) give(value, plugin);
   };
 
+/** Reads a measurement of each path that is up. */
+const ofEachPath =
+  (read: (path: PeerStatus) => number | undefined) =>
+  ({ links }: Reading, give: Give) => {
+    for (const { link, peers = [] } of links)
+      for (const path of peers) {
+        const measured = path.up ? read(path) : undefined;
+        if (measured !== undefined) give(measured, `${link}`, `${path.nodeId}`);
+      }
+  };
+
 /** All metrics but those of {@link pluginMetrics}, in the order in which people look for them. */
 export const catalogue: readonly Metric[] = [
   ...compatible,
@@ -48,7 +60,8 @@ export const catalogue: readonly Metric[] = [
     'coterie_up_since_seconds',
     [],
     'Start time of the daemon, in seconds since the Unix epoch',
-    ({ startedAt }, give) => give(startedAt),
+    // This key follows a step of the clock.
+    ({ setting }, give) => give(Number(setting('runtime.ring.started')) / 1000),
   ),
   gauge(
     'coterie_ring_state',
@@ -195,6 +208,30 @@ export const catalogue: readonly Metric[] = [
     },
   ),
   gauge(
+    'coterie_link_latency_seconds',
+    ['link', 'peer'],
+    'Mean round-trip time of a link that is up; knet only',
+    ofEachPath(({ latency }) => latency && latency / 1000),
+  ),
+  gauge(
+    'coterie_link_min_latency_seconds',
+    ['link', 'peer'],
+    'Shortest round-trip time of the last 8 seconds or 6 pings; follows a change faster than the mean; knet only',
+    ofEachPath(({ minLatency }) => minLatency && minLatency / 1000),
+  ),
+  gauge(
+    'coterie_link_loss_ratio',
+    ['link', 'peer'],
+    'Share of the recent pings that were lost; 0 unless the loss is sustained; knet only',
+    ofEachPath(({ latency, loss = 0 }) => (latency === undefined ? undefined : loss)),
+  ),
+  gauge(
+    'coterie_link_mtu_bytes',
+    ['link', 'peer'],
+    'Payload of a packet on the link, as in `coterie status`; packet loss can lower it; knet only',
+    ofEachPath(({ mtu }) => mtu),
+  ),
+  gauge(
     'coterie_broken_connection',
     ['from', 'to'],
     'Always 1: the node with the id `to` does not hear the one with the id `from`. Absent while all connections work',
@@ -260,6 +297,17 @@ export const catalogue: readonly Metric[] = [
     ({ observations }, give) => give(observations.stalls),
   ),
   histogram('coterie_event_loop_delay_seconds', 'Event loop lag', ({ loopDelays }) => loopDelays),
+  gauge(
+    'coterie_memory_bytes',
+    ['kind'],
+    'Memory of the process: `resident` (RSS), the used JavaScript `heap`, and `external` buffers',
+    (_, give) => {
+      const { rss, heapUsed, external } = process.memoryUsage();
+      give(rss, 'resident');
+      give(heapUsed, 'heap');
+      give(external, 'external');
+    },
+  ),
 ];
 
 /** These have metrics of their own. */

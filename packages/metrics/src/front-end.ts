@@ -50,8 +50,7 @@ export class MetricsFrontEnd implements FrontEnd {
     @inject(Logger) private readonly log: Logger,
     @inject(Votes, { optional: true }) votes: Votes | undefined,
   ) {
-    const startedAt = clock.wall() / 1000;
-    this.ports = { observations, database, nodelist, links, clock, timers, votes, startedAt };
+    this.ports = { observations, database, nodelist, links, clock, timers, votes };
     this.retry = timers.timer(() => void this.change());
     config.onReload(() => void this.change());
   }

@@ -26,8 +26,6 @@ export interface MonitorPorts {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly votes: Votes | undefined;
-  /** The start of the daemon, in seconds since the Unix epoch. */
-  readonly startedAt: number;
 }
 
 /** Measures the node, and answers what monitoring asks. */
@@ -80,10 +78,10 @@ export class Monitor {
   }
 
   private read(): Reading {
-    const { observations, database, nodelist, links, votes, startedAt } = this.ports;
+    const { observations, database, nodelist, links, votes } = this.ports;
     const counts = observations.counts();
     return {
-      ...{ observations, nodelist, startedAt, counts },
+      ...{ observations, nodelist, counts },
       plugins: pluginCounts(counts),
       engines: observations.engines,
       links: links.status(),

@@ -24,8 +24,6 @@ export interface Reading {
   readonly loopDelays: Durations;
   /** New rings by the reason. */
   readonly changes: ReadonlyMap<string, number>;
-  /** Seconds since the Unix epoch. */
-  readonly startedAt: number;
   /** The text of a key of the database; empty if there is none. */
   setting(key: string): string;
 }

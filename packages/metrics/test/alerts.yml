@@ -8,6 +8,8 @@ tests:
     input_series:
       - series: 'coterie_quorate{job="shop", instance="a"}'
         values: 1x30
+      - series: 'coterie_link_loss_ratio{job="shop", instance="a", link="0", peer="2"}'
+        values: 0x23 0.1 0x5
       - series: 'coterie_ring_stalled_seconds{job="shop", instance="a"}'
         values: 0x10 4 0x19
       - series: 'coterie_nodelist_nodes{job="shop", instance="a"}'
@@ -54,6 +56,37 @@ tests:
       - expr: count(ALERTS)
         eval_time: 25m
         exp_samples: []
+
+  - name: all daemons of one cluster are dead, one of another, and a job that is no cluster is down
+    interval: 1m
+    input_series:
+      - series: 'up{job="shop", instance="a"}'
+        values: 1x5 0x120
+      - series: 'up{job="shop", instance="b"}'
+        values: 1x5 0x120
+      - series: 'coterie_ring_members{job="shop", instance="a"}'
+        values: 2x5 stale
+      - series: 'coterie_ring_members{job="shop", instance="b"}'
+        values: 2x5 stale
+      - series: 'up{job="mail", instance="c"}'
+        values: 1x5 0x120
+      - series: 'up{job="mail", instance="d"}'
+        values: 1x125
+      - series: 'coterie_ring_members{job="mail", instance="d"}'
+        values: 2x125
+      - series: 'up{job="printer", instance="e"}'
+        values: 0x125
+    promql_expr_test:
+      - expr: count(ALERTS)
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: &down
+          - { labels: '{alertname="ClusterDown", job="shop"}', value: 1 }
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 2h
+        exp_samples: *down
 
   - name: a cluster with every problem
     interval: 1m
@@ -102,6 +135,8 @@ tests:
         values: 1x30
       - series: 'coterie_ring_stalled_seconds{job="shop", instance="a"}'
         values: 4+60x30
+      - series: 'coterie_link_loss_ratio{job="shop", instance="a", link="0", peer="2"}'
+        values: 0.2x30
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 25m
@@ -114,6 +149,7 @@ tests:
           - { labels: '{alertname="TokenNearlyLost"}', value: 1 }
           - { labels: '{alertname="Retransmissions"}', value: 1 }
           - { labels: '{alertname="LinkDown"}', value: 1 }
+          - { labels: '{alertname="LinkLosesPackets"}', value: 1 }
           - { labels: '{alertname="BrokenConnection"}', value: 1 }
           - { labels: '{alertname="EngineHeld"}', value: 1 }
           - { labels: '{alertname="EngineFailing"}', value: 1 }

@@ -3,7 +3,7 @@ import { value, type DatabaseValue, type LinkStatus, type PeerStatus } from '@co
 /**
  * The database keys with the state of the links: `runtime.links.0.address`, `.up` and, while the link is down,
  * `.reason` and perhaps `.code`. If the transport connects to each member by itself, there are also `runtime.links.0.peers.<nodeid>.up`
- * and `.reason`, and `.latency_us` and `.mtu` if they are known.
+ * and `.reason`, and `.latency_us`, `.mtu`, `.mtu_uncertain` and `.loss_percent` if they are known.
  */
 export function linkKeys(links: readonly LinkStatus[]): ReadonlyMap<string, DatabaseValue> {
   const keys = new Map<string, DatabaseValue>();
@@ -24,7 +24,9 @@ function describe(prefix: string, status: LinkStatus | PeerStatus, into: Map<str
 
 function describePeer(prefix: string, peer: PeerStatus, into: Map<string, DatabaseValue>): void {
   describe(prefix, peer, into);
-  const { latency, mtu } = peer;
+  const { latency, mtu, mtuUncertain, loss } = peer;
   if (latency !== undefined) into.set(`${prefix}.latency_us`, value.u32(Math.round(1000 * latency)));
   if (mtu !== undefined) into.set(`${prefix}.mtu`, value.u32(mtu));
+  if (mtuUncertain) into.set(`${prefix}.mtu_uncertain`, value.u8(1));
+  if (loss !== undefined) into.set(`${prefix}.loss_percent`, value.u8(Math.round(100 * loss)));
 }

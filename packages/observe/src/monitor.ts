@@ -4,9 +4,11 @@ import type { Totem } from '@coterie/totem';
 import { BrokenConnections } from './broken-connections.js';
 import { FlightRecorder } from './flight-recorder.js';
 import { LoopbackWarning } from './loopback-warning.js';
+import { LossWarnings } from './loss-warnings.js';
 import { MemberKeys } from './members.js';
 import type { NodeObservations, NodeState } from './observations.js';
 import { RingKeys } from './ring-keys.js';
+import { SlowPaths } from './slow-paths.js';
 import { StallDetector } from './stall-detector.js';
 import { Statistics, type StatisticsSources } from './statistics.js';
 
@@ -46,7 +48,9 @@ export class Monitor {
       new RingKeys(database, clock),
       new MemberKeys(database, nodeOf, transport),
       new LoopbackWarning(nodes, transport, log),
+      new LossWarnings(log),
       new BrokenConnections(database, totem, state),
+      new SlowPaths(database, totem, state),
     ];
     for (const follower of followers) events.follow((event) => follower.follow(event));
   }

@@ -6,8 +6,18 @@ import { RingKeys } from '../dist/ring-keys.js';
 class Node {
   readonly database = new MemoryDatabase((error) => assert.fail(String(error)));
   now = 5000;
+  /** By how much the wall clock has been set. */
+  private stepped = 0;
   private sequence = 0;
-  private readonly keys = new RingKeys(this.database, { now: () => 0, wall: () => this.now });
+  private readonly keys = new RingKeys(this.database, {
+    now: () => this.now,
+    wall: () => this.now + this.stepped,
+  });
+
+  step(milliseconds: number): void {
+    this.stepped += milliseconds;
+    this.keys.follow({ kind: 'links', links: [] });
+  }
 
   /** Forms a ring. The first of the causes has ended the one before. */
   ring(members: number[], ...causes: string[]): void {
@@ -48,6 +58,17 @@ describe('The keys of the ring', () => {
     assert.deepEqual(node.shown('runtime.ring.members.'), { 1: 6000n, 2: 9000n, 3: 7000n });
     assert.equal(node.database.get('runtime.ring.started')?.value, 5000n);
     assert.equal(node.database.readOnly('runtime.ring.started'), true);
+  });
+
+  it('keep their ages when the wall clock steps', () => {
+    const node = new Node();
+    node.ring([1, 2]);
+    node.step(3_600_000);
+    node.ring([1, 2, 3], 'merge');
+    assert.deepEqual(node.shown('runtime.ring.members.'), { 1: 3_606_000n, 2: 3_606_000n, 3: 3_607_000n });
+    node.step(-3_602_000);
+    const times = ['started', 'changes.1.at', 'changes.2.at'].map((key) => node.shown('runtime.ring.')[key]);
+    assert.deepEqual(times, [3000n, 4000n, 5000n]);
   });
 
   it('show a node that has started again before the others have missed it', () => {

@@ -30,7 +30,7 @@ const LOW_DELAY = 0x10 >> 2;
 /** The receive buffer, as large as libknet's. It has to hold a window of large frames from all members. */
 export const BUFFER_SIZE = 8 * 1024 * 1024;
 
-export type Interfaces = Pick<Machine, 'interfaceOf' | 'numberOf' | 'isUsable'>;
+export type Interfaces = Pick<Machine, 'interfaceOf' | 'numberOf' | 'isUsable' | 'isRunning'>;
 
 /** The node of a packet from an address outside the nodelist. No node of knet has this id, so only greetings pass. */
 const UNLISTED = 0xffff_ffff;
@@ -56,8 +56,11 @@ export class Link {
   family: Family = 4;
   /** The members whose address is known. Their index here is the target of a packet. */
   members: readonly ResolvedMember[] = [];
-  /** Why the link is down: there is no socket, or its address is gone. Undefined: it is up. */
+  /** Why the link is down: there is no socket, its address is gone, or its interface has no carrier. Undefined: it is up. */
   reason: string | undefined = 'not open';
+  /** When the last ping left over this link, and when the last pong came from any member. */
+  lastPing = -Infinity;
+  lastPong = -Infinity;
   readonly segmentation: Segmentation;
   private readonly queue = new SendQueue();
   private socket: UdpSocket | undefined;
@@ -134,11 +137,18 @@ export class Link {
       socket.close();
       this.socket = undefined;
       this.reason = `the interface of ${address} has been replaced`;
-    } else if (usable !== (this.reason === undefined)) {
-      this.reason = usable ? undefined : `${address} is not on this machine, or its interface is down`;
-      if (usable) log.info(`Link ${this.number} is open at ${address} again`);
-      else log.warn(`Link ${this.number} is down: ${this.reason}`);
+      return;
     }
+    const before = this.reason;
+    // An address can also work without a running interface, by a route over another one.
+    const silent = this.lastPing - this.lastPong > this.settings.pingTimeout;
+    if (!usable) this.reason = `${address} is not on this machine, or its interface is down`;
+    else if (silent && interfaces.isRunning?.(address) === false)
+      this.reason = `the interface of ${address} is down or has no carrier`;
+    else this.reason = undefined;
+    if (this.reason === before) return;
+    if (this.reason === undefined) log.info(`Link ${this.number} is open at ${address} again`);
+    else log.warn(`Link ${this.number} is down: ${this.reason}`);
   }
 
   /** The size in bytes of the receive buffer that the system has granted. */

@@ -118,7 +118,10 @@ export class MtuSearch {
     }
     if (this.search === undefined) {
       if (this.nextSearch === Infinity) this.nextSearch = now + interval;
-      else if (now >= this.nextSearch) this.repeat(now + interval);
+      else if (now >= this.nextSearch) {
+        this.nextSearch = now + interval;
+        this.probeLarger();
+      }
     }
   }
 
@@ -162,8 +165,7 @@ export class MtuSearch {
   }
 
   /** Probes whether the path carries more now. A reply starts the search again. */
-  private repeat(next: number): void {
-    this.nextSearch = next;
+  probeLarger(): void {
     for (const more of [this.size + STEP, ...USUAL]) {
       const size = this.largestWithin(Math.min(more, this.most));
       if (size > this.size) this.probe(size);

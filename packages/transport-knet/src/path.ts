@@ -1,10 +1,12 @@
 import type { KnetSettings, NodeId } from '@coterie/sdk';
 import type { Candidate } from './choice.js';
 import type { Link } from './link.js';
+import { Loss } from './loss.js';
 import { MtuReport } from './mtu-report.js';
 import { LARGEST_IDLE_CHECK, LEAST_MTU, MtuSearch } from './mtu-search.js';
 import { DATA_HEADER, LARGEST_FRAME, MOST_FRAGMENTS, PacketKind, PING_SIZE } from './packet.js';
 import { Pings } from './pings.js';
+import { RecentLatency } from './recent-latency.js';
 import { Route } from './route.js';
 import { ProbeTag, SegmentationCheck } from './segmentation.js';
 import type { Signals } from './signals.js';
@@ -12,6 +14,9 @@ import { Traffic } from './traffic.js';
 
 /** The largest probe of the segmentation check, in bytes. Two of them exceed the usual MTU, which some faults need. */
 const SEGMENT = 1280;
+
+/** A smaller MTU is certain after so many answered pings in a row: lost probes alone do not tell it from packet loss. */
+const CERTAIN = 6;
 
 /** The transport, as its paths see it. */
 export interface PathOwner {
@@ -27,6 +32,8 @@ export interface PathOwner {
 export class Path implements Candidate {
   readonly pings: Pings;
   readonly traffic = new Traffic();
+  readonly loss = new Loss();
+  readonly recentLatency = new RecentLatency();
   /** The index of the member in the list of the link; -1 if its address there is not known. */
   target = -1;
   /** The route of pings, probes and answers over this path. */
@@ -44,6 +51,8 @@ export class Path implements Candidate {
   private mtuDoubted = false;
   /** The number of data bytes that had been sent when the MTU was verified last. */
   private sentAtVerify = 0;
+  /** The number of pings that have been answered since a probe of the size in use was lost. */
+  private sinceShrink = Infinity;
   private readonly mtuReport: MtuReport;
   private readonly segmentation: SegmentationCheck;
 
@@ -90,6 +99,11 @@ export class Path implements Candidate {
     return this.content - (PING_SIZE - DATA_HEADER);
   }
 
+  /** Whether packet loss may be the reason why the MTU is not larger. */
+  get mtuUncertain(): boolean {
+    return this.loss.recent || this.sinceShrink < CERTAIN;
+  }
+
   /** Sets the index of the member in the list of the link (-1 if it has no address there), and its address. */
   setTarget(target: number, end: { readonly address: string; readonly port: number } | undefined): void {
     const moved = end?.address !== this.end?.address || end?.port !== this.end?.port;
@@ -127,10 +141,13 @@ export class Path implements Candidate {
     if (pinging) this.ping(now, true);
     const next = Math.min(pings.due(alone), pings.judgement);
     if (!this.up) return next;
+    const { size } = mtu;
     if (pinging || this.mtuDoubted) this.verifyMtu(now);
+    if (pinging && this.loss.recent) mtu.probeLarger();
     const { mtu: configured, mtuInterval } = owner.settings();
     mtu.beat(now, pings.latency.mean, pings.answered, mtuInterval);
-    if (pinging && !mtu.isSearching)
+    if (mtu.size < size) this.sinceShrink = 0;
+    if (pinging && !mtu.isSearching && !this.loss.recent)
       this.mtuReport.settled(mtu.size, configured !== 0 && mtu.isLimited ? configured : undefined, now);
     this.segmentation.beat(pinging);
     return Math.min(next, mtu.due);
@@ -139,12 +156,18 @@ export class Path implements Candidate {
   ping(now: number, regular: boolean): void {
     this.owner.signals.ping(this, now, regular);
     this.pings.sent(now);
+    this.loss.sent(now);
+    this.link.lastPing = now;
   }
 
   /** Takes a pong. Returns false if it is too old to tell anything. */
   pongReceived(now: number, sentAt: number): boolean {
     const { up, doubtful } = this;
+    if (up) this.loss.answered(sentAt, this.link.settings.pingTimeout);
     if (!this.pings.pongReceived(now, sentAt)) return false;
+    this.recentLatency.add(now, now - sentAt);
+    this.link.lastPong = now;
+    this.sinceShrink++;
     if (doubtful) this.pings.judge(now, true);
     if (doubtful !== this.doubtful) this.owner.changed();
     if (!up && this.up) this.goUp(now);
@@ -194,6 +217,8 @@ export class Path implements Candidate {
   }
 
   private goUp(now: number): void {
+    this.loss.wentUp();
+    this.recentLatency.clear();
     this.findMtu(now);
     this.segmentation.beat(true);
     this.announceState();

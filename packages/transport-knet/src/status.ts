@@ -12,7 +12,20 @@ export function statusOf(link: Link, peers: Peers, now: number): LinkStatus {
     address: link.addressOf(link.ownId) ?? link.address,
     up: link.reason === undefined,
     reason: link.reason,
-    peers: Array.from(peers.all(), (peer) => peerStatus(link, peer, now)),
+    peers: Array.from(peers.all(), (peer) => ({
+      ...peerStatus(link, peer, now),
+      ...qualityOf(peer.paths.get(link.number)),
+    })),
+  };
+}
+
+function qualityOf(path: Path | undefined): Pick<PeerStatus, 'loss' | 'mtuUncertain' | 'minLatency'> {
+  if (path === undefined) return {};
+  const [loss, minLatency] = [path.loss.rate, path.recentLatency.least];
+  return {
+    ...(loss !== undefined && { loss }),
+    ...(path.mtuUncertain && { mtuUncertain: true }),
+    ...(minLatency !== undefined && { minLatency }),
   };
 }
 

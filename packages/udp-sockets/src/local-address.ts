@@ -86,6 +86,17 @@ export function interfaceOf(address: string): string | undefined {
     ?.device;
 }
 
+/** False if the interface with the address is switched off or has no carrier: Node.js lists only interfaces that run. */
+export function isRunning(address: string): boolean {
+  if (address.startsWith('127.')) return true;
+  const wanted = plain(address);
+  try {
+    return Object.values(networkInterfaces()).some((all) => all?.some((one) => one.address === wanted));
+  } catch {
+    return true;
+  }
+}
+
 /** The IPv6 addresses of all interfaces, in whatever state. Only Linux tells. */
 function ipv6Addresses(): { address: string; device: string }[] {
   try {

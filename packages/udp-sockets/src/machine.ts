@@ -1,6 +1,6 @@
 import type { Logger } from '@coterie/sdk';
 import type { Family } from '@coterie/sdk/transport';
-import { interfaceOf, isLocal, isUsable, mtuOf, numberOf } from './local-address.js';
+import { interfaceOf, isLocal, isRunning, isUsable, mtuOf, numberOf } from './local-address.js';
 import { chooseSockets } from './open-socket.js';
 import type { OpenSocket } from './socket.js';
 
@@ -16,6 +16,8 @@ export interface Machine {
   isLocal(address: string): boolean;
   /** Whether packets can be sent from the address now. `device` is the interface that had the address, if known. */
   isUsable(address: string, family: Family, device: string | undefined): Promise<boolean>;
+  /** Whether the interface with the address is up and has a carrier. */
+  isRunning?(address: string): boolean;
   /** Runs a function in the next turn of the event loop. */
   soon(run: () => void): void;
 }
@@ -33,6 +35,7 @@ export function thisMachine(log: Logger): Machine {
     mtuOf,
     isLocal,
     isUsable,
+    isRunning,
     soon: setImmediate,
   };
 }

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { DaemonCommand, paint, printable, type Examined } from '@coterie/cli-kit';
+import { DaemonCommand, paint, printable, unlessHung, type Examined } from '@coterie/cli-kit';
 import { outputWritten } from '@coterie/cli-kit/internal';
 import type { Configuration } from '@coterie/config';
 import type { PluginPlan } from '@coterie/core';
@@ -17,7 +17,8 @@ import { distrustOf } from '../plugins/commands.js';
 import { installedPlugins } from '../plugins/installed.js';
 import { planOf, pluginProject, projectFlag } from '../plugins/project.js';
 import { findings, type Finding } from '../status/findings.js';
-import { snapshot } from '../status/snapshot.js';
+import { nodeTable } from '../status/node-table.js';
+import { snapshot, type LinkStatus, type Snapshot } from '../status/snapshot.js';
 
 export default class Doctor extends DaemonCommand {
   static override summary = 'Diagnose the plugins, configuration, machine and daemon, and suggest fixes';
@@ -38,7 +39,7 @@ export default class Doctor extends DaemonCommand {
     project: projectFlag(),
   };
 
-  async run(): Promise<{ examined: Examined[] }> {
+  async run(): Promise<{ examined: Examined[]; links: readonly LinkStatus[] }> {
     const { flags } = await this.parse(Doctor);
     const project = pluginProject(flags.project);
     const examined: Examined[] = [];
@@ -79,12 +80,16 @@ export default class Doctor extends DaemonCommand {
     }
     examine('socket buffers', checks.checkBuffers(thisMachine));
     examine('clock', checks.checkClock(thisMachine));
-    examine('daemon', await this.daemon(runDir));
+    const daemon = await readDaemon(runDir);
+    examine('daemon', daemon.found);
+    const links = daemon.now?.links ?? [];
+    if (daemon.now && links.some(({ peer }) => peer !== undefined))
+      for (const line of nodeTable(daemon.now)) this.log(`       ${line}`);
     if (examined.some((each) => each.findings.some(({ severity }) => severity === 'error')))
       process.exitCode = 1;
     // The check of a plugin may have left a socket or a timer open.
     setTimeout(() => void outputWritten().then(() => process.exit()), 100).unref();
-    return { examined };
+    return { examined, links };
   }
 
   private show(area: string, found: readonly Finding[]): void {
@@ -94,27 +99,21 @@ export default class Doctor extends DaemonCommand {
       this.log(`${mark}${printable(area)}: ${printable(what)}\n         ${printable(hint)}`);
     }
   }
+}
 
-  private async daemon(runDir: string): Promise<Finding[]> {
-    try {
-      const keys = await readKeys(runDir, [
-        'nodelist.',
-        'runtime.',
-        'totem.',
-        'resources.process.',
-        'stats.srp.',
-      ]);
-      return findings(snapshot(keys, await readRing(runDir)));
-    } catch (error) {
-      if (!(error instanceof CoterieError)) throw error;
-      return [
-        {
-          severity: 'warning',
-          what: `${error.message} [${error.code}]`,
-          hint: 'Start coteried on this machine.',
-        },
-      ];
-    }
+async function readDaemon(runDir: string): Promise<{ now?: Snapshot; found: Finding[] }> {
+  const prefixes = ['nodelist.', 'runtime.', 'totem.', 'resources.process.', 'stats.srp.'];
+  try {
+    const now = await unlessHung(runDir, async () =>
+      snapshot(await readKeys(runDir, prefixes), await readRing(runDir)),
+    );
+    return { now, found: findings(now) };
+  } catch (error) {
+    if (!(error instanceof CoterieError)) throw error;
+    const what = `${error.message} [${error.code}]`;
+    if (error.code === 'COTERIE_E_CLIENT_TIMEOUT')
+      return { found: [{ severity: 'error', what, hint: remedyOf(error.code) }] };
+    return { found: [{ severity: 'warning', what, hint: 'Start coteried on this machine.' }] };
   }
 }
 

@@ -50,6 +50,7 @@ export default class Logs extends Command {
     const { flags } = await this.parse(Logs);
     const signal = interruption(readerGone);
     const runDir = runDirOf({ runDir: flags['run-dir'] }, process.cwd());
+    if (!flags.follow) this.exitIfHung(runDir);
     const least = severities.indexOf(flags.severity ?? 'trace');
     let chosen: ReadonlySet<NodeId> | undefined;
     const log = new ClusterLog({

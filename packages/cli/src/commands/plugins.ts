@@ -47,7 +47,9 @@ export default class Plugins extends DaemonCommand {
     const shown = flags.installed
       ? await installedPlugins(await planOf(pluginProject(flags.project)))
       : {
-          plugins: plugins(await readKeys(this.runDir(flags), ['runtime.plugins.', 'runtime.services.'])),
+          plugins: plugins(
+            await readKeys(this.exitIfHung(this.runDir(flags)), ['runtime.plugins.', 'runtime.services.']),
+          ),
           problems: [],
         };
     for (const line of columns([HEAD, ...shown.plugins.map(row)], '')) this.log(line);

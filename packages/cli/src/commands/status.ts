@@ -28,7 +28,7 @@ export default class Status extends DaemonCommand {
       await watchStatus(runDir, this.jsonEnabled());
       return undefined;
     }
-    const ring = await readRing(runDir);
+    const ring = await readRing(this.exitIfHung(runDir));
     const prefixes = ['totem.', 'nodelist.', 'runtime.', 'resources.process.', 'stats.srp.'];
     const now = snapshot(await readKeys(runDir, prefixes), ring);
     for (const line of screen(now)) this.log(line);

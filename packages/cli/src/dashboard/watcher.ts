@@ -48,7 +48,9 @@ export class Watcher {
   /** The state, with the points after a time. */
   since(time: number): Update {
     const { trouble, state, points } = this;
-    return { now: Date.now(), trouble, state, points: points.filter(({ at }) => at > time) };
+    const now = Date.now();
+    // A time in the future is from before the clock was set back.
+    return { now, trouble, state, points: points.filter(({ at }) => at <= now && (at > time || time > now)) };
   }
 
   end(): void {
@@ -86,7 +88,7 @@ export class Watcher {
         const programs = programsOf(node.keys, process.pid);
         this.state = stateOf({ at, before, after, programs, groups, changes: causes.explained });
         if (before !== undefined) this.points.push(pointOf(at, before, after));
-        this.points = this.points.filter((point) => point.at > at - SPAN);
+        this.points = this.points.filter((point) => point.at > at - SPAN && point.at <= at);
       });
       // The first sample is not taken just after a refresh, so rates between it and the next would be wrong.
       before = i === 0 ? undefined : after;

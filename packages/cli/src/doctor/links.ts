@@ -13,8 +13,7 @@ export function checkLinks({ local, transportSettings }: NetworkSettings, machin
     .filter(({ device }) => device === undefined)
     .map(({ link, address }): Finding => ({
       severity: links.length > 1 ? 'warning' : 'error',
-      what: `No interface of this machine has ${address}, the address of link ${link}.`,
-      hint: `Assign the address to an interface (see "ip addr"), or correct ring${link}_addr of this node in corosync.conf on every node.`,
+      ...whyAbsent(link, address, machine),
     }));
   const devices = new Set(links.flatMap(({ device }) => device ?? []));
   const found = [...devices].flatMap((device) => {
@@ -22,6 +21,23 @@ export function checkLinks({ local, transportSettings }: NetworkSettings, machin
     return [...shared(device, here), ...tooLong(device, here, transportSettings.knet?.mtu ?? 0, machine)];
   });
   return [...absent, ...found];
+}
+
+/** Node.js lists only the interfaces that run; `ip` lists all. */
+function whyAbsent(link: number, address: string, machine: Machine): Omit<Finding, 'severity'> {
+  const device = /^\d+: (\S+)/.exec(
+    machine.ask('ip', '-oneline', 'address', 'show', 'to', address) ?? '',
+  )?.[1];
+  if (device !== undefined) {
+    return {
+      what: `The interface ${device} of this machine, with link ${link} at ${address}, is down or has no carrier.`,
+      hint: `Run "ip link set ${device} up", and check its cable and switch port.`,
+    };
+  }
+  return {
+    what: `No interface of this machine has ${address}, the address of link ${link}.`,
+    hint: `Assign the address to an interface (see "ip addr"), or correct ring${link}_addr of this node in corosync.conf on every node.`,
+  };
 }
 
 /** Links may share `lo`: only a development cluster uses it, and it does not fail. */

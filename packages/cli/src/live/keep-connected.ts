@@ -1,4 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
+import { unlessHung } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
 import { LiveNode } from './node.js';
 
@@ -21,9 +22,15 @@ export async function keepConnected(
   let reached = patient;
   while (!signal.aborted) {
     try {
-      await using node = await LiveNode.connect(runDir, signal);
+      await using node = await unlessHung(runDir, (hung) =>
+        LiveNode.connect(runDir, AbortSignal.any([signal, hung])),
+      );
       reached = true;
-      return await use(node);
+      return await unlessHung(
+        runDir,
+        () => use(node),
+        () => node.ping(),
+      );
     } catch (error) {
       if (signal.aborted) return;
       if (!reached || !(error instanceof CoterieError)) throw error;

@@ -73,6 +73,11 @@ export class LiveNode implements AsyncDisposable {
     return snapshot(this.keys, { ring: formatRing(ring), members, quorate, votes });
   }
 
+  /** Resolves when the daemon has answered a request. */
+  async ping(): Promise<void> {
+    await this.statistics.get(PULSE);
+  }
+
   /** Asks for the present values of these statistics. */
   async read(wanted: (key: string) => boolean): Promise<void> {
     for (const key of this.keys.keys()) {

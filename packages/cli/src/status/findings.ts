@@ -1,8 +1,9 @@
 import type { Finding } from '@coterie/cli-kit';
 import { connectionFindings, nodesApart } from './connection-findings.js';
 import { engineFindings } from './engine-findings.js';
-import { linkFindings, nodesWithOtherKey } from './link-findings.js';
+import { isIsolated, linkFindings, nodesWithOtherKey } from './link-findings.js';
 import { programFindings } from './program-findings.js';
+import { slowFindings } from './slow-findings.js';
 import type { NodeStatus, Snapshot } from './snapshot.js';
 import { stallFindings } from './stall-findings.js';
 import { stateFindings } from './state-findings.js';
@@ -12,13 +13,16 @@ export type { Finding };
 /** Finds the problems of a node and its ring, errors first. */
 export function findings(now: Snapshot): Finding[] {
   const absent = now.nodes.filter(({ member }) => !member);
-  const found = stallFindings(now);
+  // The cause comes first, and its effects are not blamed on other nodes.
+  const isolated = isIsolated(now);
+  const found = isolated ? linkFindings(now) : stallFindings(now);
   if (!now.quorate) found.push(notQuorate(now, absent));
-  found.push(...stateFindings(now), ...linkFindings(now), ...connectionFindings(now));
-  if (
+  found.push(...stateFindings(isolated ? { ...now, waiting: undefined } : now));
+  if (!isolated) found.push(...linkFindings(now), ...connectionFindings(now), ...slowFindings(now));
+  const stuck =
     (now.counters['firewall_enabled_or_nic_failure'] ?? 0) > 0 ||
-    (now.counters['continuous_gather'] ?? 0) > 1
-  ) {
+    (now.counters['continuous_gather'] ?? 0) > 1;
+  if (stuck && !isolated) {
     found.push({
       severity: 'error',
       what: 'This node cannot form a ring: it is stuck in the gather state.',
@@ -32,10 +36,10 @@ export function findings(now: Snapshot): Finding[] {
       hint: 'Programs cannot connect to it here. The log says more. Fix the cause or install the version of the other nodes, then restart the daemon.',
     });
   }
-  found.push(...engineFindings(now), ...programFindings(now.failing));
+  found.push(...engineFindings(now), ...programFindings(now.failing), ...differenceFindings(now));
   const explained = [...nodesWithOtherKey(now), ...nodesApart(now)];
   const missing = absent.filter(({ nodeId }) => !explained.includes(nodeId));
-  if (missing.length > 0 && now.quorate) {
+  if (missing.length > 0 && now.quorate && !isolated) {
     found.push({
       severity: 'warning',
       what: `${missing.length === 1 ? 'A node is' : `${missing.length} nodes are`} not in the ring: ${names(missing)}.`,
@@ -59,6 +63,25 @@ export function findings(now: Snapshot): Finding[] {
   return found.sort((a, b) => Number(b.severity === 'error') - Number(a.severity === 'error'));
 }
 
+function differenceFindings({ differences }: Snapshot): Finding[] {
+  const found: Finding[] = [];
+  if (differences?.files !== undefined) {
+    found.push({
+      severity: 'warning',
+      what: `The corosync.conf files of the nodes differ: ${differences.files}.`,
+      hint: 'Install one file on all nodes with "coterie config apply FILE", or make them agree and run "coterie reload".',
+    });
+  }
+  if (differences?.running !== undefined) {
+    found.push({
+      severity: 'warning',
+      what: `The nodes run with different settings: ${differences.running}.`,
+      hint: 'The files agree. Run "coterie reload"; it names the settings that need a restart.',
+    });
+  }
+  return found;
+}
+
 function notQuorate(now: Snapshot, absent: readonly NodeStatus[]): Finding {
   const { votes, nodes } = now;
   const count = votes
@@ -73,6 +96,7 @@ function notQuorate(now: Snapshot, absent: readonly NodeStatus[]): Finding {
 
 function howToBecomeQuorate(now: Snapshot, absent: readonly NodeStatus[]): string {
   const { votes } = now;
+  if (isIsolated(now)) return 'Repair the link of this node first: the other nodes may be working.';
   if (absent.length === 0)
     return 'All nodes are in the ring: check expected_votes and quorum_votes in corosync.conf.';
   if (nodesWithOtherKey(now).length > 0) return 'Give all nodes the same key first.';

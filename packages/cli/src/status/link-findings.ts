@@ -22,9 +22,15 @@ export function linkFindings(now: Snapshot): Finding[] {
     const silent = down.filter((path) => !hasNoAddress(path));
     if (withoutAddress.length > 0) found.push(missingAddress(link, withoutAddress));
     if (silent.length > 0) found.push(pathsDown(link, silent, paths, now));
-    found.push(...narrow(link, paths));
+    found.push(...lossy(link, paths), ...narrow(link, paths));
   }
   return found;
+}
+
+/** Finds that all of this node's own links are down. Then it can tell nothing about the other nodes. */
+export function isIsolated({ links, nodes }: Snapshot): boolean {
+  const own = links.filter(({ peer }) => peer === undefined);
+  return nodes.length > 1 && own.length > 0 && own.every(({ up }) => !up);
 }
 
 /** Finds the nodes whose packets this node cannot decrypt. */
@@ -58,7 +64,7 @@ function closed({ link, address, reason = 'no reason given' }: LinkStatus, { lin
     severity: alone ? 'error' : 'warning',
     what: `${which} at ${address} is down: ${reason}.`,
     hint: alone
-      ? 'This node is isolated. Check the interface, cable and switch. The daemon keeps retrying.'
+      ? 'This node is isolated. Check its own interface, cable and switch port. The daemon keeps retrying.'
       : 'The other links still work. Check the interface, cable and switch of this one. The daemon keeps retrying.',
   };
 }
@@ -109,11 +115,25 @@ function pathsDown(
   };
 }
 
+/** A ping does not tell at which end, or in which direction, it was lost. */
+function lossy(link: number, paths: readonly Path[]): Finding[] {
+  const losing = paths.filter(({ up, loss }) => up && loss !== undefined);
+  if (losing.length === 0) return [];
+  const rates = losing.map(({ peer, loss = 0 }) => `${Math.round(100 * loss)} % to node ${peer}`);
+  return [
+    {
+      severity: 'warning',
+      what: `Link ${link} loses packets: of the recent pings, ${rates.join(', ')}.`,
+      hint: 'Check the interfaces, cables and switch ports at both ends. If only one node reports loss to all others, begin there.',
+    },
+  ];
+}
+
 /** Finds paths that carry smaller packets than others over the same link, or than any network should. */
 function narrow(link: number, paths: readonly Path[]): Finding[] {
   const sizes = paths.flatMap(({ up, mtu }) => (up && mtu !== undefined ? [mtu] : []));
   const usual = Math.max(...sizes, SMALLEST_USUAL);
-  const thin = paths.filter(({ up, mtu = usual }) => up && mtu < usual);
+  const thin = paths.filter(({ up, mtu = usual, mtuUncertain }) => up && mtu < usual && !mtuUncertain);
   if (thin.length === 0) return [];
   const least = Math.min(...thin.map(({ mtu = usual }) => mtu));
   const subject = thin.length === 1 ? 'The path' : 'The paths';

@@ -14,7 +14,7 @@ const ADDRESS = 2;
  * @param at the present time, if the rows are to say how long each node has been in the ring or missing
  */
 export function nodeTable(now: Snapshot, at?: number): string[] {
-  const rows = now.nodes.map((node) => describe(node, at));
+  const rows = now.nodes.map((node) => describe(node, now.corosync?.includes(node.nodeId) ?? false, at));
   const measured = now.links.some(({ latency, mtu }) => latency !== undefined || mtu !== undefined);
   if (!measured) return columns(rows);
   const links = [...new Set(now.links.map(({ link }) => link))];
@@ -33,13 +33,17 @@ export function nodeTable(now: Snapshot, at?: number): string[] {
   return columns(table.map((row) => row.toSpliced(ADDRESS, 1)));
 }
 
-function describe({ nodeId, name, address, member, votes, since }: NodeStatus, at?: number): string[] {
+function describe(
+  { nodeId, name, address, member, votes, since }: NodeStatus,
+  corosync: boolean,
+  at?: number,
+): string[] {
   const time = at === undefined || since === undefined ? '' : ` for ${duration(at - Date.parse(since))}`;
   return [
     `${nodeId}`,
     printable(name ?? ''),
     printable(address),
-    `${member ? 'member' : 'absent'}${time}`,
+    `${member ? 'member' : 'absent'}${time}${corosync ? ' (corosync)' : ''}`,
     votes === undefined ? 'not in the nodelist' : votes === 1 ? '1 vote' : `${votes} votes`,
   ];
 }

@@ -63,6 +63,18 @@ export interface LinkStatus {
   readonly latency: number | undefined;
   /** Bytes of messages that a packet on the path carries; undefined if unknown. */
   readonly mtu: number | undefined;
+  /** Packet loss may be the reason why `mtu` is not larger. */
+  readonly mtuUncertain?: boolean;
+  /** The share of the recent pings that were lost; absent unless the loss is sustained. */
+  readonly loss?: number;
+}
+
+/** The node `from` reports that even its shortest recent round trip to the node `to` is long. */
+export interface SlowPath {
+  readonly from: number;
+  readonly to: number;
+  /** In milliseconds. */
+  readonly latency: number;
 }
 
 /** The node `to` does not hear the node `from`. */
@@ -128,10 +140,13 @@ export interface Snapshot {
   /** Undefined if no provider counts votes. */
   readonly votes: VoteStatus | undefined;
   readonly nodes: readonly NodeStatus[];
+  /** The members that run corosync. */
+  readonly corosync?: readonly number[];
   readonly plugins: readonly PluginStatus[];
   readonly links: readonly LinkStatus[];
   /** Broken connections between any two nodes, as far as the members of the ring have noticed them. */
   readonly broken: readonly BrokenConnection[];
+  readonly slow?: readonly SlowPath[];
   /** Undefined while the ring makes progress. */
   readonly stall: Stall | undefined;
   /** Why this node stays away from the others; undefined if it does not. */
@@ -147,6 +162,8 @@ export interface Snapshot {
   readonly aside: readonly SuspendedEngine[];
   readonly bugs?: readonly EngineBug[];
   readonly failing: readonly FailingProgram[];
+  /** How the configuration files of the nodes differ, or else the settings with which they run. */
+  readonly differences?: { readonly files: string | undefined; readonly running: string | undefined };
   /** The counters below `stats.srp.`, under the rest of their keys. */
   readonly counters: Readonly<Record<string, number>>;
 }
@@ -168,9 +185,13 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     quorate: ring.quorate,
     votes: ring.votes,
     nodes: nodes(keys, ring.members),
+    corosync: words(text(keys, 'runtime.ring.corosync'))
+      .map(Number)
+      .filter((id) => ring.members.includes(id)),
     plugins: plugins(keys),
     links: links(keys),
     broken: broken(keys),
+    slow: slow(keys),
     stall: stall(keys),
     withdrawn: text(keys, 'runtime.ring.withdrawn'),
     ready: keys.has('runtime.state.ready') ? number(keys.get('runtime.state.ready')) === 1 : undefined,
@@ -180,6 +201,10 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     aside: suspendedEngines(keys),
     bugs: engineBugs(keys),
     failing: failingPrograms(keys),
+    differences: {
+      files: text(keys, 'runtime.admin.differences.files'),
+      running: text(keys, 'runtime.admin.differences.running'),
+    },
     counters: Object.fromEntries(
       [...keys]
         .filter(([key]) => key.startsWith('stats.srp.'))
@@ -286,6 +311,7 @@ function links(keys: Keys): LinkStatus[] {
 function linkAt(keys: Keys, prefix: string, link: number, peer: number | undefined): LinkStatus {
   const latency = number(keys.get(`${prefix}.latency_us`));
   const reason = text(keys, `${prefix}.reason`);
+  const loss = number(keys.get(`${prefix}.loss_percent`));
   return {
     link,
     address: text(keys, `${prefix}.address`) ?? '',
@@ -295,12 +321,23 @@ function linkAt(keys: Keys, prefix: string, link: number, peer: number | undefin
     peer,
     latency: latency === undefined ? undefined : latency / 1000,
     mtu: number(keys.get(`${prefix}.mtu`)),
+    ...(keys.has(`${prefix}.mtu_uncertain`) && { mtuUncertain: true }),
+    ...(loss !== undefined && { loss: loss / 100 }),
   };
 }
 
 function broken(keys: Keys): BrokenConnection[] {
   return positions(keys, 'runtime.ring.unheard.').flatMap((to) =>
     words(text(keys, `runtime.ring.unheard.${to}`)).map((from) => ({ from: Number(from), to: Number(to) })),
+  );
+}
+
+function slow(keys: Keys): SlowPath[] {
+  return positions(keys, 'runtime.ring.slow.').flatMap((from) =>
+    words(text(keys, `runtime.ring.slow.${from}`)).map((path) => {
+      const [to, latency] = path.split(':');
+      return { from: Number(from), to: Number(to), latency: Number(latency) };
+    }),
   );
 }
 

@@ -2,7 +2,8 @@ import type { Finding } from './findings.js';
 import type { Snapshot } from './snapshot.js';
 
 const LARGE_PACKETS =
-  'Small packets arrive but large ones are dropped: compare the MTU of the interfaces and switches';
+  'Packets are lost. If only large ones are, compare the MTU of the interfaces and switches';
+const LOSS = 'Pings are lost too, so packets of any size are: check the interfaces, cables and switch ports.';
 
 const hints: Readonly<Record<string, string>> = {
   receive: `${LARGE_PACKETS}, and with transport udp check multicast.`,
@@ -12,7 +13,7 @@ const hints: Readonly<Record<string, string>> = {
 };
 
 /** Finds a ring that makes no progress, and a node that has left it for that reason. */
-export function stallFindings({ stall, withdrawn }: Snapshot): Finding[] {
+export function stallFindings({ stall, withdrawn, links }: Snapshot): Finding[] {
   const found: Finding[] = [];
   if (withdrawn !== undefined) {
     found.push({
@@ -22,11 +23,12 @@ export function stallFindings({ stall, withdrawn }: Snapshot): Finding[] {
     });
   }
   if (stall !== undefined) {
+    const lossy = ['receive', 'send'].includes(stall.cause) && links.some(({ loss }) => loss !== undefined);
     found.push({
       severity: stall.overdue ? 'error' : 'warning',
       what: `The ring ${stall.overdue ? 'is stalled' : 'is slow'}: ${stall.reason}.`,
       hint:
-        hints[stall.cause] ??
+        (lossy ? LOSS : hints[stall.cause]) ??
         'If a node is down or partitioned, the others continue after the consensus timeout.',
     });
   }

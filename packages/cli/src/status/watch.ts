@@ -38,6 +38,15 @@ export async function watchStatus(runDir: string, json: boolean): Promise<void> 
 }
 
 /** The state without what changes all the time. */
-function essence({ counters: _, links, ...others }: Snapshot): string {
-  return JSON.stringify({ ...others, links: links.map((link) => ({ ...link, latency: undefined })) });
+function essence({ counters: _, links, slow, ...others }: Snapshot): string {
+  return JSON.stringify({
+    ...others,
+    slow: slow?.map(({ from, to }) => [from, to]),
+    links: links.map((link) => ({
+      ...link,
+      latency: undefined,
+      mtuUncertain: undefined,
+      loss: link.loss !== undefined,
+    })),
+  });
 }

@@ -152,7 +152,7 @@ export class Synchronisation {
   /** Ignored messages: those of another ring, those from nodes that are not members, and invalid ones. */
   readonly ignored = { ring: 0, sender: 0, malformed: 0 };
   /** Exchanges the token timeouts of the members. */
-  tokens: Pick<TokenKeys, 'own' | 'heard'> | undefined;
+  tokens: Pick<TokenKeys, 'own' | 'heard' | 'corosync'> | undefined;
 
   constructor(
     private readonly totem: Pick<Totem, 'join' | 'multicast' | 'contributed' | 'synchronised'>,
@@ -328,6 +328,7 @@ export class Synchronisation {
     round.list = this.listOf(round, SYNC_GROUP, round.members, round.classic.union(round.members));
     const gated = round.classic.naming(round.members, FOREIGN_GATE);
     if (this.foreign.length > 0) {
+      this.tokens?.corosync(round.members.filter((node) => !gated.includes(node)));
       for (const running of this.foreign) this.agreeOnVersion(round, running);
       round.foreignList = this.listOf(round, FOREIGN_SYNC_GROUP, gated, round.foreign.union(gated));
     }

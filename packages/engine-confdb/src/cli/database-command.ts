@@ -31,6 +31,9 @@ export abstract class DatabaseCommand extends DaemonCommand {
     })(),
   };
 
+  /** True: the command reads once, so it can give up a daemon that hangs. */
+  protected readonly onlyReads: boolean = false;
+
   /** The map with the key, unless the user has chosen another one. */
   protected mapOf(key: string, map: (typeof maps)[number]): (typeof maps)[number] {
     return map === 'icmap' && key.startsWith('stats.') ? 'stats' : map;
@@ -43,7 +46,9 @@ export abstract class DatabaseCommand extends DaemonCommand {
   ): Promise<ConfdbClient> {
     checkLength('the key', key, MAX_KEY);
     const map = this.mapOf(key, flags.map);
-    return ConfdbClient.connect({ runDir: this.runDir(flags), map, ...(signal ? { signal } : {}) });
+    const runDir = this.runDir(flags);
+    if (this.onlyReads) this.exitIfHung(runDir);
+    return ConfdbClient.connect({ runDir, map, ...(signal ? { signal } : {}) });
   }
 }
 

@@ -1,4 +1,4 @@
-import { paint, printable } from '@coterie/cli-kit';
+import { paint, printable, unlessHung } from '@coterie/cli-kit';
 import { runningCluster } from '@coterie/cli-kit/internal';
 import { CoterieError } from '@coterie/sdk';
 import type { NodeHistory } from '@coterie/sdk/history';
@@ -50,7 +50,7 @@ function withCopies({ own, others, missing }: Histories, copies: readonly NodeHi
 /** Undefined: there is no daemon that can ask the others. */
 async function daemonAt(runDir: string): Promise<HistoryClient | undefined> {
   try {
-    return await HistoryClient.connect({ runDir, wait: 0 });
+    return await unlessHung(runDir, (signal) => HistoryClient.connect({ runDir, wait: 0, signal }));
   } catch (error) {
     if (!(error instanceof CoterieError)) throw error;
     if (error.code !== 'COTERIE_E_CLIENT_ABSENT')

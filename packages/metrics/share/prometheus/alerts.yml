@@ -2,6 +2,18 @@
 groups:
   - name: coterie
     rules:
+      # Dead daemons export nothing, so only `up` tells. A job is a cluster if it has had Coterie's metrics in the last week.
+      - alert: ClusterDown
+        expr: |
+          max by (job) (up) == 0
+            and on (job) last_over_time(coterie_ring_members[7d])
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'No daemon of cluster {{ $labels.job }} responds.'
+          description: 'All daemons are dead or hang, or Prometheus cannot reach them. Type "coterie status" on a node.'
+
       - alert: NotQuorate
         expr: coterie_quorate == 0
         for: 30s
@@ -78,6 +90,15 @@ groups:
         annotations:
           summary: 'Link {{ $labels.link }} from {{ $labels.instance }} to node {{ $labels.peer }} is down.'
           description: 'The other links still work. Check the interface, the cable and the firewall there.'
+
+      - alert: LinkLosesPackets
+        expr: coterie_link_loss_ratio > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Link {{ $labels.link }} from {{ $labels.instance }} to node {{ $labels.peer }} loses packets.'
+          description: 'Check the interfaces, cables and switch ports at both ends.'
 
       - alert: BrokenConnection
         expr: max by (job, from, to) (coterie_broken_connection) == 1

@@ -73,6 +73,12 @@ export interface PeerStatus {
   readonly reason: string | undefined;
   /** The same for programs, if one of the codes fits. `coterie status` and `coterie why` branch on it. */
   readonly code?: LinkDownReason | undefined;
+  /** The share of the recent pings that were lost, from 0 to 1. Absent: there is no sustained loss, or it is not measured. */
+  readonly loss?: number;
+  /** True: packet loss may be the reason why `mtu` is not larger. */
+  readonly mtuUncertain?: boolean;
+  /** The shortest round trip of the last seconds, in milliseconds. Absent: unknown. */
+  readonly minLatency?: number;
   /** Mean round trip in milliseconds. Absent: the transport does not measure it, or does not know it yet. */
   readonly latency?: number;
   /** Bytes of messages that fit into a packet on this connection. Absent: unknown. */

@@ -13,7 +13,7 @@ export default class Groups extends DaemonCommand {
 
   async run(): Promise<{ groups: GroupListing[] }> {
     const { flags } = await this.parse(Groups);
-    await using client = await CpgClient.connect({ runDir: this.runDir(flags) });
+    await using client = await CpgClient.connect({ runDir: this.exitIfHung(this.runDir(flags)) });
     const members = new Map<string, GroupListing['members']>();
     for await (const { group, nodeId, pid } of client.groups()) {
       const known = members.get(group);

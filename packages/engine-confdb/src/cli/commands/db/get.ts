@@ -6,6 +6,7 @@ export default class DbGet extends DatabaseCommand {
   static override summary = 'Print the value of a key of the database';
   static override args = { key: Args.string({ description: 'The full key', required: true }) };
   static override enableJsonFlag = true;
+  protected override readonly onlyReads = true;
 
   async run(): Promise<{ key: string; type: TypeName; value: string | number }> {
     const { args, flags } = await this.parse(DbGet);

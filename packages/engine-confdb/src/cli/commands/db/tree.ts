@@ -14,6 +14,7 @@ export default class DbTree extends DatabaseCommand {
     prefix: Args.string({ description: 'Key prefix; default: all keys' }),
   };
   static override enableJsonFlag = true;
+  protected override readonly onlyReads = true;
 
   async run(): Promise<{ keys: ListedKey[] }> {
     const { args, flags } = await this.parse(DbTree);

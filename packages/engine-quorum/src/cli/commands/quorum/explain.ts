@@ -10,7 +10,7 @@ export default class QuorumExplain extends DaemonCommand {
 
   async run(): Promise<Explanation> {
     const { flags } = await this.parse(QuorumExplain);
-    const runDir = this.runDir(flags);
+    const runDir = this.exitIfHung(this.runDir(flags));
     await using client = await QuorumClient.connect({ runDir });
     const explanation = await client.explain();
     const { quorate, reason, changes } = explanation;

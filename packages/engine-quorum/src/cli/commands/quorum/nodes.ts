@@ -9,7 +9,7 @@ export default class QuorumNodes extends DaemonCommand {
 
   async run(): Promise<{ nodes: NodeVotes[] }> {
     const { flags } = await this.parse(QuorumNodes);
-    const runDir = this.runDir(flags);
+    const runDir = this.exitIfHung(this.runDir(flags));
     await using client = await QuorumClient.connect({ runDir });
     const list = await nodeVotes(client, runDir);
     const rows = list.map(({ nodeId, name, votes, state }) => [

@@ -8,7 +8,7 @@ export default class QuorumStatus extends DaemonCommand {
 
   async run(): Promise<RingStatus> {
     const { flags } = await this.parse(QuorumStatus);
-    const ring = await readRing(this.runDir(flags));
+    const ring = await readRing(this.exitIfHung(this.runDir(flags)));
     const { votes } = ring;
     const rows = [
       ['quorate', ring.quorate ? 'yes' : 'no'],

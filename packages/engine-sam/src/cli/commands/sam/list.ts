@@ -15,7 +15,7 @@ export default class SamList extends DaemonCommand {
 
   async run(): Promise<{ programs: Listing[] }> {
     const { flags } = await this.parse(SamList);
-    await using client = await SamClient.connect({ runDir: this.runDir(flags) });
+    await using client = await SamClient.connect({ runDir: this.exitIfHung(this.runDir(flags)) });
     const entries = await client.list();
     if (entries.length === 0) this.log('There are no supervised programs.');
     else {

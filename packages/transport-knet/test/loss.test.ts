@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { Loss } from '../dist/loss.js';
+import { FakeRing } from './fake-ring.js';
+import type { KnetNode } from './knet-node.js';
+
+/** Drops this share of the packets to node 2. Returns the function that repairs the network. */
+function lose({ network }: FakeRing, share: number, seed: number): () => void {
+  const { passes } = network;
+  let state = Math.imul(seed, 0x9e37_79b1) >>> 1;
+  const random = () => (state = (state * 48_271) % 0x7fff_ffff) / 0x7fff_ffff;
+  network.passes = (packet) => !(packet.to === '10.0.0.2' && random() < share) && passes(packet);
+  return () => void (network.passes = passes);
+}
+
+describe('the packet loss of a path', () => {
+  for (const share of [0.2, 0.6]) {
+    it(`is measured at ${100 * share} %, is not taken for a smaller MTU, and ends with the fault`, async () => {
+      for (let seed = 1; seed <= 10; seed++) {
+        const ring = await new FakeRing().settle();
+        const [a] = ring.nodes as [KnetNode];
+        const { mtu } = a.peer(2);
+        const repair = lose(ring, share, seed);
+        const run = (seconds: number) => {
+          for (let i = 0; i < 4 * seconds; i++) {
+            ring.time.run(250);
+            const now = a.peer(2);
+            assert.ok(!now.up || now.mtu === mtu || now.mtuUncertain, `seed ${seed}: MTU ${now.mtu}`);
+          }
+        };
+        run(60);
+        const { loss = 0 } = a.peer(2);
+        assert.ok(loss > share / 3 && loss < share + 0.2, `seed ${seed}: ${loss}`);
+        repair();
+        run(35);
+        assert.deepEqual(
+          [a.peer(2).loss, a.peer(2).mtu, a.peer(2).mtuUncertain],
+          [undefined, mtu, undefined],
+        );
+      }
+    });
+  }
+
+  it('is not an outage, however often it comes', async () => {
+    const ring = await new FakeRing().settle();
+    const [a] = ring.nodes as [KnetNode];
+    for (const milliseconds of [3200, 9000, 3200, 3200, 9000, 3200, 3200]) {
+      const repair = lose(ring, 1, 1);
+      ring.time.run(milliseconds);
+      repair();
+      ring.time.run(3000);
+      assert.equal(a.peer(2).loss, undefined);
+    }
+  });
+
+  it('is neither late answers nor three lost pings', () => {
+    const loss = new Loss();
+    for (let at = 0; at < 20; at++) loss.sent(at);
+    for (let at = 0; at < 20; at++) loss.answered(at, 5);
+    assert.equal(loss.recent, false);
+    const rates = [20, 22, 24, 26].map((at) => {
+      loss.sent(at);
+      loss.sent(at + 1);
+      loss.answered(at + 1, 5);
+      return loss.rate;
+    });
+    assert.deepEqual(rates, [undefined, undefined, undefined, 0.5]);
+  });
+});

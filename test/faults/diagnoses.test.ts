@@ -1,0 +1,127 @@
+import assert from 'node:assert/strict';
+import type { Node } from './node.js';
+import { describeScenarios } from './scenario.js';
+import type { Site } from './site.js';
+
+const METRICS = 'metrics {\n  listen: 127.0.0.1:9864\n}';
+
+/** Runs a command until its output matches, and returns that output. */
+async function shows(site: Site, node: Node, command: string, pattern: RegExp): Promise<string> {
+  let output = '';
+  await site.until(`${pattern} from ${command} on node ${node.id}`, async () => {
+    ({ output } = await node.coterie(command));
+    return pattern.test(output) ? undefined : output;
+  });
+  return output;
+}
+
+function scrape({ machine }: Node): Promise<string> {
+  const script = "fetch('http://127.0.0.1:9864/metrics').then((answer) => answer.text()).then(console.log)";
+  return machine.must(process.execPath, '--eval', script);
+}
+
+describeScenarios('Diagnoses of real faults', [
+  {
+    title: 'status reports 20 % packet loss, and does not blame the MTU for 60 %',
+    corosync: 'cannot',
+    // Three times as many pings as by default make the scenario shorter.
+    totem: ['interface {', 'linknumber: 0', 'knet_ping_interval: 300', 'knet_ping_timeout: 1825', '}'],
+    sections: METRICS,
+    async run(site) {
+      await site.boot();
+      const node = site.node(1);
+      await site.hosts.lose(3, 0.2);
+      await shows(site, node, 'status', /^Link 0 loses packets: of the recent pings, \d+ % to node 3\.$/m);
+      await site.until('the loss in the metrics', async () => {
+        const text = await scrape(node);
+        const expected = [
+          /^coterie_link_loss_ratio\{link="0",peer="3"\} 0\.\d+$/m,
+          /^coterie_link_loss_ratio\{link="0",peer="2"\} 0$/m,
+          /^coterie_link_latency_seconds\{link="0",peer="2"\} 0\.\d+$/m,
+          /^coterie_link_mtu_bytes\{link="0",peer="2"\} 1397$/m,
+          /^coterie_memory_bytes\{kind="resident"\} \d{8,}$/m,
+        ];
+        return expected.find((line) => !line.test(text))?.source;
+      });
+      // With the first rule, this makes 60 %.
+      await site.hosts.lose(3, 0.5);
+      await site.until('a loss of 40 % or more', async () => {
+        const { output } = await node.coterie('status');
+        assert.doesNotMatch(output, /carr(y|ies) only|large ones are dropped/);
+        return /loses packets: .* [4-9]\d % to node 3/.test(output) ? undefined : output;
+      });
+    },
+  },
+  {
+    title: 'the tools name the own interface that is down, and the log warns of each loss',
+    corosync: 'cannot',
+    corosyncOn: [3],
+    async run(site) {
+      await site.boot();
+      const [other, node] = [site.node(1), site.node(2)];
+      const table = await shows(site, node, 'doctor', /MTU +1397\n(.*\n){2}.*node3 .*member \(corosync\)/);
+      assert.doesNotMatch(table, /node[12] .*corosync\)/);
+      await shows(site, node, 'status', /node3 .*member \(corosync\)/);
+
+      await site.hosts.cable(2, 0).cut();
+      const cut = await shows(site, node, 'status', /^The link at \S+ is down: .* no carrier[^]*Not quorate/);
+      assert.doesNotMatch(cut.split(/^Ring /m)[0]!, /nodes? ?[13]/i);
+      await site.logs(2, /warning .*not in the primary component/);
+      await site.logs(1, /warning .*lost link 0 to node 2/);
+      await site.logs(1, /warning .*members lost .*: 2$/m);
+      assert.doesNotMatch((await other.coterie('status')).output, /loses packets/);
+
+      await node.machine.must('ip', 'link', 'set', 'eth0', 'down');
+      const down = await shows(
+        site,
+        node,
+        'doctor',
+        /daemon: The link at \S+ is down: .*its interface is down/,
+      );
+      assert.match(down, /links: The interface eth0 of this machine, .* is down/);
+      assert.doesNotMatch(down, /Start node|Assign the address/);
+    },
+  },
+  {
+    title: 'status names a slow node on every member, until it is fast again',
+    corosync: 'cannot',
+    async run(site) {
+      await site.boot();
+      await site.hosts.cable(3, 0).slow(50);
+      for (const node of site.nodes) {
+        const slow = /^Node 3 (\(this node\) )?is slow: .* take \d{3,} ms/m;
+        assert.doesNotMatch(await shows(site, node, 'status', slow), /Node [12] .*is slow/);
+      }
+      await site.hosts.heal();
+      await shows(site, site.node(1), 'status', /^All is well/);
+    },
+  },
+  {
+    title: 'commands that read time out when the daemon hangs',
+    corosync: 'cannot',
+    nodes: 1,
+    async run(site) {
+      await site.boot();
+      const node = site.node(1);
+      node.signal('SIGSTOP');
+      const commands = [
+        'status',
+        'status --json',
+        'doctor',
+        'top --once',
+        'quorum status',
+        'db tree',
+        'logs',
+      ];
+      const why = node.coterie('why');
+      const outcomes = await Promise.all(commands.map((command) => node.coterie(...command.split(' '))));
+      for (const [i, { code, output }] of outcomes.entries()) {
+        assert.match(output, /has not responded for 7 s/, commands[i]);
+        assert.equal(code, 1, commands[i]);
+      }
+      assert.match((await why).output, /cannot ask the other nodes: .* has not responded/);
+      node.signal('SIGCONT');
+      await shows(site, node, 'status', /^All is well/);
+    },
+  },
+]);
