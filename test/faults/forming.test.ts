@@ -8,6 +8,7 @@ import {
   bytesOf,
   captured,
   cluster,
+  doomed,
   invitation,
   killedJoin,
   listeners,
@@ -15,6 +16,7 @@ import {
   tokensIn,
 } from './forming/steps.js';
 import { CONF as COROSYNC_CONF, type Node } from './node.js';
+import { releasedProject } from './replicas/released.js';
 import { describeScenarios } from './scenario.js';
 import type { Site } from './site.js';
 
@@ -63,6 +65,7 @@ describeScenarios('Forming a cluster', [
         /3 of 3 nodes.*knet, aes256\/sha256[^]*3 of 3 votes/,
       );
       assert.equal(one.machine.read(COROSYNC_CONF), theirs);
+      assert.match((await two.coterie('doctor')).output, /\/etc\/coterie\/corosync\.conf/);
 
       const key = (await bytesOf(one, KEY))!;
       for (const token of tokens) {
@@ -131,7 +134,7 @@ describeScenarios('Forming a cluster', [
       await new Ledger().write(two, 'foreign');
       await runSample(one);
       await ledger.write(one);
-      const [token, other] = tokensIn(await cluster(one, 'create')) as [string, string];
+      const [token] = tokensIn(await cluster(one, 'create')) as [string];
       const key = await bytesOf(one, KEY);
       for (const step of [
         'after write .*"addresses"',
@@ -153,9 +156,12 @@ describeScenarios('Forming a cluster', [
       assert.match(await cluster(two, 'join', token), /is node 2 of the cluster/);
       await ledger.write(two);
 
-      await killedJoin(three, other, 'before write .*"ready"');
-      process.kill(Number(/pid=(\d+)/.exec((await listeners(one))!)![1]), 'SIGKILL');
-      await ledger.write(one);
+      // Now the inviting process dies: when the machine is listed, when it has the key, and when it has its vote.
+      for (const step of ['before write .*"key"', 'after write .*"key"', 'before write .*"joined"']) {
+        const [fatal] = tokensIn(await one.machine.must(...doomed(step), 'invite')) as [string];
+        await refused(three.coterie('cluster', 'join', fatal), /is lost: repeat the command/);
+        await ledger.write(one);
+      }
       const piped = `echo ${await invitation(one)} | "$0" "$1" cluster join`;
       await three.machine.must('sh', '-c', piped, process.execPath, CLI);
       await ledger.write(three);
@@ -234,6 +240,28 @@ describeScenarios('Forming a cluster', [
       await site.formed();
       await refused(one.coterie('cluster', 'invite'), /node 2.*corosync/);
       assert.equal(await listeners(one), undefined);
+    },
+  },
+  {
+    title: 'a ring with a node of release 8205474 reloads, and refuses config apply',
+    nodes: 2,
+    corosync: 'cannot',
+    async run(site) {
+      const [one, two] = site.nodes as [Node, Node];
+      const released = await releasedProject('8205474');
+      const old = (program: string, ...args: string[]): Promise<string> =>
+        two.machine.must(process.execPath, `${released}/packages/${program}`, ...args);
+      one.start();
+      await old('core/bin/coteried.js', '--project', released);
+      two.startClient();
+      await site.formed();
+      assert.match((await one.coterie('reload')).output, /Not compared: the file of node 2/);
+      assert.match(await old('cli/bin/coterie.js', 'reload'), /All nodes use the new configuration/);
+      await refused(
+        one.coterie('config', 'apply', COROSYNC_CONF),
+        /node 2 runs corosync, or Coterie without/,
+      );
+      await site.delivers();
     },
   },
 ]);

@@ -175,7 +175,8 @@ export class ClusterReload {
     if (round === undefined) return;
     this.round = undefined;
     this.timer.stop();
-    round.done(error, round.nodes, round.files);
+    if (error === CsError.OK) round.done(error, round.nodes, round.files);
+    else round.done(error, round.nodes);
   }
 }
 

@@ -56,7 +56,7 @@ export class ReloadEngine implements Engine {
       const result = {
         applied: error === CsError.OK,
         nodes,
-        ...(error === CsError.OK && files?.summary(members)),
+        ...files?.summary(members),
       };
       client.respond(ReloadResponse.reload, CsError.OK, ReloadAnswer, { result });
     });

@@ -31,18 +31,15 @@ export async function invitation(node: Node, ...args: readonly string[]): Promis
   return tokensIn(await cluster(node, 'invite', ...args))[0]!;
 }
 
+/** The command line of `coterie cluster`, in which the command or its background process is killed at this step. */
+export function doomed(step: string): string[] {
+  const hook = join(import.meta.dirname, 'kill-at.js');
+  return ['env', `KILL_AT=${step}`, process.execPath, '--import', hook, CLI, 'cluster'];
+}
+
 /** Runs a join that must be killed at this step. */
 export async function killedJoin({ machine }: Node, token: string, step: string): Promise<void> {
-  const node = [process.execPath, '--import', join(import.meta.dirname, 'kill-at.js')];
-  const { code, output } = await machine.run(
-    'env',
-    `KILL_AT=${step}`,
-    ...node,
-    CLI,
-    'cluster',
-    'join',
-    token,
-  );
+  const { code, output } = await machine.run(...doomed(step), 'join', token);
   assert.equal(code, -1, `not killed at "${step}": ${output}`);
 }
 

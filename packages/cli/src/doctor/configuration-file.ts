@@ -2,6 +2,9 @@ import { existsSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { machineService, runningCluster } from '@coterie/cli-kit/internal';
 
+/** Where `coterie cluster` writes the file, also on a machine without a unit. */
+const FORMED = '/etc/coterie/corosync.conf';
+
 /**
  * The corosync.conf of a project's daemon, and which of its nodes that is.
  * All nodes of a development cluster have the address of this machine, so `node` has to choose one.
@@ -11,5 +14,6 @@ export function configurationOf(project: string, node = 1): { file: string; node
   if (existsSync(own)) return { file: realpathSync(own) };
   const cluster = runningCluster(project);
   if (cluster) return { file: cluster.configuration, node: `${node}` };
-  return { file: machineService()?.configuration ?? '/etc/corosync/corosync.conf' };
+  const usual = existsSync(FORMED) ? FORMED : '/etc/corosync/corosync.conf';
+  return { file: machineService()?.configuration ?? usual };
 }
