@@ -97,6 +97,10 @@ const counts: Record<string, SectionSchema> = {
     'uint32',
     'Milliseconds after which a silent node is given up, at any size of the cluster. It takes effect with the next ring, if all members have it; the largest value counts. Default 0: `token` plus `consensus`. corosync ignores it.',
   ),
+  goodbye_delay: whole(
+    'uint16',
+    'Milliseconds from the death of the daemon until its companion tells the other members. Programs that hold locks or resources on this node have that long to stop; the ring stalls and a new daemon waits meanwhile. Default 0. corosync ignores it.',
+  ),
   accelerated_window: whole(
     'uint32',
     'How many of the packets that a node sends each time it has the token may leave behind the token, so that the next node sends at the same time. Up to three always leave before it. 0: the token leaves last, as with corosync, which ignores this setting. Default max_messages. With miss_count_const 1 it is always 0.',

@@ -109,6 +109,7 @@ export function transportSettings(
     ipVersion,
     netmtu,
     ipDscp,
+    ...(section.goodbye_delay ? { goodbyeDelay: section.goodbye_delay } : {}),
     blockUnlistedIps: section.block_unlisted_ips !== 'no',
     windowSize: timing.window_size,
     downcheck: timing.downcheck,

@@ -27,8 +27,8 @@ export interface TotemUpcalls {
   missed(): void;
   /** The ring has entered a state, for this reason. `gather` comes with a code. */
   stateChanged(state: RingState, reason: string, code?: GatherReason): void;
-  /** A join has come from another node; `goodbye`: it is a LEAVE. For the history. */
-  joinHeard?(from: NodeId, goodbye: boolean): void;
+  /** A join has come from another node; `goodbye`: it is a LEAVE; `crashed`: on behalf of a dead daemon. For the history. */
+  joinHeard?(from: NodeId, goodbye: boolean, crashed: boolean): void;
   /** What the quorum provider expects of the next ring; undefined if there is no provider. */
   quorum?(): QuorumForecast | undefined;
   /** This node cannot go on: it could not store a ring sequence, or its state contradicts itself. The daemon has to stop. */

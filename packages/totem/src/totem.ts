@@ -54,7 +54,7 @@ export interface PacketObserver {
 
 export interface TotemPorts {
   readonly transport: Pick<Transport, 'broadcast' | 'unicast' | 'flush' | 'drain'> &
-    Partial<Pick<Transport, 'links'>>;
+    Partial<Pick<Transport, 'links' | 'prepareGoodbye'>>;
   readonly ringIds: RingIdStore;
   readonly clock: Clock;
   readonly timers: Timers;

@@ -21,6 +21,7 @@ import { Arrivals } from './arrivals.js';
 import { Compression } from './compression.js';
 import { Drops } from './drops.js';
 import { FrameMemory } from './frame-memory.js';
+import { sealGoodbye } from './goodbye.js';
 import { Greeter } from './greeter.js';
 import { decodeGreeting } from './greeting.js';
 import { Introductions, ROUND } from './introductions.js';
@@ -85,6 +86,7 @@ export class Knet implements Transport {
   private lastCheck = 0;
   private readonly strangers = new Strangers();
   private events: TransportEvents | undefined;
+  private goodbye: Uint8Array | undefined;
   private closed = false;
 
   constructor(
@@ -97,7 +99,10 @@ export class Knet implements Transport {
     const { drops, arrivals } = this;
     const ownId = context.nodeId;
     const reroute = (): void => this.peers.reroute();
-    const keys = new Keys(openSealer, clock, reroute);
+    const keys = new Keys(openSealer, clock, () => {
+      reroute();
+      this.renewGoodbye();
+    });
     const compression = new Compression(clock);
     const outbox = new Outbox(keys);
     const frames = new OutgoingFrames(ownId, outbox, compression, () => this.sendNumber());
@@ -199,6 +204,11 @@ export class Knet implements Transport {
     // Frames are sent in the order of the calls, tokens and messages alike.
   }
 
+  prepareGoodbye(packet: Uint8Array | undefined): void {
+    this.goodbye = packet;
+    this.renewGoodbye();
+  }
+
   setMembers(members: readonly Member[]): void {
     if (this.closed) return;
     this.context = { ...this.context, members };
@@ -216,6 +226,7 @@ export class Knet implements Transport {
       this.log.error(`Keeping the current key and algorithms: ${(error as Error).message}`);
     }
     this.arrange();
+    this.renewGoodbye();
     const now = this.clock.now();
     if (this.settings.mtu !== mtu) for (const path of this.peers.paths()) path.resize(now);
     void this.table.retry();
@@ -295,7 +306,18 @@ export class Knet implements Transport {
   private updateTargets(link: Link): void {
     link.applyMembers();
     this.peers.updateTargets(link);
+    this.renewGoodbye();
     this.beatSoon();
+  }
+
+  /** The goodbye depends on the key and on the addresses. It goes over all links, because any of them may be down by then. */
+  private renewGoodbye(): void {
+    if (this.closed) return;
+    const datagrams = this.goodbye && sealGoodbye(this.context.nodeId, this.goodbye, this.keys);
+    for (const link of this.table.links.values()) {
+      const failure = link.setGoodbye(datagrams);
+      if (failure !== undefined) this.complaints.warn(failure, 'goodbye');
+    }
   }
 
   private enqueue(target: number, slab: Slab, offset: number, length: number): void {

@@ -189,6 +189,12 @@ export class Link {
     this.applyPeers();
   }
 
+  /** Sets what all members get over this link if the process dies. Returns why they will not, if that is so. */
+  setGoodbye(datagrams: readonly Uint8Array[] | undefined): string | undefined {
+    const delay = this.totem.goodbyeDelay ?? 0;
+    return this.socket?.setGoodbye?.(datagrams && { datagrams, peers: this.endpoints, delay });
+  }
+
   /** The last address outside the nodelist that has sent packets, if any. */
   stranger(): string | undefined {
     return this.socket?.stranger();
@@ -229,10 +235,12 @@ export class Link {
     this.socket = undefined;
   }
 
+  private get endpoints(): Endpoint[] {
+    return this.members.map(({ address, port }) => ({ address, port: port || this.settings.port }));
+  }
+
   private applyPeers(): void {
-    this.socket?.setPeers(
-      this.members.map(({ address, port }) => ({ address, port: port || this.settings.port })),
-    );
+    this.socket?.setPeers(this.endpoints);
   }
 
   private async bind(): Promise<void> {
@@ -253,6 +261,7 @@ export class Link {
         dontFragment: true,
         dscp: this.totem.ipDscp || (own.family === 4 ? LOW_DELAY : undefined),
         buffer: BUFFER_SIZE,
+        goodbyeDelay: this.totem.goodbyeDelay,
       });
     } catch (error) {
       throw explainOpenError(error, own.address, port);

@@ -6,7 +6,7 @@ import type { Route } from './route.js';
 /** The size in bytes of the packets that are sealed and sent together: several large frames, but few enough for a CPU cache. */
 const ROOM = 256 * 1024;
 /** The most bytes that sealing adds: 16 for an IV, 16 of padding and 64 of a hash. */
-const MOST_OVERHEAD = 96;
+export const MOST_OVERHEAD = 96;
 
 /**
  * Packets on their way out. Each is written once for all members. The outbox seals many at once, and gives them to the socket of each

@@ -96,6 +96,9 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
   );
   /** The MTU of {@link device} at the last check. */
   private mtu: number | undefined;
+  private goodbye: Uint8Array | undefined;
+  /** The endpoints that a broadcast goes to. */
+  private audience: readonly Endpoint[] = [];
 
   constructor(
     context: TransportContext,
@@ -149,6 +152,11 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
 
   drain(): void {
     this.sockets?.drained?.drain();
+  }
+
+  prepareGoodbye(packet: Uint8Array | undefined): void {
+    this.goodbye = packet;
+    this.applyGoodbye();
   }
 
   reconfigure({ totem }: TransportContext): void {
@@ -290,11 +298,20 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
       port: member.port || site.totem.interface.mcastport,
     }));
     sockets.sender.setPeers(sockets.group ? [sockets.group, ...peers] : peers);
+    this.audience = sockets.group ? [sockets.group] : peers;
+    this.applyGoodbye();
     const own = { nodeId: this.context.nodeId, address: site.address };
     const listed = this.settings.blockUnlistedIps ? sourcesOf([own, ...members]) : undefined;
     for (const receiver of sockets.receivers) receiver.setSources(listed);
     if (sockets.group)
       sockets.sender.setLoopback(members.some(({ address }) => this.machine.isLocal(address)));
+  }
+
+  private applyGoodbye(): void {
+    const { goodbye, audience: peers, settings } = this;
+    const delay = settings.goodbyeDelay ?? 0;
+    const failure = this.sockets?.sender.setGoodbye?.(goodbye && { datagrams: [goodbye], peers, delay });
+    if (failure !== undefined) this.complaints.warn(failure, 'goodbye');
   }
 
   private async bringUp(site: Site): Promise<void> {

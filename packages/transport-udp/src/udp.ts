@@ -42,8 +42,16 @@ async function openMulticast(site: Site): Promise<Sockets> {
   const opened: UdpSocket[] = [];
   const open = async (options: Pick<SocketOptions, 'bind' | 'share' | 'multicast' | 'inbox'>) => {
     try {
-      const dscp = totem.ipDscp;
-      const socket = await machine.open({ ...options, broadcast, dscp, counters, queue, refused });
+      const { ipDscp: dscp, goodbyeDelay } = totem;
+      const socket = await machine.open({
+        ...options,
+        broadcast,
+        dscp,
+        goodbyeDelay,
+        counters,
+        queue,
+        refused,
+      });
       opened.push(socket);
       return socket;
     } catch (error) {

@@ -21,6 +21,7 @@ async function openUnicast({
       broadcast: false,
       multicast: undefined,
       dscp: totem.ipDscp,
+      goodbyeDelay: totem.goodbyeDelay,
       counters,
       queue,
       inbox: inbox(),

@@ -22,6 +22,8 @@ export interface SocketOptions {
   readonly dscp?: number | undefined;
   /** The requested size in bytes of each of the system's two buffers; {@link BUFFER_SIZE} by default. */
   readonly buffer?: number;
+  /** `totem.goodbye_delay`: for so many milliseconds longer, the companion of a dead daemon may hold the port. */
+  readonly goodbyeDelay?: number | undefined;
   readonly multicast:
     | {
         /** This node's address (IPv4), or `::%name` with the name of its interface (IPv6). */
@@ -49,6 +51,15 @@ export interface Source {
   readonly nodeId: NodeId;
 }
 
+/** What a socket sends when its process has died. */
+export interface Goodbye {
+  /** Each peer gets all of them, in this order. */
+  readonly datagrams: readonly Uint8Array[];
+  readonly peers: readonly Endpoint[];
+  /** Milliseconds from the death until they leave. */
+  readonly delay: number;
+}
+
 /** A bound UDP socket that moves packets in batches. Its methods do not throw. */
 export interface UdpSocket {
   /** Sets the endpoints to which the targets of the queue refer by index. */
@@ -72,6 +83,12 @@ export interface UdpSocket {
    * system has no room wait in memory, up to a limit.
    */
   send(queue: SendQueue): void;
+  /**
+   * Replaces what is sent if this process dies while the socket is open; undefined for nothing. The port stays bound until that has
+   * left. Absent: the socket dies silently.
+   * @returns why nothing will be sent, if that is so
+   */
+  setGoodbye?(goodbye: Goodbye | undefined): string | undefined;
   /** Delivers all datagrams that have arrived. */
   drain(): void;
   /** The last address that {@link setSources} has refused. */

@@ -189,7 +189,8 @@ export class NodeParts {
           tokenForwarded();
         },
         missed,
-        joinHeard: (from, goodbye) => observations.emit({ kind: 'join', from, goodbye }),
+        joinHeard: (from, goodbye, crashed) =>
+          observations.emit({ kind: 'join', from, goodbye, ...(crashed && { crashed }) }),
         stateChanged: (state, why, code) => observations.emit({ kind: 'state', state, why, code }),
         quorum: () => this.state.outlook,
         fatal: fail,

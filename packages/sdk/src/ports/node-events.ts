@@ -23,8 +23,8 @@ export type NodeEvent =
       readonly why: string;
       readonly code?: GatherReason | undefined;
     }
-  /** A join has come from another node. `goodbye`: that node leaves. */
-  | { readonly kind: 'join'; readonly from: NodeId; readonly goodbye: boolean }
+  /** A join has come from another node. `goodbye`: that node leaves. `crashed`: its daemon has died, and did not leave cleanly. */
+  | { readonly kind: 'join'; readonly from: NodeId; readonly goodbye: boolean; readonly crashed?: boolean }
   /** The ring has installed a configuration. */
   | {
       readonly kind: 'transitional' | 'regular';

@@ -132,6 +132,12 @@ export interface Transport {
    * there). Does nothing in a transport whose tokens cannot overtake messages.
    */
   drain(): void;
+  /**
+   * Replaces the packet to broadcast if this process dies before {@link close}; undefined for none. The others then go on at once,
+   * so it must never leave while the process lives, however long that is paused, nor after a packet of the node's next daemon.
+   * Without this method they wait for their timeouts.
+   */
+  prepareGoodbye?(packet: Uint8Array | undefined): void;
   /** Sets the nodes of the nodelist, this one included. The sockets of nodes that have not changed stay open. */
   setMembers(members: readonly Member[]): void;
   /**
@@ -191,6 +197,8 @@ export interface TotemTransportSettings {
   readonly netmtu: number;
   /** The class of service (DSCP) of the packets (`ip_dscp`). 0 or undefined: the transport's own. */
   readonly ipDscp?: number;
+  /** Milliseconds from the death of the process until its goodbye leaves (`goodbye_delay`). Undefined: 0. */
+  readonly goodbyeDelay?: number;
   /** Messages that all members together may send in one rotation of the token (`window_size`). */
   readonly windowSize: number;
   readonly blockUnlistedIps: boolean;

@@ -53,6 +53,11 @@ function perform(fault: Fault, target: FaultTarget): void {
       return world.crash(fault.node);
     case 'crashBehindToken':
       return world.node(fault.node).crashBehindToken();
+    case 'kill':
+      return world.kill(fault.node);
+    case 'respawn':
+      world.kill(fault.node);
+      return world.start(fault.node);
     case 'leave':
       return world.leave(fault.node);
     case 'restart':

@@ -46,6 +46,8 @@ const draws = {
   }),
   crash: onNode((node) => ({ kind: 'crash', node })),
   crashBehindToken: onNode((node) => ({ kind: 'crashBehindToken', node })),
+  kill: onNode((node) => ({ kind: 'kill', node })),
+  respawn: onNode((node) => ({ kind: 'respawn', node })),
   leave: onNode((node) => ({ kind: 'leave', node })),
   restart: onNode((node) => ({ kind: 'restart', node })),
   pause: onNode((node, { token }, random) => ({

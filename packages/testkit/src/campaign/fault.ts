@@ -20,6 +20,8 @@ export type Fault =
       readonly kind:
         | 'crash'
         | 'crashBehindToken'
+        | 'kill'
+        | 'respawn'
         | 'mute'
         | 'deafen'
         | 'leave'
@@ -90,6 +92,7 @@ export function describeFault(fault: Fault): string {
     case 'nothing':
       return fault.kind;
     case 'crash':
+    case 'kill':
     case 'mute':
     case 'deafen':
     case 'leave':
@@ -97,6 +100,8 @@ export function describeFault(fault: Fault): string {
       return `${fault.kind} ${fault.node}`;
     case 'crashBehindToken':
       return `crash ${fault.node} behind its token`;
+    case 'respawn':
+      return `kill and start ${fault.node}`;
     case 'restart':
       return `crash and start ${fault.node}`;
     case 'diskFull':

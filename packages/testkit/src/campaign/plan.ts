@@ -15,7 +15,7 @@ export interface Plan extends Setting {
   readonly gap: number;
 }
 
-const drawnApart: readonly FaultName[] = ['damage', 'crashBehindToken', 'mute', 'deafen'];
+const drawnApart: readonly FaultName[] = ['damage', 'crashBehindToken', 'mute', 'deafen', 'kill', 'respawn'];
 /** Mostly three nodes: few bugs need more, and the time of a run grows faster than the number of nodes. */
 const sizes = [1, 2, 2, 2, 3, 3, 3, 3, 3, 3, 4, 4, 4, 5, 5, 7];
 const largeSizes = [16, 32, 64];
@@ -31,6 +31,8 @@ const NEAR_WRAP = 2 ** 32 - 5000;
 const WINDOWS = 0xacce1;
 /** The same for nodes that only receive or only send. */
 const ONE_WAY = 0xdeaf;
+/** The same for daemons whose companions say goodbye. */
+const KILLS = 0xdead;
 /** The same for `totem.failure_timeout`, and its lowest value. */
 const FAILURE = 0xfa11;
 const SHORTEST_FAILURE = 300;
@@ -65,6 +67,9 @@ export function plan(seed: number, random: Prng): Plan {
   const oneWay = new Prng(seed ^ ONE_WAY);
   if (oneWay.chance(0.3)) faults.push('mute');
   if (oneWay.chance(0.15)) faults.push('deafen');
+  const kills = new Prng(seed ^ KILLS);
+  if (kills.chance(0.3)) faults.push('kill');
+  if (kills.chance(0.2)) faults.push('respawn');
   const failure = new Prng(seed ^ FAILURE);
   if (failure.chance(0.25))
     totem.failure_timeout = Math.max(SHORTEST_FAILURE, Math.round(token * failure.between(1, 2)));

@@ -59,6 +59,8 @@ const faults: Readonly<Record<Fault['kind'], Record<string, object>>> = {
   bandwidth: { bytes: limit },
   crash: { node },
   crashBehindToken: { node },
+  kill: { node },
+  respawn: { node },
   leave: { node },
   restart: { node },
   start: { node },

@@ -14,6 +14,7 @@ export interface SingleFault {
 /** Faults that strike a node at one of its callbacks. */
 const nodeFaults: Readonly<Record<string, (world: SimulatedCluster, id: NodeId) => void>> = {
   kill: (world, id) => world.crash(id),
+  goodbye: (world, id) => world.kill(id),
   restart(world, id) {
     world.crash(id);
     world.start(id);

@@ -189,7 +189,12 @@ export class SimulatedCluster {
     this.network.heal();
   }
 
-  /** The node's daemon is killed. */
+  /** The node's daemon is killed, and its companion says goodbye for it: the others go on within milliseconds. */
+  kill(id: NodeId): void {
+    this.node(id).kill();
+  }
+
+  /** The node dies silently, as with its machine: the others wait for their timeouts. */
   crash(id: NodeId): void {
     this.node(id).crash();
   }
@@ -353,7 +358,7 @@ export class SimulatedCluster {
   private transportsOf(id: NodeId, process: SimulatedProcess, socket: Socket): Plugin['transports'] {
     const { transport, network, bound, frames } = this;
     if (transport === undefined) return {};
-    const machine = new SimulatedMachine(id, process, network, bound);
+    const machine = new SimulatedMachine(id, process, network, bound, socket.companions);
     return { [transport.name]: injectable(transport, { machine, socket, network, frames }) };
   }
 

@@ -33,14 +33,15 @@ export class SimulatedMachine implements Machine {
     private readonly process: SimulatedProcess,
     private readonly network: SimulatedNetwork,
     private readonly bound: BoundSockets,
+    private readonly companions?: Map<object, () => void>,
   ) {}
 
   readonly open = (options: SocketOptions): Promise<UdpSocket> => {
     const { address, port } = options.bind;
     if (!this.isLocal(address)) return Promise.reject(systemError('EADDRNOTAVAIL', address));
     const card = this.network.interface(this.id, placeOf(address).link);
-    const { process, network } = this;
-    const socket = new SimulatedUdpSocket(options, { process, network, interface: card });
+    const { process, network, companions } = this;
+    const socket = new SimulatedUdpSocket(options, { process, network, interface: card, companions });
     try {
       this.bound.bind(`${address}:${port}`, socket);
       return Promise.resolve(socket);

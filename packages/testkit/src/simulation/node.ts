@@ -153,6 +153,13 @@ export class SimulatedNode {
     this.over('crash');
   }
 
+  /** As {@link crash}, but the companion of the daemon says goodbye. */
+  kill(): void {
+    if (!this.alive) return;
+    this.crash();
+    for (const sayGoodbye of this.parts.socket.companions.values()) sayGoodbye();
+  }
+
   /** Crashes when it has sent a token and not yet the messages that follow it. False: not any more. */
   crashBehindToken(due = true): void {
     this.parts.socket.suddenEnd.due = due ? () => this.crash() : undefined;

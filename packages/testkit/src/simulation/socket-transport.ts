@@ -65,7 +65,7 @@ export function injectable({ make }: SocketTransport, surroundings: Surroundings
 }
 
 function watch(transport: Transport, own: NodeId, { socket, network, frames }: Surroundings): void {
-  const { open, broadcast, unicast } = transport;
+  const { open, broadcast, unicast, prepareGoodbye } = transport;
   transport.open = (events) => {
     socket.events = new WatchedEvents(events, own, network, frames);
     return open.call(transport, socket.events);
@@ -77,6 +77,10 @@ function watch(transport: Transport, own: NodeId, { socket, network, frames }: S
   transport.unicast = (member, slab, offset, length) => {
     frames.send(own, slab.bytes.subarray(offset, offset + length));
     return unicast.call(transport, member, slab, offset, length);
+  };
+  transport.prepareGoodbye = (packet) => {
+    if (packet !== undefined) frames.send(own, packet);
+    prepareGoodbye?.call(transport, packet);
   };
   socket.suddenEnd.watch(transport);
   socket.transport = transport;

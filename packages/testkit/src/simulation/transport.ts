@@ -17,7 +17,7 @@ import {
 import { Arena } from './arena.js';
 import type { SimulatedNetwork } from './network.js';
 import type { SimulatedProcess } from './process.js';
-import { SuddenEnd } from './sudden-end.js';
+import { GOODBYE_TIME, SuddenEnd } from './sudden-end.js';
 
 /** Size limit for messages of the ring: the configured `netmtu` is 1500. */
 const PACKET_SIZE = 2048;
@@ -34,6 +34,8 @@ export class Socket {
   /** The transport with sockets, if the cluster uses one. */
   transport: Transport | undefined;
   readonly suddenEnd = new SuddenEnd();
+  /** What the companions of the daemon do when it is killed, by the socket that each of them holds. */
+  readonly companions = new Map<object, () => void>();
   private outgoing: { to: NodeId; bytes: Uint8Array }[] = [];
   private readonly batch = {
     slab: pool.take(),
@@ -58,6 +60,11 @@ export class Socket {
     this.outgoing = [];
     if (!this.process.alive) return;
     for (const { to, bytes } of outgoing) this.network.carry(this.id, to, bytes, this.process.lag);
+  }
+
+  /** Sends a packet although the process is dead. */
+  sayGoodbye(to: NodeId, bytes: Uint8Array, delay: number): void {
+    this.process.schedule.after(GOODBYE_TIME + delay, () => this.network.carry(this.id, to, bytes, 0));
   }
 
   receive(bytes: Uint8Array): void {
@@ -107,6 +114,15 @@ export function simulatedPlugin(socket: Socket, others: Plugin['transports'] = {
 
     drain(): void {}
 
+    prepareGoodbye(packet: Uint8Array | undefined): void {
+      const { nodeId: own, totem } = this.context;
+      if (packet === undefined) return void socket.companions.delete(this);
+      socket.companions.set(this, () => {
+        for (const { nodeId } of this.members)
+          if (nodeId !== own) socket.sayGoodbye(nodeId, packet, totem.goodbyeDelay ?? 0);
+      });
+    }
+
     setMembers(members: readonly Member[]): void {
       this.members = members;
     }
@@ -121,6 +137,7 @@ export function simulatedPlugin(socket: Socket, others: Plugin['transports'] = {
 
     close(): Promise<void> {
       socket.flush();
+      socket.companions.delete(this);
       socket.events = undefined;
       return Promise.resolve();
     }

@@ -4,6 +4,7 @@ import {
   BUFFER_SIZE,
   type CounterName,
   type Endpoint,
+  type Goodbye,
   type SocketOptions,
   type Source,
   type UdpSocket,
@@ -14,6 +15,7 @@ import { HEADERS, type NetworkInterface } from './interface.js';
 import type { Route } from './line.js';
 import type { SimulatedNetwork } from './network.js';
 import type { SimulatedProcess } from './process.js';
+import { GOODBYE_TIME } from './sudden-end.js';
 
 /** Roughly what Linux adds to the size of a datagram in a socket buffer. */
 const OVERHEAD = 768;
@@ -26,6 +28,8 @@ export interface SocketSite {
   readonly process: SimulatedProcess;
   readonly network: SimulatedNetwork;
   readonly interface: NetworkInterface;
+  /** Gets what is to happen when the daemon is killed. */
+  readonly companions?: Map<object, () => void> | undefined;
 }
 
 interface Datagram {
@@ -65,9 +69,23 @@ export class SimulatedUdpSocket implements UdpSocket {
   }
 
   setPeers(peers: readonly Endpoint[]): void {
+    this.routes = this.routesTo(peers);
+  }
+
+  setGoodbye(goodbye: Goodbye | undefined): undefined {
+    const { companions, process } = this.site;
+    if (goodbye === undefined) return void companions?.delete(this);
+    const send = (): void => {
+      for (const route of this.routesTo(goodbye.peers))
+        for (const datagram of goodbye.datagrams) this.sendOne(route, datagram);
+    };
+    companions?.set(this, () => process.schedule.after(GOODBYE_TIME + goodbye.delay, send));
+  }
+
+  private routesTo(peers: readonly Endpoint[]): (Route & { readonly node: number })[] {
     const { node: own, link } = this.place;
     const { dontFragment: whole = false } = this.options;
-    this.routes = peers.map((destination) => {
+    return peers.map((destination) => {
       const { node } = placeOf(destination.address);
       const line = this.site.network.line(own, node, link);
       return { node, link, source: this.options.bind, destination, line, whole };
@@ -107,6 +125,7 @@ export class SimulatedUdpSocket implements UdpSocket {
 
   close(): void {
     this.closed = true;
+    this.site.companions?.delete(this);
     this.waiting = [];
   }
 

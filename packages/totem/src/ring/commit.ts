@@ -82,6 +82,7 @@ function passOn(r: RingContext, ring: RingId, error: Error | undefined): void {
     r.upcalls.fatal(error);
     return;
   }
+  r.goodbyes.prepare();
   r.resend.quickly();
   r.transmitToken();
 }

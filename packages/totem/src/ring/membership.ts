@@ -30,7 +30,8 @@ export function receiveJoin(
   if (sender !== 0 && join.systemFrom !== sender) return refuseImpostor(r, join.systemFrom, sender);
   if (join.systemFrom === r.me) return;
   if (join.nodeId !== 0 && isUnlisted(r.settings, join.systemFrom)) return r.counters.drop('join_unlisted');
-  r.upcalls.joinHeard?.(join.systemFrom, join.nodeId === 0);
+  if (!r.goodbyes.admits(join)) return r.counters.drop('join_stale_goodbye');
+  r.upcalls.joinHeard?.(join.systemFrom, join.nodeId === 0, join.crashed === true);
   const now = r.ports.clock.now();
   if (!r.sequences.believes(join.ringSequence, now, r.settings.token))
     return r.counters.drop('join_ring_seq');
@@ -99,7 +100,9 @@ function givesUpFormerLife({ me, firstSequence }: RingContext, { failed, ringSeq
 }
 
 function concernsNewRing({ membership, ring }: RingContext, join: Join): boolean {
-  return membership.newMembers.includes(join.systemFrom) && join.ringSequence >= ring.sequence;
+  // A daemon that has died before the commit token reached it says goodbye with the sequence of its old ring.
+  const current = join.crashed === true || join.ringSequence >= ring.sequence;
+  return current && membership.newMembers.includes(join.systemFrom);
 }
 
 /**

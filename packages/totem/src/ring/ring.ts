@@ -159,6 +159,7 @@ export class Ring {
     this.run((r) => {
       if (r.left) return;
       broadcastLeave(r);
+      r.goodbyes.cancel();
       this.stop();
     });
   }

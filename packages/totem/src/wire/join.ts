@@ -7,6 +7,9 @@ const FIXED_SIZE = 33;
 /** Begins the list of unlisted nodes behind corosync's join: "nlst". corosync ignores bytes behind its lists. */
 const UNLISTED = 0x74736c6e;
 const UNLISTED_HEADER = 8;
+/** Follows the lists of a LEAVE that is sent for a dead daemon: "dead". */
+const CRASHED = 0x64616564;
+const MARK_SIZE = 4;
 
 /** The membership that a node proposes, or the goodbye of a node that leaves (memb_join). */
 export interface Join {
@@ -21,6 +24,8 @@ export interface Join {
   readonly ringSequence: number;
   /** Those of {@link failed} that are not in the sender's nodelist. Absent if there are none. */
   readonly unlisted?: readonly NodeId[];
+  /** This LEAVE was prepared by a daemon that has died since. Absent in all other joins. */
+  readonly crashed?: true;
 }
 
 export type DecodedJoin =
@@ -55,6 +60,8 @@ export function decodeJoin(view: DataView, offset: number, length: number): Deco
   const reason = checkJoin(join);
   if (reason !== undefined) return { reason };
   const end = joinSize(procCount, failedCount);
+  if (join.nodeId === 0 && length >= end + MARK_SIZE && view.getUint32(offset + end, true) === CRASHED)
+    return { join: { ...join, crashed: true } };
   const unlisted = readUnlisted(view, offset + end, length - end, join);
   return { join: unlisted.length === 0 ? join : { ...join, unlisted } };
 }
@@ -106,6 +113,15 @@ export function encodeJoin(join: Join, view: DataView, offset: number): number {
     writeNodeIds(view, end + UNLISTED_HEADER, unlisted);
   }
   return joinSize(proc.length, failed.length, unlisted.length);
+}
+
+/** The LEAVE to send if this node's daemon dies. It names no nodes that stay, because that list could be outdated by then. */
+export function encodeCrashLeave(me: NodeId, ringSequence: number): Uint8Array {
+  const bytes = new Uint8Array(joinSize(0, 1) + MARK_SIZE);
+  const view = new DataView(bytes.buffer);
+  const end = encodeJoin({ nodeId: 0, systemFrom: me, proc: [], failed: [me], ringSequence }, view, 0);
+  view.setUint32(end, CRASHED, true);
+  return bytes;
 }
 
 function writeNodeIds(view: DataView, offset: number, ids: readonly NodeId[]): void {
