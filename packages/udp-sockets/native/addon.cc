@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "companion.h"
 #include "open.h"
 #include "receiver.h"
 #include "sender.h"
@@ -48,6 +49,23 @@ bool ReadEndpoint(const Napi::Value& value, Endpoint* out) {
          ParseEndpoint(address.As<Napi::String>(), port.As<Napi::Number>().Uint32Value(), out);
 }
 
+/** Returns false if a peer is no endpoint, or if the message has no room. */
+bool ReadGoodbye(const Napi::Array& datagrams, const Napi::Array& peers, GoodbyeMessage* out) {
+  if (datagrams.Length() > GoodbyeMessage::kDatagrams || peers.Length() > GoodbyeMessage::kPeers) return false;
+  for (uint32_t i = 0; i < datagrams.Length(); i++) {
+    const Napi::Uint8Array bytes = datagrams.Get(i).As<Napi::Uint8Array>();
+    if (bytes.ByteLength() > GoodbyeMessage::kDatagramSize) return false;
+    out->lengths[i] = static_cast<uint32_t>(bytes.ByteLength());
+    std::copy_n(bytes.Data(), bytes.ByteLength(), out->datagrams[i]);
+  }
+  for (uint32_t i = 0; i < peers.Length(); i++) {
+    Endpoint peer;
+    if (!ReadEndpoint(peers.Get(i), &peer)) return false;
+    std::memcpy(&out->peers[i], &peer.address, sizeof out->peers[i]);
+  }
+  return true;
+}
+
 void ThrowSystemError(Napi::Env env, int error, const std::string& call) {
   Napi::Error thrown = Napi::Error::New(env, call + " " + uv_err_name(-error));
   thrown.Set("code", Napi::String::New(env, uv_err_name(-error)));
@@ -68,6 +86,7 @@ class Socket : public Napi::ObjectWrap<Socket> {
                            InstanceMethod<&Socket::SetOwn>("setOwn"),
                            InstanceMethod<&Socket::SetLoopback>("setLoopback"),
                            InstanceMethod<&Socket::SetSegmentation>("setSegmentation"),
+                           InstanceMethod<&Socket::SetGoodbye>("setGoodbye"),
                            InstanceMethod<&Socket::Send>("send"),
                            InstanceMethod<&Socket::Drain>("drain"),
                            InstanceMethod<&Socket::Stranger>("stranger"),
@@ -171,7 +190,9 @@ class Socket : public Napi::ObjectWrap<Socket> {
         env,
         [](napi_async_cleanup_hook_handle, void* data) {
           Socket* owner = static_cast<Poll*>(data)->owner;
-          if (owner != nullptr) owner->CloseNow();
+          if (owner == nullptr) return;
+          owner->companion_.Trigger();
+          owner->CloseNow();
         },
         poll_, &poll_->hook);
     context_ = std::make_unique<Napi::AsyncContext>(env, "coterie:udp");
@@ -286,6 +307,19 @@ class Socket : public Napi::ObjectWrap<Socket> {
 
   void SetSegmentation(const Napi::CallbackInfo& info) { sender_->SetSegmentation(info[0].ToBoolean()); }
 
+  /** setGoodbye(program, datagrams, peers, delay): see UdpSocket in src/socket.ts. Returns an errno, or 0. */
+  Napi::Value SetGoodbye(const Napi::CallbackInfo& info) {
+    if (fd_ < 0) return Napi::Number::New(info.Env(), 0);
+    const Napi::Array peers = info[2].As<Napi::Array>();
+    GoodbyeMessage message{};
+    message.delay_ms = info[3].As<Napi::Number>().Uint32Value();
+    if (!ReadGoodbye(info[1].As<Napi::Array>(), peers, &message)) {
+      companion_.Dismiss();
+      return Napi::Number::New(info.Env(), EINVAL);
+    }
+    return Napi::Number::New(info.Env(), companion_.Tell(info[0].As<Napi::String>(), fd_, message, peers.Length()));
+  }
+
   /**
    * send(count, memory): packet i of the queue is in `memory[queue.buffers[i]]`. Returns the errno of the last
    * packet that the kernel has refused, or 0.
@@ -360,6 +394,7 @@ class Socket : public Napi::ObjectWrap<Socket> {
       napi_remove_async_cleanup_hook(closed->hook);
       delete closed;
     });
+    companion_.Dismiss();
     close(fd_);
     fd_ = -1;
   }
@@ -378,6 +413,7 @@ class Socket : public Napi::ObjectWrap<Socket> {
   uint32_t* queue_lengths_ = nullptr;
   uint32_t* queue_targets_ = nullptr;
   std::vector<iovec> packets_;
+  Companion companion_;
   std::unique_ptr<Sender> sender_;
   std::unique_ptr<Receiver> receiver_;
   Napi::ObjectReference slab_;

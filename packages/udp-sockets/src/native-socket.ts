@@ -1,10 +1,12 @@
 import { getSystemErrorName } from 'node:util';
 import { loadNative } from '@coterie/sdk/native';
 import type { SendQueue } from '@coterie/sdk/transport';
+import { companionProgram } from './companion.js';
 import type { Inbox } from './inbox.js';
 import {
   BUFFER_SIZE,
   type Endpoint,
+  type Goodbye,
   type OpenSocket,
   type SocketOptions,
   type Source,
@@ -25,6 +27,12 @@ interface NativeHandle {
   setOwn(own: Endpoint): void;
   setLoopback(on: boolean): void;
   setSegmentation(on: boolean): void;
+  setGoodbye(
+    program: string,
+    datagrams: readonly Uint8Array[],
+    peers: readonly Endpoint[],
+    delay: number,
+  ): number;
   send(count: number, memory: readonly Uint8Array[]): number;
   drain(): void;
   stranger(): string | undefined;
@@ -86,6 +94,15 @@ export class NativeSocket implements UdpSocket {
 
   setSegmentation(on: boolean): void {
     this.handle.setSegmentation(on);
+  }
+
+  setGoodbye(goodbye: Goodbye | undefined): string | undefined {
+    const program = companionProgram();
+    if (program === undefined) return undefined;
+    const { datagrams = [], peers = [], delay = 0 } = goodbye ?? {};
+    const error = this.handle.setGoodbye(program, datagrams, peers, delay);
+    if (error === 0) return undefined;
+    return `Cannot start ${program} (${getSystemErrorName(-error)}): after a crash of this node, the others wait for the token and consensus timeouts`;
   }
 
   send(queue: SendQueue): void {

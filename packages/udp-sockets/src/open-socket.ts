@@ -1,4 +1,5 @@
 import { CoterieError, type Logger } from '@coterie/sdk';
+import { afterCompanion } from './companion.js';
 import { DgramSocket } from './dgram-socket.js';
 import { withZone } from './local-address.js';
 import { type Addon, loadAddon, NativeSocket } from './native-socket.js';
@@ -22,7 +23,7 @@ function addonOrReason(): Addon | Error {
  * `COTERIE_UDP_SOCKETS` (`native` or `dgram`) overrides this.
  */
 export function chooseSockets(wanted: string | undefined, log: Logger): OpenSocket {
-  const open = chooseKind(wanted, log);
+  const open = afterCompanion(chooseKind(wanted, log));
   return async (options) => {
     const address = withZone(options.bind.address);
     if (address === undefined) throw Object.assign(new Error('no such address'), { code: 'EADDRNOTAVAIL' });
