@@ -5,6 +5,7 @@ import { seqLt } from '../wire/sequence.js';
 import { FlowState } from './context.js';
 import type { RingContext } from './context.js';
 import { stateReasons } from './gather-reasons.js';
+import { prepareGoodbye } from './goodbyes.js';
 import { nodeSet, sameSet, without } from './node-set.js';
 import { Preference } from './preference.js';
 import { goWithout } from './sides.js';
@@ -82,7 +83,7 @@ function passOn(r: RingContext, ring: RingId, error: Error | undefined): void {
     r.upcalls.fatal(error);
     return;
   }
-  r.goodbyes.prepare();
+  prepareGoodbye(r);
   r.resend.quickly();
   r.transmitToken();
 }

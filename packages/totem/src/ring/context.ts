@@ -15,7 +15,6 @@ import { OrfToken } from '../wire/orf-token.js';
 import { seqAdd } from '../wire/sequence.js';
 import { RingCounters } from './counters.js';
 import { Disturbances } from './disturbances.js';
-import { Goodbyes } from './goodbyes.js';
 import { Hearing } from './hearing.js';
 import { JoinPace } from './join-pace.js';
 import { LateToken } from './late-token.js';
@@ -237,7 +236,6 @@ export class RingContext {
   readonly resend = new TokenResend(this);
   readonly joinPace = new JoinPace(this);
   readonly progress = new Progress(this);
-  readonly goodbyes = new Goodbyes(this);
   readonly withdrawal: Withdrawal;
   readonly counters = new RingCounters();
   /** Where the packets of the ring itself are built. */

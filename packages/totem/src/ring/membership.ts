@@ -6,6 +6,7 @@ import { decodeJoin } from '../wire/join.js';
 import { commitTokenFits, RING_SEQUENCE_STEP } from './commit.js';
 import type { RingContext } from './context.js';
 import { processJoin } from './gather.js';
+import { isStaleGoodbye } from './goodbyes.js';
 import { isSubset, nodeSet, sameSet } from './node-set.js';
 import { isUnlisted } from './nodelists.js';
 import { originateToken } from './recovery.js';
@@ -30,12 +31,13 @@ export function receiveJoin(
   if (sender !== 0 && join.systemFrom !== sender) return refuseImpostor(r, join.systemFrom, sender);
   if (join.systemFrom === r.me) return;
   if (join.nodeId !== 0 && isUnlisted(r.settings, join.systemFrom)) return r.counters.drop('join_unlisted');
-  if (!r.goodbyes.admits(join)) return r.counters.drop('join_stale_goodbye');
+  if (isStaleGoodbye(r, join)) return r.counters.drop('join_stale_goodbye');
   r.upcalls.joinHeard?.(join.systemFrom, join.nodeId === 0, join.crashed === true);
   const now = r.ports.clock.now();
   if (!r.sequences.believes(join.ringSequence, now, r.settings.token))
     return r.counters.drop('join_ring_seq');
   r.counters.memb_join_rx++;
+  if (join.nodeId !== 0) r.sequences.heard(join.systemFrom, join.ringSequence);
   // After a pause the queues are full of old joins, each of which would begin a membership round.
   if (now < r.joins.ignoredUntil) return r.counters.drop('join_after_pause');
   r.lease.silence.joinComes(join.systemFrom, now);

@@ -1,8 +1,13 @@
+import type { NodeId } from '@coterie/sdk';
+import { MAX_NODES } from '../wire/header.js';
+
 /** The ring sequence cannot have grown by more than this since this node heard of it last: more is not believed at once. */
 const MAX_JUMP = 2 ** 32;
 
 /** How high ring sequences have become. A new ring needs one that no node has heard of. */
 export class RingSequences {
+  /** The sequence in the last join of each node. */
+  private readonly joins = new Map<NodeId, number>();
   /** The highest ring sequence heard of since the last commit token, which sets it to that of its ring (token_ring_id_seq). */
   highest: number;
   /** When {@link highest} was last raised towards a claim that is not believed, milliseconds of the clock. */
@@ -30,5 +35,16 @@ export class RingSequences {
       this.highest = Math.min(this.highest + this.step, claimed);
     }
     return false;
+  }
+
+  heard(from: NodeId, sequence: number): void {
+    // Nodes that do not exist must not fill the memory.
+    if (this.joins.size > MAX_NODES) this.joins.clear();
+    this.joins.set(from, sequence);
+  }
+
+  /** 0 if no join of this node has come. */
+  lastOf(node: NodeId): number {
+    return this.joins.get(node) ?? 0;
   }
 }

@@ -159,7 +159,7 @@ export class Ring {
     this.run((r) => {
       if (r.left) return;
       broadcastLeave(r);
-      r.goodbyes.cancel();
+      r.ports.transport.prepareGoodbye?.(undefined);
       this.stop();
     });
   }
