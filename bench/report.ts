@@ -24,18 +24,41 @@ export interface Result extends Case {
   readonly cpuPerGigabyte: number;
 }
 
-export const LOADS = ['200/s, fresh daemons', '200/s', 'back to back'] as const;
-export type Load = (typeof LOADS)[number];
-
-/** The round trip of a message in microseconds. */
-export interface Latency extends Case {
-  readonly load: Load;
+export interface Percentiles {
   readonly p50: number;
   readonly p90: number;
   readonly p99: number;
 }
 
-/** Prints the medians of all rounds, with their ratios to corosync's. */
+/** The round trip of a message in microseconds, back to back. */
+export interface Latency extends Case, Percentiles {}
+
+export function percentiles(samples: readonly number[]): Percentiles {
+  const sorted = [...samples].sort((a, b) => a - b);
+  const at = (share: number): number => sorted[Math.floor(sorted.length * share)]!;
+  return { p50: at(0.5), p90: at(0.9), p99: at(0.99) };
+}
+
+/** The figure of each column, by the names of the rows. */
+export type Rows<Column> = ReadonlyMap<string, (column: Column) => number | undefined>;
+
+/** Prints a table in Markdown, with the ratios to the first column. */
+export function printTable<Column extends string>(
+  title: string,
+  head: string,
+  columns: readonly Column[],
+  rows: Rows<Column>,
+): void {
+  print(`\n${title} (ratio to ${columns[0]})`);
+  print(row([head, ...columns]));
+  print(row(['---', ...columns.map(() => '---')]));
+  for (const [name, of] of rows)
+    print(
+      row([name, ...columns.map((column, i) => cell(of(column), i === 0 ? undefined : of(columns[0]!)))]),
+    );
+}
+
+/** Prints the medians of all rounds. */
 export function printTables(
   contests: readonly Contest[],
   results: readonly Result[],
@@ -48,16 +71,8 @@ export function printTables(
         of.filter((one) => one.network === network && one.nodes === nodes && one.kind === kind);
       const bare: readonly Kind[] = here(results, 'bare').length > 0 ? ['bare'] : [];
       const kinds = [...compared, ...bare];
-      const table = (
-        title: string,
-        head: string,
-        lines: ReadonlyMap<string, (kind: Kind) => number | undefined>,
-      ): void => {
-        print(`\n${where}: ${title} (ratio to corosync)`);
-        print(row([head, ...kinds]));
-        print(row(['---', ...kinds.map(() => '---')]));
-        for (const [name, of] of lines) print(row([name, ...kinds.map((kind) => cell(kind, of))]));
-      };
+      const table = (title: string, head: string, rows: Rows<Kind>): void =>
+        printTable(`${where}: ${title}`, head, kinds, rows);
       const bySize = (of: (result: Result) => number) =>
         new Map(
           sizes.map((size) => [
@@ -85,38 +100,35 @@ export function printTables(
         'bytes',
         bySize((result) => result.cpuPerGigabyte),
       );
-      for (const load of LOADS) {
-        const some = latencies.filter((one) => one.load === load);
-        if (some.length === 0) continue;
-        const shares = ['p50', 'p90', 'p99'] as const;
-        table(
-          `microseconds of a round trip of 64 bytes, ${load}`,
-          'percentile',
-          new Map(
-            shares.map((share) => [share, (kind) => median(here(some, kind).map((one) => one[share]))]),
-          ),
-        );
-      }
+      if (latencies.length === 0) continue;
+      const shares = ['p50', 'p90', 'p99'] as const;
+      table(
+        'microseconds of a round trip of 64 bytes, back to back',
+        'percentile',
+        new Map(
+          shares.map((share) => [share, (kind) => median(here(latencies, kind).map((one) => one[share]))]),
+        ),
+      );
     }
   }
 }
 
-function cell(kind: Kind, of: (kind: Kind) => number | undefined): string {
-  const own = of(kind);
-  const theirs = of('corosync');
+function cell(own: number | undefined, base: number | undefined): string {
   if (own === undefined) return '';
   const text = own < 100 ? `${Number(own.toPrecision(3))}` : `${Math.round(own)}`;
-  return kind === 'corosync' || theirs === undefined ? text : `${text} (${(own / theirs).toFixed(2)})`;
+  if (base === undefined) return text;
+  const ratio = own / base;
+  return `${text} (${ratio < 0.1 ? ratio.toPrecision(2) : ratio.toFixed(2)})`;
 }
 
-function median(list: readonly number[]): number | undefined {
+export function median(list: readonly number[]): number | undefined {
   const sorted = [...list].sort((a, b) => a - b);
   const middle = sorted.length / 2;
   if (sorted.length === 0) return undefined;
   return Number.isInteger(middle) ? (sorted[middle - 1]! + sorted[middle]!) / 2 : sorted[Math.floor(middle)];
 }
 
-function print(line: string): void {
+export function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 

@@ -11,9 +11,9 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /**
  * `native-c` is Coterie's daemon with the C client of corosync. `dgram` is Coterie without its addon for sockets. `bare` is a ring
- * without daemons, see bare-ring.ts.
+ * without daemons, see bare-ring.ts. `before` is `native-c` of another checkout.
  */
-export type Kind = 'corosync' | 'native' | 'native-c' | 'dgram' | 'bare';
+export type Kind = 'corosync' | 'native' | 'native-c' | 'dgram' | 'bare' | 'before';
 /** `knet-aes256` is knet with aes256 and sha256. */
 export type Network = 'udpu' | 'knet' | 'knet-aes256';
 
@@ -23,6 +23,14 @@ export interface Measured {
   readonly microseconds: number[];
   /** The processor time in seconds that the daemon of node 1, the sender, has used meanwhile. */
   readonly cpu: number;
+}
+
+/** What all rings of a run share. */
+export interface Programs {
+  /** The compiled cpg-bench.c. */
+  readonly client: string;
+  /** The built checkout of the kind `before`. */
+  readonly before: string | undefined;
 }
 
 /** The time in seconds in which the nodes have to form a ring. */
@@ -39,8 +47,7 @@ export class Ring {
     readonly kind: Kind,
     readonly network: Network,
     readonly nodes: number,
-    /** The compiled cpg-bench.c. */
-    private readonly program: string,
+    private readonly programs: Programs,
   ) {
     writeFileSync(this.key, randomBytes(256), { mode: 0o400 });
     this.hosts = new Hosts(nodes);
@@ -58,7 +65,7 @@ export class Ring {
         : `mount --bind ${own}/shm /dev/shm && exec ${process.execPath} packages/core/bin/coteried.js -f -c ${conf} --run-dir ${own}/run --state-dir ${own}/state --node ${node}`;
     const log = openSync(join(own, 'log'), 'a');
     const daemon = spawn('setpriv', ['--pdeathsig', 'KILL', ...this.hosts.on(node, 'sh', '-c', command)], {
-      cwd: root,
+      cwd: this.kind === 'before' ? this.programs.before : root,
       stdio: ['ignore', log, log],
       env: { ...process.env, COTERIE_UDP_SOCKETS: this.kind === 'dgram' ? 'dgram' : 'native' },
     });
@@ -109,7 +116,7 @@ system {
   async ready(): Promise<void> {
     try {
       await this.arrived();
-      this.beside(this.program, 'whole', `${this.nodes}`, `${PATIENCE}`);
+      this.beside(this.programs.client, 'whole', `${this.nodes}`, `${PATIENCE}`);
     } catch (error) {
       const log = readFileSync(join(this.folder, '1', 'log'), 'utf8')
         .trimEnd()
@@ -123,17 +130,26 @@ system {
   /** Runs the client of this kind on node 1, and reads its line of JSON. */
   measure(...args: string[]): Measured {
     const client =
-      this.kind === 'corosync' || this.kind === 'native-c'
-        ? [this.program]
-        : [process.execPath, fileURLToPath(new URL('./clients/cpg-bench.js', import.meta.url))];
+      this.kind === 'native' || this.kind === 'dgram'
+        ? [process.execPath, fileURLToPath(new URL('./clients/cpg-bench.js', import.meta.url))]
+        : [this.programs.client];
     const before = this.cpu();
     const output = this.beside(...client, ...args);
     return { ...(JSON.parse(output) as Omit<Measured, 'cpu'>), cpu: this.cpu() - before };
   }
 
+  /** Kills the daemon of the last node. Returns the longest time in milliseconds for which node 1 delivers nothing. */
+  stall(): number {
+    const output = this.beside(this.programs.client, 'stall', '64', `${this.daemons.at(-1)!.pid}`);
+    return (JSON.parse(output) as Pick<Measured, 'seconds'>).seconds * 1000;
+  }
+
   async close(): Promise<void> {
+    const running = this.daemons.filter(
+      ({ exitCode, signalCode }) => exitCode === null && signalCode === null,
+    );
     await Promise.all(
-      this.daemons.map((daemon) => {
+      running.map((daemon) => {
         const gone = new Promise((resolve) => daemon.once('exit', resolve));
         daemon.kill('SIGKILL');
         return gone;

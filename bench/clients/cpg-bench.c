@@ -3,13 +3,16 @@
  * output. Sender and receiver are one process; what counts is what has come back in the agreed order.
  *
  * usage: cpg-bench throughput SIZE SECONDS | cpg-bench latency|paced SIZE COUNT | cpg-bench whole NODES SECONDS
+ *        cpg-bench stall SIZE PID
  * build: cc -O2 -o cpg-bench cpg-bench.c -lcpg
  *
  * Prints one line of JSON: {"messages":N,"seconds":S} or {"microseconds":[...]}; "whole" waits until the ring has so
- * many nodes, and prints nothing. "paced" pauses for 5 ms after each round trip.
+ * many nodes, and prints nothing. "paced" pauses for 5 ms after each round trip. "stall" kills the daemon of another
+ * node, and prints {"seconds":S}: the longest time between two deliveries until the ring works without that node.
  */
 #include <corosync/cpg.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -88,21 +91,52 @@ static void throughput(void *data, size_t size, double seconds)
 	printf("{\"messages\":%lu,\"seconds\":%.6f}\n", delivered, now() - start);
 }
 
+static void round_trip(void *data, size_t size)
+{
+	unsigned long before = delivered;
+	while (!send_one(data, size))
+		dispatch(1);
+	while (delivered == before)
+		dispatch(100);
+}
+
 static void latency(void *data, size_t size, long count, useconds_t pause)
 {
 	printf("{\"microseconds\":[");
 	for (long i = 0; i < count; i++) {
-		unsigned long before = delivered;
 		double start = now();
-		while (!send_one(data, size))
-			dispatch(1);
-		while (delivered == before)
-			dispatch(100);
+		round_trip(data, size);
 		printf("%s%.1f", i == 0 ? "" : ",", (now() - start) * 1e6);
 		if (pause > 0)
 			usleep(pause);
 	}
 	printf("]}\n");
+}
+
+static void stall(void *data, size_t size, pid_t victim)
+{
+	const int before = 200, after = 200;
+	for (int i = 0; i < before; i++) {
+		usleep(1000);
+		round_trip(data, size);
+	}
+	unsigned all = nodes;
+	double last = now(), longest = 0;
+	if (victim <= 1 || kill(victim, SIGKILL) != 0)
+		fail("kill", 0);
+	for (int i = 0; i < after; i += nodes < all) {
+		usleep(1000);
+		round_trip(data, size);
+		double t = now();
+		if (t - last > longest)
+			longest = t - last;
+		last = t;
+	}
+	if (nodes != all - 1) {
+		fprintf(stderr, "the ring has %u nodes instead of %u\n", nodes, all - 1);
+		exit(1);
+	}
+	printf("{\"seconds\":%.6f}\n", longest);
 }
 
 static void whole(unsigned wanted, double seconds)
@@ -138,6 +172,8 @@ int main(int argc, char **argv)
 		throughput(data, size, atof(argv[3]));
 	else if (strcmp(argv[1], "whole") == 0)
 		whole(strtoul(argv[2], NULL, 10), atof(argv[3]));
+	else if (strcmp(argv[1], "stall") == 0)
+		stall(data, size, atoi(argv[3]));
 	else
 		latency(data, size, atol(argv[3]), strcmp(argv[1], "paced") == 0 ? 5000 : 0);
 	cpg_finalize(handle);

@@ -33,13 +33,14 @@ export async function startEtcd(program: string, name: string, parent: string): 
 
 /** @param ports those of the clients of all nodes, then those of the peers */
 export function etcdArguments(node: number, folder: string, ports: readonly number[]): string[] {
-  const peerUrl = (peer: number) => `http://127.0.0.1:${ports[NODES.length + peer - 1]}`;
+  const peers = Array.from({ length: ports.length / 2 }, (_, i) => i + 1);
+  const peerUrl = (peer: number) => `http://127.0.0.1:${ports[peers.length + peer - 1]}`;
   const client = clientUrl(node, ports);
   return [
     ...['--name', `n${node}`, '--data-dir', join(folder, `${node}`), '--log-level', 'error'],
     ...['--listen-client-urls', client, '--advertise-client-urls', client],
     ...['--listen-peer-urls', peerUrl(node), '--initial-advertise-peer-urls', peerUrl(node)],
-    ...['--initial-cluster', NODES.map((peer) => `n${peer}=${peerUrl(peer)}`).join()],
+    ...['--initial-cluster', peers.map((peer) => `n${peer}=${peerUrl(peer)}`).join()],
   ];
 }
 
