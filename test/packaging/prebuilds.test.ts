@@ -15,7 +15,7 @@ const packages = readdirSync(join(ROOT, 'packages')).filter((name) =>
 
 describeWith([program('readelf')], 'The prebuilt native part', () => {
   it('is there for some packages', () => {
-    assert.deepEqual(packages, ['ipc-qb', 'transport-ib', 'transport-knet', 'udp-sockets']);
+    assert.deepEqual(packages, ['ipc-qb', 'platform', 'transport-ib', 'transport-knet', 'udp-sockets']);
   });
 
   for (const name of packages) {

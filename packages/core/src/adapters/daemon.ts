@@ -19,6 +19,7 @@ import {
   SystemSupervisor,
   SystemTimers,
   takePriority,
+  takeRealtime,
   TraceFile,
   UnixListener,
 } from '@coterie/platform';
@@ -139,7 +140,7 @@ class Daemon {
 
   /** `again`: the watchdog has terminated an engine together with the executive, which starts again without it. */
   async run(): Promise<ExitCode | 'again'> {
-    this.takePriority();
+    this.prioritize(() => takePriority(this.configuration.system.nice ?? 0));
     const { logs } = this.logging;
     const { plugins, importTimes } = await load(this.plan);
     const configuration = await settleNetmtu(this.configuration, plugins, timers);
@@ -181,6 +182,7 @@ class Daemon {
     const supervisor = systemdNotifier(process.env, this.log);
     void executive.ready.then(async () => {
       letHeapGrow(true);
+      if (configuration.section('system').sched_rr !== 'no') this.prioritize(takeRealtime);
       supervisor.ready();
       await tellParent({ ready: true });
     });
@@ -195,11 +197,11 @@ class Daemon {
   }
 
   /** On a busy machine, the token would wait for other programs. */
-  private takePriority(): void {
+  private prioritize(take: () => void): void {
     try {
-      takePriority(this.configuration.system.nice ?? 0);
+      take();
     } catch (error) {
-      this.log.debug(`this daemon has no priority over other programs: ${(error as Error).message}`);
+      this.log.debug(`this daemon cannot raise its priority: ${(error as Error).message}`);
     }
   }
 

@@ -1,0 +1,21 @@
+import { getPriority } from 'node:os';
+import { getSystemErrorName } from 'node:util';
+import { loadNative } from '@coterie/sdk/native';
+
+/** The exports of native/addon.cc. */
+interface Addon {
+  /** Returns an errno, or 0. */
+  start(): number;
+}
+
+/**
+ * Puts the main thread under SCHED_RR, so that it runs as soon as a packet arrives. Other threads and child processes do not inherit that.
+ * A guard thread demotes it to its nice value while it is runnable for more than half of the time. So neither load nor an endless loop
+ * starves other programs. A process that was started with a positive nice value, or with another policy, stays as it is.
+ * @throws Error if the system does not allow it, or the native part does not load
+ */
+export function takeRealtime(): void {
+  if (getPriority() > 0) return;
+  const errno = loadNative<Addon>(new URL('../../', import.meta.url)).start();
+  if (errno !== 0) throw new Error(`SCHED_RR is refused with ${getSystemErrorName(-errno)}`);
+}
