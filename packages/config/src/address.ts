@@ -10,9 +10,8 @@ export interface IpAddress {
 export function parseAddress(text: string): IpAddress | undefined {
   const number = parseIpv4(text);
   if (number !== undefined) return { family: 4, text, number };
-  const groups = parseIpv6(text);
-  if (groups === undefined) return undefined;
-  return { family: 6, text: groups.map((group) => group.toString(16)).join(':'), number: undefined };
+  const groups = parseIpv6(text.replace(/%.*$/, ''));
+  return groups && { family: 6, text: groups.join(':'), number: undefined };
 }
 
 function parseIpv4(text: string): number | undefined {
@@ -21,27 +20,13 @@ function parseIpv4(text: string): number | undefined {
   return parts.reduce((sum, part) => sum * 256 + Number(part), 0);
 }
 
-/** The eight 16-bit groups. */
-function parseIpv6(text: string): number[] | undefined {
-  const withoutZone = text.replace(/%.*$/, '');
-  const halves = expandIpv4Tail(withoutZone).split('::');
-  if (halves.length > 2 || !withoutZone.includes(':')) return undefined;
+/** The eight 16-bit groups, in hexadecimal without leading zeros. */
+function parseIpv6(text: string): string[] | undefined {
+  const url = `http://[${text}]`;
+  if (!/^[\da-f:.]+$/i.test(text) || !URL.canParse(url)) return undefined;
+  const halves = new URL(url).hostname.slice(1, -1).split('::');
   const [head = [], tail = []] = halves.map((half) => (half === '' ? [] : half.split(':')));
-  const missing = 8 - head.length - tail.length;
-  if (halves.length === 2 ? missing < 1 : missing !== 0) return undefined;
-  const groups = [...head, ...Array<string>(missing).fill('0'), ...tail];
-  return groups.every((group) => /^[0-9a-f]{1,4}$/i.test(group))
-    ? groups.map((group) => parseInt(group, 16))
-    : undefined;
-}
-
-/** `::ffff:10.0.0.1` ends in an IPv4 address: two groups. */
-function expandIpv4Tail(text: string): string {
-  const colon = text.lastIndexOf(':');
-  const number = parseIpv4(text.slice(colon + 1));
-  if (number === undefined) return text;
-  const high = Math.floor(number / 0x1_0000).toString(16);
-  return `${text.slice(0, colon + 1)}${high}:${(number % 0x1_0000).toString(16)}`;
+  return [...head, ...Array<string>(8 - head.length - tail.length).fill('0'), ...tail];
 }
 
 /** True: the text may be a host name. Digits and dots alone are a mistyped address. */

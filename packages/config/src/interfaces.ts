@@ -18,8 +18,8 @@ export function checkInterfaces(
 ): void {
   const seen = new Set<number>();
   ((totem.value as TotemSection).interface ?? []).forEach((section, index) => {
-    const lineOf = (key: string): number =>
-      totem.lines.get(`/interface/${index}/${key}`) ?? totem.lines.get(`/interface/${index}`) ?? 0;
+    const line = totem.lines.get(`/interface/${index}`) ?? 0;
+    const lineOf = (key: string): number => totem.lines.get(`/interface/${index}/${key}`) ?? line;
     const { linknumber = 0, ringnumber } = section;
     const noSuchLink = (line: number, message: string): void => {
       if (makesLink(section, transport)) problems.error('COTERIE_E_CONFIG_LINKS', line, message);
@@ -29,22 +29,15 @@ export function checkInterfaces(
       // The schema refuses a number above 7.
       if (transport.links < 8) noSuchLink(lineOf('linknumber'), linkLimit(transport));
     } else if (transport.links > 1 && links.length > 0 && !links.includes(linknumber)) {
-      const line = totem.lines.get(`/interface/${index}`) ?? 0;
       noSuchLink(line, `there is no link ${linknumber}: no node has a ring${linknumber}_addr.`);
     }
-    if (ringnumber !== undefined && ringnumber !== '0') {
-      problems.warning(
-        'COTERIE_W_CONFIG_IGNORED',
-        lineOf('ringnumber'),
-        `"ringnumber: ${shown(ringnumber).slice(1, -1)}" named another ring in corosync 2. Now this section is about link ${linknumber}, and its settings count there. ` +
-          'Remove it. For a second link, use transport knet with "linknumber: 1" and a ring1_addr for each node.',
-      );
-    } else if (ringnumber !== undefined) {
-      problems.warning(
-        'COTERIE_W_CONFIG_IGNORED',
-        lineOf('ringnumber'),
-        '"totem.interface.ringnumber" has no effect: linknumber has replaced it.',
-      );
+    if (ringnumber !== undefined) {
+      const message =
+        ringnumber === '0'
+          ? '"totem.interface.ringnumber" has no effect: linknumber has replaced it.'
+          : `"ringnumber: ${shown(ringnumber).slice(1, -1)}" named another ring in corosync 2. Now this section is about link ${linknumber}, and its settings count there. ` +
+            'Remove it. For a second link, use transport knet with "linknumber: 1" and a ring1_addr for each node.';
+      problems.warning('COTERIE_W_CONFIG_IGNORED', lineOf('ringnumber'), message);
     } else if (seen.has(linknumber) && makesLink(section)) {
       problems.warning(
         'COTERIE_W_CONFIG_TWICE',

@@ -2,14 +2,7 @@ import { value, type DatabaseValue, type TotemTransportSettings } from '@coterie
 import { isHost } from './address.js';
 import { chosenTransport, type ChosenTransport } from './capabilities.js';
 import { hasCorosyncKeys, LENIENT_SECTIONS } from './compatibility.js';
-import type {
-  Configuration,
-  Loaded,
-  LoadInput,
-  Problem,
-  SectionSchema,
-  SystemSettings,
-} from './configuration.js';
+import type { Configuration, Loaded, LoadInput, SectionSchema, SystemSettings } from './configuration.js';
 import { parseCorosyncConf, sectionsOf, type Section } from './corosync-conf.js';
 import { cryptoOf, needsKey } from './crypto.js';
 import { accessKeys, databaseKeys } from './database-keys.js';
@@ -46,15 +39,13 @@ export function loadConfiguration(input: LoadInput): Loaded {
     return { ...parsed, keys: uidgidFile(parsed.root, input, parsed.problems) };
   });
   const configuration = problems.failed ? undefined : check(root, input, problems);
-  const all = [problems, ...grants.map((grant) => grant.problems)].flatMap((each) => byLine(each.list));
+  const all = [problems, ...grants.map((grant) => grant.problems)].flatMap(({ list }) =>
+    list.toSorted((a, b) => a.line - b.line),
+  );
   if (configuration === undefined || all.some(({ severity }) => severity === 'error'))
     return { problems: all };
   for (const { keys } of grants) for (const [key, granted] of keys) configuration.keys.set(key, granted);
   return { configuration, problems: all };
-}
-
-function byLine(problems: readonly Problem[]): Problem[] {
-  return problems.toSorted((a, b) => a.line - b.line);
 }
 
 type MutableConfiguration = Configuration & { readonly keys: Map<string, DatabaseValue> };
@@ -70,14 +61,14 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   reportUnowned(root, schemas, problems);
   const sections = new Map<string, Interpreted>();
   for (const [name, schema] of schemas) {
-    sections.set(name, interpret(name, sectionsOf(root, name), schema, problems, isShared(name)));
+    const isShared = coreSchemas.has(name) || LENIENT_SECTIONS.has(name);
+    sections.set(name, interpret(name, sectionsOf(root, name), schema, problems, isShared));
   }
   for (const { users } of sections.values()) checkUsers(users, input, problems);
   const totem = sections.get('totem') as Interpreted;
   const nodelist = sections.get('nodelist') as Interpreted;
   checkLogging(sections.get('logging') as Interpreted, problems);
-  const system = sections.get('system') as Interpreted;
-  const nice = niceValue(system, problems);
+  const system = systemSettings(sections.get('system') as Interpreted, problems);
   const isInstalled = checkInstalled(totem, transport, input.transports, problems);
   if (isInstalled) checkCrypto(totem, transport, problems);
   checkNozzle(root, transport, problems);
@@ -117,7 +108,7 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
     nodes: nodes.map(({ node }) => node),
     local: local.node,
     logging: loggingSettings(keys),
-    system: { ...systemSettings(system), nice },
+    system,
     configVersion: typeof version === 'bigint' ? version : 0n,
     section: (name) => sections.get(name)?.value ?? {},
     lineOf: (setting) => {
@@ -131,11 +122,6 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
     },
     keys,
   };
-}
-
-/** Does corosync have the section too? */
-function isShared(name: string): boolean {
-  return coreSchemas.has(name) || LENIENT_SECTIONS.has(name);
 }
 
 /** Sections and settings at the top that belong to nobody: corosync keeps them, so they only get a warning. */
@@ -269,12 +255,9 @@ function checkedTiming(totem: Interpreted, nodes: number, problems: Problems): T
   return timing;
 }
 
-function systemSettings({ value: section }: Interpreted): Omit<SystemSettings, 'nice'> {
-  const { state_dir: stateDir, qb_ipc_type: ipcType } = section;
-  return {
-    stateDir: typeof stateDir === 'string' ? stateDir : undefined,
-    ipcType: ipcType as SystemSettings['ipcType'],
-  };
+function systemSettings(system: Interpreted, problems: Problems): SystemSettings {
+  const { state_dir: stateDir, qb_ipc_type: ipcType } = system.value;
+  return { stateDir, ipcType, nice: niceValue(system, problems) } as SystemSettings;
 }
 
 /** What corosync writes back into the nodelist. */

@@ -22,17 +22,11 @@ export function findLocalNode(
   problems: Problems,
   line: number,
 ): ListedNode | undefined {
+  const refuse = (why: string): undefined => void problems.error('COTERIE_E_CONFIG_LOCAL_NODE', line, why);
   if (asked !== undefined) {
     const found = nodes.find(({ node }) => String(node.nodeId) === asked || node.name === asked);
-    if (found === undefined) {
-      const known = nodes.map(({ node }) => node.name ?? node.nodeId).join(', ');
-      problems.error(
-        'COTERIE_E_CONFIG_LOCAL_NODE',
-        line,
-        `the nodelist has no node ${shown(asked)}; its nodes are ${known}.`,
-      );
-    }
-    return found;
+    const known = nodes.map(({ node }) => node.name ?? node.nodeId).join(', ');
+    return found ?? refuse(`the nodelist has no node ${shown(asked)}; its nodes are ${known}.`);
   }
   for (const matches of localRules(host)) {
     const found = nodes.filter(({ node }) => matches(node));
@@ -47,21 +41,11 @@ export function findLocalNode(
       problems.warning('COTERIE_W_CONFIG_DUPLICATE_NODE', second.line, message);
       return first;
     }
-    problems.error(
-      'COTERIE_E_CONFIG_LOCAL_NODE',
-      line,
-      `${what}. Start the daemon with --node ID to choose one.`,
-    );
-    return undefined;
+    return refuse(`${what}. Start the daemon with --node ID to choose one.`);
   }
   const same = nodes.find(({ node }) => node.nodeId === running);
   if (same !== undefined) return same;
-  problems.error(
-    'COTERIE_E_CONFIG_LOCAL_NODE',
-    line,
-    `no node of the nodelist has the name ${shown(host.hostname)} or an address of this host.`,
-  );
-  return undefined;
+  return refuse(`no node of the nodelist has the name ${shown(host.hostname)} or an address of this host.`);
 }
 
 /** Whether {@link findLocalNode} would find a node. */

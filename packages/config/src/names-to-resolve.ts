@@ -1,6 +1,6 @@
 import { isHostName } from './address.js';
 import { chosenTransport } from './capabilities.js';
-import type { Host, LoadInput, NamesToResolve } from './configuration.js';
+import type { Host, LoadInput, NamesToResolve, Source } from './configuration.js';
 import { parseCorosyncConf, sectionsOf, valueOf, type Section } from './corosync-conf.js';
 import { accountNumber } from './database-keys.js';
 import { ipVersionOf } from './host-names.js';
@@ -21,18 +21,13 @@ export function namesToResolve({
   pluginSchemas = new Map(),
   ...source
 }: Sources): NamesToResolve {
-  const [own = [], ...others] = [source, ...uidgidFiles].map((file) => {
-    const { root, problems } = parseCorosyncConf(file);
-    return problems.failed ? [] : [root];
-  });
-  const nodes = own
-    .flatMap((root) => sectionsOf(root, 'nodelist'))
-    .flatMap((nodelist) => sectionsOf(nodelist, 'node'));
-  const grants = [...own, ...others.flat()].flatMap((root) =>
+  const own = rootOf(source);
+  const nodes = sectionsOf(own, 'nodelist').flatMap((nodelist) => sectionsOf(nodelist, 'node'));
+  const grants = [own, ...uidgidFiles.map(rootOf)].flatMap((root) =>
     ['uidgid', 'readers'].flatMap((name) => sectionsOf(root, name)),
   );
-  const programs = own.flatMap((root) => usersOf(root, pluginSchemas));
-  const totem = own.flatMap((root) => sectionsOf(root, 'totem'));
+  const accounts = (key: string) => valuesOf(grants, key).filter((name) => accountNumber(name) === undefined);
+  const totem = sectionsOf(own, 'totem');
   const transport = chosenTransport(totem, source);
   const hosts = valuesOf(nodes, ...ADDRESSES).filter(isHostName);
   const entries = nodes.map((section) => {
@@ -50,14 +45,14 @@ export function namesToResolve({
     ipVersion: ipVersionOf(valueOf(totem, 'ip_version'), transport),
     suffices: (host: Host) =>
       (isKnown || isListed(entries, host)) && sourcesOfIds.every((name) => host.resolved?.has(name)),
-    users: [
-      ...new Set([
-        ...valuesOf(grants, 'uid').filter((name) => accountNumber(name) === undefined),
-        ...programs,
-      ]),
-    ],
-    groups: valuesOf(grants, 'gid').filter((name) => accountNumber(name) === undefined),
+    users: [...new Set([...accounts('uid'), ...usersOf(own, pluginSchemas)])],
+    groups: accounts('gid'),
   };
+}
+
+function rootOf(source: Source): Section {
+  const { root, problems } = parseCorosyncConf(source);
+  return problems.failed ? { ...root, items: [] } : root;
 }
 
 /** The users that the sections of plugins name. */
@@ -70,8 +65,9 @@ function usersOf(root: Section, schemas: LoadInput['pluginSchemas']): string[] {
 
 /** The different values of these settings, in the order of the file. */
 function valuesOf(sections: readonly Section[], ...keys: readonly string[]): string[] {
-  const entries = sections
-    .flatMap(({ items }) => items)
-    .filter((item) => item.kind === 'entry' && keys.includes(item.key));
-  return [...new Set(entries.map((item) => (item.kind === 'entry' ? item.value : '')))];
+  const items = sections.flatMap((section) => section.items);
+  const values = items.flatMap((item) =>
+    item.kind === 'entry' && keys.includes(item.key) ? item.value : [],
+  );
+  return [...new Set(values)];
 }

@@ -27,20 +27,11 @@ export function checkNodeLinks(
 ): void {
   const links = linksOfAll(nodes);
   if (transport.links > 1) checkSeveral(nodes, links, problems);
-  refuseExcess(nodes, transport, problems);
-  for (const link of links) checkFamilies(nodes, link, ipVersion, problems);
-}
-
-function refuseExcess(nodes: readonly ListedNode[], transport: ChosenTransport, problems: Problems): void {
-  for (const { links, lineOf } of nodes) {
-    for (const { link } of links.filter((each) => each.link >= transport.links)) {
-      problems.error(
-        'COTERIE_E_CONFIG_LINKS',
-        lineOf(`ring${link}_addr`),
-        `ring${link}_addr: ${linkLimit(transport)}`,
-      );
-    }
+  for (const { links: own, lineOf } of nodes) {
+    for (const key of own.filter(({ link }) => link >= transport.links).map(({ link }) => `ring${link}_addr`))
+      problems.error('COTERIE_E_CONFIG_LINKS', lineOf(key), `${key}: ${linkLimit(transport)}`);
   }
+  for (const link of links) checkFamilies(nodes, link, ipVersion, problems);
 }
 
 function checkSeveral(nodes: readonly ListedNode[], links: readonly number[], problems: Problems): void {
@@ -79,21 +70,12 @@ function checkFamilies(
     const family = address === undefined ? undefined : parseAddress(address)?.family;
     if (address === undefined || family === undefined) continue;
     const line = lineOf(`ring${link}_addr`);
+    const refuse = (why: string): void => problems.error('COTERIE_E_CONFIG_ADDRESS', line, why);
     if ((ipVersion === 'ipv4' && family === 6) || (ipVersion === 'ipv6' && family === 4)) {
-      problems.error(
-        'COTERIE_E_CONFIG_ADDRESS',
-        line,
-        `${address} is an IPv${family} address, but totem.ip_version is ${ipVersion}.`,
-      );
+      refuse(`${address} is an IPv${family} address, but totem.ip_version is ${ipVersion}.`);
       continue;
     }
     first ??= { family, address };
-    if (first.family !== family) {
-      problems.error(
-        'COTERIE_E_CONFIG_ADDRESS',
-        line,
-        `${address} and ${first.address} are of different IP families.`,
-      );
-    }
+    if (first.family !== family) refuse(`${address} and ${first.address} are of different IP families.`);
   }
 }

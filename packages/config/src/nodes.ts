@@ -140,43 +140,31 @@ function reportDuplicates(nodes: readonly ListedNode[], context: NodelistContext
     links.length === 0
       ? undefined
       : `${canonicalAddress(node.address)} port ${node.port || context.mcastport}`;
-  forTwins(
-    nodes,
-    ({ node }) => String(node.nodeId),
-    (id, listed, earlier) =>
-      problems.error(
-        'COTERIE_E_CONFIG_DUPLICATE_NODE',
-        listed.line,
-        `the node in line ${earlier.line} has the nodeid ${id} too.`,
-      ),
-  );
-  for (const [what, spell] of [
-    ['name', ({ node }: ListedNode) => node.name],
-    ['address', address],
-  ] as const) {
-    forTwins(nodes, spell, (spelled, listed, earlier) =>
-      problems.warning(
-        'COTERIE_W_CONFIG_DUPLICATE_NODE',
-        listed.line,
-        `the node in line ${earlier.line} has the ${what} ${shown(spelled)} too.`,
-      ),
-    );
+  for (const [id, { line }, earlier] of twins(nodes, ({ node }) => String(node.nodeId))) {
+    const message = `the node in line ${earlier.line} has the nodeid ${id} too.`;
+    problems.error('COTERIE_E_CONFIG_DUPLICATE_NODE', line, message);
+  }
+  const name = ({ node }: ListedNode) => node.name;
+  for (const [what, spell] of Object.entries({ name, address })) {
+    for (const [spelled, { line }, earlier] of twins(nodes, spell)) {
+      const message = `the node in line ${earlier.line} has the ${what} ${shown(spelled)} too.`;
+      problems.warning('COTERIE_W_CONFIG_DUPLICATE_NODE', line, message);
+    }
   }
 }
 
-/** @param found gets a node that spells like an earlier one */
-function forTwins(
+/** The nodes that spell like an earlier one. */
+function* twins(
   nodes: readonly ListedNode[],
   spell: (listed: ListedNode) => string | undefined,
-  found: (spelled: string, listed: ListedNode, earlier: ListedNode) => void,
-): void {
+): Generator<[spelled: string, listed: ListedNode, earlier: ListedNode]> {
   const first = new Map<string, ListedNode>();
   for (const listed of nodes) {
     const spelled = spell(listed);
     if (spelled === undefined) continue;
     const earlier = first.get(spelled);
     if (earlier === undefined) first.set(spelled, listed);
-    else found(spelled, listed, earlier);
+    else yield [spelled, listed, earlier];
   }
 }
 

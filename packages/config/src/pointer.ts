@@ -25,24 +25,19 @@ export function replaceAt(into: object, pointer: string, value: unknown): void {
 }
 
 type Holder = Record<string, unknown>;
+type Place = { holder: Holder; key: string; list?: Place };
 
 /**
  * Finds the object that has the value, the key of the value there, and the same for that object, as far as they
  * exist.
  */
-function find(
-  root: object,
-  pointer: string,
-): { holder: Holder; key: string; list?: { holder: Holder; key: string } } {
+function find(root: object, pointer: string): Place {
   const [first = '', ...rest] = pointer.split('/').slice(1).map(unescapePointer);
-  let place: { holder: Holder; key: string; list?: { holder: Holder; key: string } } = {
-    holder: root as Holder,
-    key: first,
-  };
+  let place: Place = { holder: root as Holder, key: first };
   for (const key of rest) {
     const inner = place.holder[place.key];
     if (typeof inner !== 'object' || inner === null) break;
-    place = { holder: inner as Holder, key, list: { holder: place.holder, key: place.key } };
+    place = { holder: inner as Holder, key, list: place };
   }
   return place;
 }

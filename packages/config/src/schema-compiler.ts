@@ -74,10 +74,7 @@ let ajv: Ajv2020 | undefined;
 
 function compile(schema: SectionSchema): Validate {
   const check = precompiled(validators, schema, options) ?? (ajv ??= createAjv(options)).compile(schema);
-  return (value) => {
-    if (check(value)) return [];
-    return faults(check.errors ?? []);
-  };
+  return (value) => (check(value) ? [] : faults(check.errors ?? []));
 }
 
 /**
@@ -139,7 +136,7 @@ function wanted({ keyword, params, parentSchema, data, message }: ErrorObject): 
     case 'maximum':
       return `it must be ${range}.`;
     case 'type':
-      return wantedType(String(params.type), 'minimum' in schema ? ` ${range}` : '');
+      return `it must be ${wantedType(String(params.type), 'minimum' in schema ? ` ${range}` : '')}.`;
     case 'enum': {
       const values = (params.allowedValues as unknown[]).map(String);
       const hint = typeof data === 'string' ? didYouMean(data, values) : '';
@@ -155,15 +152,7 @@ function wanted({ keyword, params, parentSchema, data, message }: ErrorObject): 
 }
 
 function wantedType(type: string, range: string): string {
-  switch (type) {
-    case 'integer':
-      return `it must be an integer${range}.`;
-    case 'boolean':
-      return 'it must be yes or no.';
-    case 'object':
-    case 'array':
-      return 'it must be a section.';
-    default:
-      return `it must be a ${type}.`;
-  }
+  if (type === 'integer') return `an integer${range}`;
+  if (type === 'boolean') return 'yes or no';
+  return type === 'object' || type === 'array' ? 'a section' : `a ${type}`;
 }

@@ -48,6 +48,8 @@ export function tolerateFault(section: FaultySection, fault: SchemaFault, proble
   const { name, value, lines } = section;
   const { keyword, pointer, key, otherwise, data } = fault;
   const path = settingPath(name, pointer);
+  const warn = (what: string): void =>
+    problems.warning('COTERIE_W_CONFIG_VALUE', lines.get(pointer) ?? 0, `${path} is ${what}`);
   if (keyword === 'additionalProperties' && !fault.isClosed) {
     const at = `${pointer}/${escapePointer(key)}`;
     const hint = didYouMean(key, fault.known);
@@ -62,20 +64,11 @@ export function tolerateFault(section: FaultySection, fault: SchemaFault, proble
   if (LENIENT_SECTIONS.has(name) && isKept(fault)) {
     // Among the numbers only switches have an enum.
     const meaning = keyword === 'enum' && typeof data === 'number' ? ' Any number but 0 counts as 1.' : '';
-    const line = lines.get(pointer) ?? 0;
-    problems.warning(
-      'COTERIE_W_CONFIG_VALUE',
-      line,
-      `${path} is ${rendered(data)}; ${fault.wanted}${meaning}`,
-    );
+    warn(`${rendered(data)}; ${fault.wanted}${meaning}`);
     return true;
   }
   if (keyword !== 'enum' || otherwise === undefined || typeof data !== 'string') return false;
-  problems.warning(
-    'COTERIE_W_CONFIG_VALUE',
-    lines.get(pointer) ?? 0,
-    `${path} is ${shown(data)}, which counts as ${String(otherwise)}; ${fault.wanted}`,
-  );
+  warn(`${shown(data)}, which counts as ${String(otherwise)}; ${fault.wanted}`);
   replaceAt(value, pointer, otherwise);
   return true;
 }

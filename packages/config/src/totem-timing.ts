@@ -1,25 +1,5 @@
 /** The effective values, by corosync's names, of settings that may change while the daemon runs. */
-export interface TotemTiming {
-  readonly token: number;
-  readonly token_warning: number;
-  readonly token_retransmit: number;
-  readonly token_retransmits_before_loss_const: number;
-  readonly hold: number;
-  readonly join: number;
-  readonly send_join: number;
-  readonly consensus: number;
-  readonly failure_timeout: number;
-  readonly merge: number;
-  readonly downcheck: number;
-  readonly fail_recv_const: number;
-  readonly seqno_unchanged_const: number;
-  readonly heartbeat_failures_allowed: number;
-  readonly max_network_delay: number;
-  readonly window_size: number;
-  readonly max_messages: number;
-  readonly miss_count_const: number;
-  readonly accelerated_window: number;
-}
+export type TotemTiming = Readonly<ReturnType<typeof deriveTiming>>;
 
 /** MINIMUM_TIMEOUT and MINIMUM_TIMEOUT_HOLD of totemconfig.c, in milliseconds. */
 const SHORTEST = 30;
@@ -34,7 +14,7 @@ const LONGEST = 2 ** 31 - 1;
  * @param read returns the number of `totem.<name>` in the file
  * @param nodes the number of nodes in the nodelist
  */
-export function deriveTiming(read: (name: string) => number | undefined, nodes: number): TotemTiming {
+export function deriveTiming(read: (name: string) => number | undefined, nodes: number) {
   const nonZero = (name: string, fallback: number): number => read(name) || fallback;
   const retransmits = nonZero('token_retransmits_before_loss_const', 4);
   const token = nonZero('token', 3000) + Math.max(0, nodes - 2) * (read('token_coefficient') ?? 650);
@@ -100,14 +80,15 @@ const timers = [
  */
 export function checkTiming(timing: TotemTiming, configured: (name: string) => boolean): TimingFault[] {
   const faults: TimingFault[] = [];
+  const fault = (name: keyof TotemTiming, what: string) =>
+    faults.push({ name, message: `totem.${name} ${what}` });
   for (const name of timers) {
     const least = name === 'hold' ? SHORTEST_HOLD : SHORTEST;
     const value = timing[name];
     if (value >= least && value <= LONGEST) continue;
     const range = `it must be in the range ${least}..${LONGEST} ms.`;
-    if (configured(name) || name === 'token') {
-      faults.push({ name, message: `totem.${name} is ${value} ms; ${range}` });
-    } else {
+    if (configured(name) || name === 'token') fault(name, `is ${value} ms; ${range}`);
+    else {
       const source = derivedFrom(name, configured);
       faults.push({
         name: source,
@@ -117,31 +98,17 @@ export function checkTiming(timing: TotemTiming, configured: (name: string) => b
   }
   const failure = timing.failure_timeout;
   if (failure !== 0 && (failure < SHORTEST_FAILURE || failure > LONGEST)) {
-    const message = `totem.failure_timeout is ${failure} ms; it must be 0 or in the range ${SHORTEST_FAILURE}..${LONGEST} ms.`;
-    faults.push({ name: 'failure_timeout', message });
+    const range = `${SHORTEST_FAILURE}..${LONGEST}`;
+    fault('failure_timeout', `is ${failure} ms; it must be 0 or in the range ${range} ms.`);
   }
-  if (timing.window_size > MOST_MESSAGES) {
-    const message = `totem.window_size is ${timing.window_size}; at most ${MOST_MESSAGES}.`;
-    faults.push({ name: 'window_size', message });
-  }
-  if (timing.token_warning > 100) {
-    faults.push({
-      name: 'token_warning',
-      message: `totem.token_warning is ${timing.token_warning} %; at most 100.`,
-    });
-  }
-  if (timing.send_join > LONGEST) {
-    faults.push({
-      name: 'send_join',
-      message: `totem.send_join is ${timing.send_join} ms; at most ${LONGEST} ms.`,
-    });
-  }
-  if (timing.consensus < timing.join) {
+  const { window_size: window, token_warning: warning, send_join: sendJoin, consensus, join } = timing;
+  if (window > MOST_MESSAGES) fault('window_size', `is ${window}; at most ${MOST_MESSAGES}.`);
+  if (warning > 100) fault('token_warning', `is ${warning} %; at most 100.`);
+  if (sendJoin > LONGEST) fault('send_join', `is ${sendJoin} ms; at most ${LONGEST} ms.`);
+  if (consensus < join) {
     const name = (['consensus', 'join'] as const).find(configured) ?? 'token';
-    faults.push({
-      name,
-      message: `totem.consensus (${timing.consensus} ms) must not be less than totem.join (${timing.join} ms).`,
-    });
+    const message = `totem.consensus (${consensus} ms) must not be less than totem.join (${join} ms).`;
+    faults.push({ name, message });
   }
   return faults;
 }
