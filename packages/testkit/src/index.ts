@@ -1,4 +1,4 @@
-export * from './check/checker.js';
+export type { Checker, Report, Violation } from './check/checker.js';
 export { CutOffChecker, type Circumstances } from './check/cut-off-checker.js';
 export { DaemonChecker } from './check/daemon-checker.js';
 export { DeliveryChecker } from './check/delivery-checker.js';

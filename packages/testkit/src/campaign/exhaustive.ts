@@ -60,7 +60,7 @@ function scenarioSets(nodes: number, transport: SocketTransportName | undefined)
   return [...scenarios(nodes).map((scenario) => faultsOf(scenario)), syncOrders];
 }
 
-function find(name: string): Found {
+function find(name: string) {
   const { transport, rest } = parseScheduleName(name);
   const [scenario, size, ...variant] = rest.split('/');
   for (const nodes of SIZES) {
@@ -68,11 +68,4 @@ function find(name: string): Found {
     if (set !== undefined) return { set, nodes, variant: variant.join('/'), transport };
   }
   throw new RangeError(`there is no scenario '${name}'`);
-}
-
-interface Found {
-  readonly set: ScenarioSet;
-  readonly nodes: number;
-  readonly variant: string;
-  readonly transport: SocketTransportName | undefined;
 }

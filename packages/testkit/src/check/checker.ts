@@ -17,3 +17,6 @@ export interface Checker {
   /** The run is over. */
   finish(report: Report): void;
 }
+
+/** The events of one kind, or of several. */
+export type Kind<K extends TraceEvent['kind']> = Extract<TraceEvent, { kind: K }>;

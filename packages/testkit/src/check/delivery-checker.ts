@@ -1,11 +1,11 @@
 import { formatRing, sameRing, type NodeId, type RingId } from '@coterie/sdk';
+import { getOrCreate } from '../get-or-create.js';
 import type { TraceEvent } from '../trace/event.js';
-import type { Checker, Report } from './checker.js';
+import type { Checker, Report, Kind } from './checker.js';
 import { OrderGraph, Vertex } from './order-graph.js';
 import { OpenRings } from './rings.js';
 import { Uncertainty } from './uncertainty.js';
 
-type Kind<K extends TraceEvent['kind']> = Extract<TraceEvent, { kind: K }>;
 type Configuration = Kind<'regular' | 'transitional'>;
 
 /** The packets that a node delivered in a configuration: their number, and a hash of them in order. */
@@ -23,14 +23,14 @@ interface Packet {
   readonly ring: Ring;
   readonly seq: number;
   /** The sender; undefined if the trace has not told of it. */
-  sender: NodeId | undefined;
+  sender?: NodeId;
   /** Number of the last packet that the sender had delivered before; -1: none on this ring. */
   after: number;
   content: number;
   /** The first delivery, if it came before the sending: merged traces of several processes can be slightly out of order. */
-  claim: Kind<'deliver'> | undefined;
-  sending: Vertex<Label> | undefined;
-  delivery: Vertex<Label> | undefined;
+  claim?: Kind<'deliver'>;
+  sending?: Vertex<Label>;
+  delivery?: Vertex<Label>;
 }
 
 /** A packet that a node skipped in a transitional configuration. */
@@ -348,21 +348,7 @@ function newRing(id: RingId): Ring {
 }
 
 function packetOf(ring: Ring, seq: number): Packet {
-  let packet = ring.packets.get(seq);
-  if (packet === undefined) {
-    packet = {
-      ring,
-      seq,
-      sender: undefined,
-      after: -1,
-      content: 0,
-      claim: undefined,
-      sending: undefined,
-      delivery: undefined,
-    };
-    ring.packets.set(seq, packet);
-  }
-  return packet;
+  return getOrCreate(ring.packets, seq, () => ({ ring, seq, after: -1, content: 0 }));
 }
 
 function nameOf({ ring, seq }: Packet): string {
@@ -377,10 +363,6 @@ function describe(vertex: Vertex<Label>): string {
 
 /** @param from the ring that a transitional configuration comes from; empty for the regular one */
 function configurationOf({ name, configurations }: Ring, from: string): Vertex<Label> {
-  let vertex = configurations.get(from);
-  if (vertex === undefined) {
-    vertex = new Vertex<Label>(from === '' ? `regular ${name}` : `transitional ${from} to ${name}`);
-    configurations.set(from, vertex);
-  }
-  return vertex;
+  const label = from === '' ? `regular ${name}` : `transitional ${from} to ${name}`;
+  return getOrCreate(configurations, from, () => new Vertex<Label>(label));
 }

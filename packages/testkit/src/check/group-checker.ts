@@ -1,9 +1,8 @@
 import { formatRing } from '@coterie/sdk';
+import { getOrCreate } from '../get-or-create.js';
 import type { Address, Change, TraceEvent } from '../trace/event.js';
-import type { Checker, Report } from './checker.js';
+import type { Checker, Report, Kind } from './checker.js';
 import { OrderGraph, Vertex } from './order-graph.js';
-
-type Kind<K extends TraceEvent['kind']> = Extract<TraceEvent, { kind: K }>;
 
 /** cpg's reasons for a change (lib_cpg_confchg_reason). */
 const Reason = { JOIN: 1, LEAVE: 2, NODE_DOWN: 3, NODE_UP: 4, PROCESS_DOWN: 5 } as const;
@@ -36,9 +35,7 @@ class GroupOrder {
   private readonly vertices = new Map<string, Vertex<string>>();
 
   vertex(name: string): Vertex<string> {
-    let vertex = this.vertices.get(name);
-    if (vertex === undefined) this.vertices.set(name, (vertex = new Vertex(name)));
-    return vertex;
+    return getOrCreate(this.vertices, name, () => new Vertex(name));
   }
 
   cycle(): string[] | undefined {
@@ -166,22 +163,19 @@ export class GroupChecker implements Checker {
       report('C2', `${program.name}: a member is listed twice`, event);
   }
 
-  private checkReasons(
-    { joined, left, node, ...event }: Kind<'group'>,
-    program: Program,
-    report: Report,
-  ): void {
+  private checkReasons(event: Kind<'group'>, program: Program, report: Report): void {
+    const { joined, left, node } = event;
     const bad = (changes: readonly Change[], reasons: readonly number[]) =>
       changes.some(({ reason }) => !reasons.includes(reason));
-    const whole = { joined, left, node, ...event } as TraceEvent;
-    if (bad(joined, [Reason.JOIN, Reason.NODE_UP])) report('C5', `${program.name}: no reason to join`, whole);
+
+    if (bad(joined, [Reason.JOIN, Reason.NODE_UP])) report('C5', `${program.name}: no reason to join`, event);
     if (bad(left, [Reason.LEAVE, Reason.NODE_DOWN, Reason.PROCESS_DOWN]))
-      report('C5', `${program.name}: no reason to leave`, whole);
+      report('C5', `${program.name}: no reason to leave`, event);
     for (const { reason, nodeId } of left) {
       if (reason !== Reason.NODE_DOWN) continue;
-      if (nodeId === node) report('C5', `${program.name}: its own node went down`, whole);
+      if (nodeId === node) report('C5', `${program.name}: its own node went down`, event);
       if (event.members.some((member) => member.nodeId === nodeId))
-        report('C5', `${program.name}: node ${nodeId} went down, but not with all its members`, whole);
+        report('C5', `${program.name}: node ${nodeId} went down, but not with all its members`, event);
     }
   }
 
@@ -240,39 +234,29 @@ export class GroupChecker implements Checker {
   }
 
   private follow(group: string, program: Program, what: string): void {
-    let order = this.orders.get(group);
-    if (order === undefined) this.orders.set(group, (order = new GroupOrder()));
+    const order = getOrCreate(this.orders, group, () => new GroupOrder());
     const vertex = order.vertex(what);
     if (program.vertex !== undefined) order.graph.edge(program.vertex, vertex);
     program.vertex = vertex;
   }
 
   private way({ node, life }: TraceEvent): string[] {
-    const key = `${node}.${life}`;
-    let way = this.ways.get(key);
-    if (way === undefined) this.ways.set(key, (way = []));
-    return way;
+    return getOrCreate(this.ways, `${node}.${life}`, () => []);
   }
 
   private program({ pid, node, life }: Kind<'hear' | 'group' | 'group-ring'>): Program {
-    let program = this.programs.get(pid);
-    if (program === undefined) {
-      const name = `${node}.${life}:${pid}`;
-      program = {
-        name,
-        pid,
-        members: [],
-        entered: false,
-        last: new Map(),
-        vertex: undefined,
-        heard: undefined,
-        ring: undefined,
-        late: false,
-        brought: { down: 0, up: 0 },
-      };
-      this.programs.set(pid, program);
-    }
-    return program;
+    return getOrCreate(this.programs, pid, () => ({
+      name: `${node}.${life}:${pid}`,
+      pid,
+      members: [],
+      entered: false,
+      last: new Map(),
+      vertex: undefined,
+      heard: undefined,
+      ring: undefined,
+      late: false,
+      brought: { down: 0, up: 0 },
+    }));
   }
 }
 

@@ -1,8 +1,7 @@
 import { formatRing, sameRing, type NodeId, type RingId } from '@coterie/sdk';
+import { getOrCreate } from '../get-or-create.js';
 import type { TraceEvent } from '../trace/event.js';
-import type { Checker, Report } from './checker.js';
-
-type Kind<K extends TraceEvent['kind']> = Extract<TraceEvent, { kind: K }>;
+import type { Checker, Report, Kind } from './checker.js';
 
 /** A node that is up. */
 interface Node {
@@ -172,18 +171,12 @@ export class LivenessChecker implements Checker {
   }
 
   private node({ node }: TraceEvent): Node {
-    let found = this.nodes.get(node);
-    if (found === undefined) this.nodes.set(node, (found = newNode()));
-    return found;
+    return getOrCreate(this.nodes, node, newNode);
   }
 
   private program({ pid, node, group }: { pid: number; node: NodeId; group: string }): Program {
-    let program = this.programs.get(pid);
-    if (program === undefined) {
-      program = { group, node, joined: false, submitted: 0, before: new Map(), heard: new Map() };
-      this.programs.set(pid, program);
-    }
-    return program;
+    const create = () => ({ group, node, joined: false, submitted: 0, before: new Map(), heard: new Map() });
+    return getOrCreate(this.programs, pid, create);
   }
 }
 

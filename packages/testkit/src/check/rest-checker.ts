@@ -1,8 +1,7 @@
 import { formatRing, sameRing, type NodeId, type RingId, type View } from '@coterie/sdk';
+import { getOrCreate } from '../get-or-create.js';
 import type { Address, TraceEvent } from '../trace/event.js';
-import type { Checker, Report } from './checker.js';
-
-type Kind<K extends TraceEvent['kind']> = Extract<TraceEvent, { kind: K }>;
+import type { Checker, Report, Kind } from './checker.js';
 
 /** A program in a group, and what it heard last. */
 interface Program {
@@ -101,12 +100,8 @@ export class RestChecker implements Checker {
   }
 
   private program({ pid, node, group }: { pid: number; node: NodeId; group: string }): Program {
-    let program = this.programs.get(pid);
-    if (program === undefined) {
-      program = { pid, node, group, members: [], joined: false, ring: undefined };
-      this.programs.set(pid, program);
-    }
-    return program;
+    const create = () => ({ pid, node, group, members: [], joined: false, ring: undefined });
+    return getOrCreate(this.programs, pid, create);
   }
 }
 

@@ -1,4 +1,5 @@
 import { formatRing, type NodeId, type RingId } from '@coterie/sdk';
+import { getOrCreate } from '../get-or-create.js';
 
 interface Entry<T> {
   readonly ring: RingId;
@@ -69,13 +70,8 @@ export class OpenRings<T> {
   }
 
   private entry(ring: RingId): Entry<T> {
-    const name = formatRing(ring);
-    let entry = this.open.get(name);
-    if (entry === undefined) {
-      entry = { ring, record: this.make(ring), awaited: new Set() };
-      this.open.set(name, entry);
-    }
-    return entry;
+    const create = () => ({ ring, record: this.make(ring), awaited: new Set<NodeId>() });
+    return getOrCreate(this.open, formatRing(ring), create);
   }
 }
 

@@ -11,6 +11,7 @@ import {
   type ListedPackage,
   type LoadedPlugin,
   type PluginPackage,
+  type PluginProblem,
 } from '@coterie/core';
 import { parseJson } from '@coterie/core/internal';
 import type { SimulatedPlugin } from '../simulation/plugins.js';
@@ -33,11 +34,7 @@ export async function packageUnderTest(folder: string | URL): Promise<PackageUnd
   const { name } = parseJson(readFileSync(join(directory, 'package.json'), 'utf8')) as { name: string };
   const plan = planPlugins(installedWith(name, directory), sdkOf(directory), packageFiles);
   const errors = plan.problems.filter(({ severity }) => severity === 'error');
-  assert.deepEqual(
-    errors.map(({ code, message }) => `${message} [${code}]`),
-    [],
-    'a daemon refuses the package',
-  );
+  assert.deepEqual(errors.map(describe), [], 'a daemon refuses the package');
   const found = plan.found.find(({ packageName }) => packageName === name);
   assert.ok(found, `${join(directory, 'package.json')} has no "coterie" key`);
   const { plugins, problems } = await loadPlugins([found], {
@@ -47,11 +44,7 @@ export async function packageUnderTest(folder: string | URL): Promise<PackageUnd
     clock: { now: () => 0, wall: () => 0 },
   });
   const [loaded] = plugins;
-  assert.deepEqual(
-    problems.map(({ code, message }) => `${message} [${code}]`),
-    [],
-    'its code is not what its manifest says',
-  );
+  assert.deepEqual(problems.map(describe), [], 'its code is not what its manifest says');
   assert.ok(loaded);
   return { found, loaded };
 }
@@ -85,4 +78,8 @@ function installedWith(packageName: string, directory: string): ListedPackage[] 
     directory: dirname(resolve(`${each}/package.json`)),
   }));
   return [...classic.filter((each) => each.packageName !== packageName), { packageName, directory }];
+}
+
+function describe({ code, message }: PluginProblem): string {
+  return `${message} [${code}]`;
 }

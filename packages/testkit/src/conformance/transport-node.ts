@@ -8,6 +8,7 @@ import {
   type LoadedPlugin,
   type Ports,
 } from '@coterie/core';
+import { CounterRegistry } from '@coterie/observe';
 import {
   Clock,
   Config,
@@ -17,7 +18,6 @@ import {
   SlabPool,
   Timers,
   TransportContext,
-  type Counter,
   type Member,
   type NodeId,
   type PacketBatch,
@@ -146,23 +146,14 @@ export class TransportNode {
   private ports(section: Readonly<Record<string, unknown>>): Ports {
     const say = (message: string) => void this.logged.push(message);
     const log: Logger = { error: say, warn: say, info: say, debug: say, trace: say, enabled: () => true };
-    const counters = new Map<string, Counter>();
+
     return new Map<symbol, unknown>([
       [Logger, log],
       [Clock, systemClock],
       [Timers, new SystemTimers(systemClock)],
       [Random, systemRandom],
       [Config, { section, present: true, onReload: () => () => undefined } satisfies Config],
-      [
-        Counters,
-        {
-          counter: (name) => {
-            const known = counters.get(name) ?? { value: 0 };
-            counters.set(name, known);
-            return known;
-          },
-        } satisfies Counters,
-      ],
+      [Counters, new CounterRegistry().of('transport')],
     ]);
   }
 }

@@ -32,7 +32,8 @@ const SILENCE = 150;
 export function transportConformance(subject: TransportSubject): readonly Demand[] {
   const on = (title: string, count: number, run: (...nodes: TransportNode[]) => Promise<void>): Demand => ({
     title,
-    run: () => withNodes(subject, count, run),
+    run: async () =>
+      withNodes(subject, await packageUnderTest(subject.folder), await subject.members(count), run),
   });
   return [
     {
@@ -60,11 +61,12 @@ export function transportConformance(subject: TransportSubject): readonly Demand
 }
 
 async function withNodes(
-  subject: TransportSubject,
-  count: number,
+  { name, section = {} }: TransportSubject,
+  { loaded }: PackageUnderTest,
+  members: readonly Member[],
   run: (...nodes: TransportNode[]) => Promise<void>,
 ): Promise<void> {
-  const nodes = made(await packageUnderTest(subject.folder), subject, await subject.members(count));
+  const nodes = members.map((member) => new TransportNode(loaded, name, section, member, members));
   try {
     for (const node of nodes) await node.open();
     await run(...nodes);
@@ -73,45 +75,19 @@ async function withNodes(
   }
 }
 
-function made(
-  { loaded }: PackageUnderTest,
-  { name, section = {} }: TransportSubject,
-  members: readonly Member[],
-): TransportNode[] {
-  return members.map((member) => new TransportNode(loaded, name, section, member, members));
-}
-
 async function broadcasts(a: TransportNode, ...others: TransportNode[]): Promise<void> {
-  await until(
-    () => others.every((node) => node.numbers.includes(1)),
-    () => {
-      a.broadcast(packet(1, 100));
-      a.flush();
-    },
-  );
+  await broadcastUntil(a, [packet(1, 100)], () => others.every((node) => node.numbers.includes(1)));
 }
 
 async function unicasts(a: TransportNode, b: TransportNode, c: TransportNode): Promise<void> {
-  await until(
-    () => b.numbers.includes(1),
-    () => {
-      assert.ok(a.unicast(b.id, packet(1, 100)), 'node 2 is unknown');
-      a.flush();
-    },
-  );
+  await unicastUntilHeard(a, b, 'node 2 is unknown');
   await setTimeout(SILENCE);
   assert.deepEqual(c.numbers, [], 'node 3 got what was for node 2');
   assert.deepEqual(a.numbers, [], 'node 1 got what was for node 2');
 }
 
 async function unicastsToItself(a: TransportNode): Promise<void> {
-  await until(
-    () => a.numbers.includes(1),
-    () => {
-      assert.ok(a.unicast(a.id, packet(1, 100)), 'it does not know itself');
-      a.flush();
-    },
-  );
+  await unicastUntilHeard(a, a, 'it does not know itself');
 }
 
 async function waitsForFlush(a: TransportNode, b: TransportNode): Promise<void> {
@@ -120,24 +96,13 @@ async function waitsForFlush(a: TransportNode, b: TransportNode): Promise<void> 
   await setTimeout(SILENCE);
   assert.deepEqual(b.numbers, [], 'packets arrived before flush');
   a.flush();
-  await until(
-    () => b.numbers.includes(1) || b.numbers.includes(2) || b.numbers.includes(3),
-    () => {
-      a.broadcast(packet(3, 100));
-      a.flush();
-    },
-  );
+  await broadcastUntil(a, [packet(3, 100)], () => [1, 2, 3].some((number) => b.numbers.includes(number)));
 }
 
 async function intact(a: TransportNode, b: TransportNode): Promise<void> {
   const sizes = [4, 5, 57, 100, 999, 1455, LARGEST - 1, LARGEST];
-  await until(
-    () => sizes.every((_, number) => b.numbers.includes(number)),
-    () => {
-      a.broadcast(...sizes.map((size, number) => packet(number, size)));
-      a.flush();
-    },
-  );
+  const packets = sizes.map((size, number) => packet(number, size));
+  await broadcastUntil(a, packets, () => sizes.every((_, number) => b.numbers.includes(number)));
   for (const bytes of b.packets) {
     const number = bytes.readUInt32LE(0);
     assert.deepEqual(bytes, packet(number, sizes[number]!), `packet ${number} arrived corrupted`);
@@ -148,13 +113,7 @@ async function knowsMembers(a: TransportNode, b: TransportNode, c: TransportNode
   assert.equal(a.unicast(77, packet(1, 50)), false, 'it takes a packet for a node that is no member');
   a.transport.setMembers(a.without(b.id));
   assert.equal(a.unicast(b.id, packet(1, 50)), false, 'it takes a packet for a node that was removed');
-  await until(
-    () => c.numbers.includes(2),
-    () => {
-      a.broadcast(packet(2, 50));
-      a.flush();
-    },
-  );
+  await broadcastUntil(a, [packet(2, 50)], () => c.numbers.includes(2));
   a.transport.setMembers(a.without());
   await until(
     () => b.numbers.includes(3),
@@ -218,13 +177,8 @@ async function closesInside(a: TransportNode, b: TransportNode): Promise<void> {
   b.onBatch = () => {
     closed ??= b.close();
   };
-  await until(
-    () => closed !== undefined,
-    () => {
-      a.broadcast(...Array.from({ length: 50 }, (_, number) => packet(number, 500)));
-      a.flush();
-    },
-  );
+  const packets = Array.from({ length: 50 }, (_, number) => packet(number, 500));
+  await broadcastUntil(a, packets, () => closed !== undefined);
   await closed;
   const heard = b.packets.length;
   a.broadcast(packet(1, 50));
@@ -238,15 +192,23 @@ async function closesInside(a: TransportNode, b: TransportNode): Promise<void> {
 async function reopens(subject: TransportSubject): Promise<void> {
   const under = await packageUnderTest(subject.folder);
   const members = await subject.members(2);
-  for (let round = 0; round < 2; round++) {
-    const nodes = made(under, subject, members);
-    try {
-      for (const node of nodes) await node.open();
-      await broadcasts(...(nodes as [TransportNode, TransportNode]));
-    } finally {
-      await Promise.all(nodes.map((node) => node.close()));
-    }
-  }
+  for (let round = 0; round < 2; round++) await withNodes(subject, under, members, broadcasts);
+}
+
+function broadcastUntil(from: TransportNode, packets: Buffer[], condition: () => boolean): Promise<void> {
+  return until(condition, () => {
+    from.broadcast(...packets);
+    from.flush();
+  });
+}
+
+/** @param unknown the failure if the sender does not know the receiver */
+function unicastUntilHeard(from: TransportNode, to: TransportNode, unknown: string): Promise<void> {
+  const isHeard = () => to.numbers.includes(1);
+  return until(isHeard, () => {
+    assert.ok(from.unicast(to.id, packet(1, 100)), unknown);
+    from.flush();
+  });
 }
 
 /** Makes an attempt again and again until it has led to something. @throws AssertionError if that takes too long */

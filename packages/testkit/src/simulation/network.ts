@@ -1,4 +1,5 @@
 import type { NodeId } from '@coterie/sdk';
+import { getOrCreate } from '../get-or-create.js';
 import { LINKS } from './address.js';
 import { HEADERS, NetworkInterface } from './interface.js';
 import { Line, type Route } from './line.js';
@@ -107,12 +108,12 @@ export class SimulatedNetwork {
 
   /** One direction of a link, for transports with sockets. */
   line(from: NodeId, to: NodeId, link: number): Line {
-    return made(this.lines, link * this.cuts.length + this.pair(from, to), () => new Line());
+    return getOrCreate(this.lines, link * this.cuts.length + this.pair(from, to), () => new Line());
   }
 
   /** The interface of a node on a link, for transports with sockets. */
   interface(node: NodeId, link: number): NetworkInterface {
-    return made(this.interfaces, interfaceKey(node, link), () => new NetworkInterface());
+    return getOrCreate(this.interfaces, interfaceKey(node, link), () => new NetworkInterface());
   }
 
   /** Undoes all cuts. */
@@ -272,13 +273,6 @@ export class SimulatedNetwork {
 
 function interfaceKey(node: NodeId, link: number): number {
   return node * LINKS + link;
-}
-
-/** The value at the key; creates it if there is none. */
-function made<T>(map: Map<number, T>, key: number, make: () => T): T {
-  let found = map.get(key);
-  if (found === undefined) map.set(key, (found = make()));
-  return found;
 }
 
 function kindOf(bytes: Uint8Array): PacketKind {

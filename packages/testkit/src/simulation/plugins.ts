@@ -7,6 +7,7 @@ import { plugin as cpg } from '@coterie/engine-cpg';
 import { plugin as quorum } from '@coterie/engine-quorum';
 import { type Plugin } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
+import type { Manifest } from '@coterie/sdk/manifest';
 
 /** A plugin that the nodes of a simulated cluster run. */
 export interface SimulatedPlugin {
@@ -37,14 +38,9 @@ export function loaded({
     if (identity === undefined) throw new TypeError(`${type.name} has no @ServiceEngine`);
     return { name: identity.name, number: identity.service, wire };
   });
-  const lists = {
-    services,
-    transports: Object.keys(plugin.transports),
-    provides: [],
-    requires: [],
-    optional: [],
-  };
-  const manifest = {
+  const transports = Object.keys(plugin.transports);
+  const lists = { services, transports, provides: [], requires: [], optional: [] };
+  const manifest: Manifest = {
     manifest: 1,
     kind: 'engine',
     name,
@@ -52,7 +48,7 @@ export function loaded({
     sdk: '*',
     config: undefined,
     ...lists,
-  } as const;
+  };
   return { manifest, packageName: name, version: '0.0.0', plugin };
 }
 

@@ -39,7 +39,7 @@ export class SimulatedSealer implements Sealer {
       to.set(from.subarray(offset, offset + length), start + before);
       to.fill(BLOCK - ((before + length) % BLOCK), start + before + length, end - DIGEST);
       to.fill(0, end - DIGEST, end - 4);
-      writeU32(to, end - 4, checksum(to, position, end - 4, this.key));
+      viewOf(to).setUint32(end - 4, checksum(to, position, end - 4, this.key));
       sealed.offsets[i] = position;
       sealed.lengths[i] = end - position;
       position = end;
@@ -55,7 +55,7 @@ export class SimulatedSealer implements Sealer {
       const mine =
         length >= this.sealedLength(0) &&
         length % BLOCK === 0 &&
-        readU32(bytes, end - 4) === checksum(bytes, offset, end - 4, this.key);
+        viewOf(bytes).getUint32(end - 4) === checksum(bytes, offset, end - 4, this.key);
       packets.offsets[i] = mine ? offset + IV : offset;
       packets.lengths[i] = mine ? length - IV - DIGEST - bytes[end - DIGEST - 1]! : 0;
     }
@@ -66,10 +66,6 @@ export class SimulatedSealer implements Sealer {
   }
 }
 
-function readU32(bytes: Uint8Array, at: number): number {
-  return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0;
-}
-
-function writeU32(bytes: Uint8Array, at: number, value: number): void {
-  for (let i = 0; i < 4; i++) bytes[at + i] = value >>> (24 - 8 * i);
+function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
+  return new DataView(buffer, byteOffset, length);
 }
