@@ -1,6 +1,6 @@
 import type { NodeId } from '@coterie/sdk';
 import type { TieBreaker } from './rules.js';
-import { NodeFlag, NodeState, type VotingNode } from './nodes.js';
+import { NodeFlag, type NodeTable } from './nodes.js';
 
 /** The sum of the votes that are present. */
 export interface Tally {
@@ -13,17 +13,12 @@ export interface Tally {
 }
 
 /** Counts the members' votes. @param deviceVotes the votes of the quorum device; undefined if it does not cast them */
-export function tally(nodes: Iterable<VotingNode>, deviceVotes: number | undefined): Tally {
-  let totalVotes = deviceVotes ?? 0;
-  let voters = deviceVotes === undefined ? 0 : 1;
-  let highestExpected = 0;
-  for (const node of nodes) {
-    if (node.state !== NodeState.member) continue;
-    highestExpected = Math.max(highestExpected, node.expectedVotes);
-    totalVotes += node.votes;
-    voters++;
-  }
-  return { totalVotes, highestExpected, voters };
+export function tally({ members }: NodeTable, deviceVotes: number | undefined): Tally {
+  return {
+    totalVotes: members.reduce((sum, { votes }) => sum + votes, deviceVotes ?? 0),
+    highestExpected: Math.max(0, ...members.map(({ expectedVotes }) => expectedVotes)),
+    voters: members.length + (deviceVotes === undefined ? 0 : 1),
+  };
 }
 
 /**
@@ -38,32 +33,22 @@ export function majority(expectedVotes: number, totalVotes: number): number {
 /** Whether the node that decides an even split is on this side. */
 export function hasTieBreaker(
   breaker: TieBreaker,
-  nodes: Iterable<VotingNode>,
+  nodes: NodeTable,
   extremes: { readonly lowest: NodeId | undefined; readonly highest: NodeId | undefined },
   members: readonly NodeId[],
   previousMembers: readonly NodeId[],
 ): boolean {
   if (breaker === 'none') return false;
-  if (breaker === 'lowest') return isMember(nodes, extremes.lowest);
-  if (breaker === 'highest') return isMember(nodes, extremes.highest);
+  if (breaker === 'lowest') return nodes.isMember(extremes.lowest);
+  if (breaker === 'highest') return nodes.isMember(extremes.highest);
   // The first listed node decides. If a node that is listed before ours was a member until now, it may be alive on the other side.
   const position = breaker.findIndex((nodeId) => members.includes(nodeId));
   if (position < 0) return false;
   return !breaker.slice(0, position).some((nodeId) => previousMembers.includes(nodeId));
 }
 
-export function isMember(nodes: Iterable<VotingNode>, nodeId: NodeId | undefined): boolean {
-  for (const node of nodes) {
-    if (node.nodeId === nodeId) return node.state === NodeState.member;
-  }
-  return false;
-}
-
 /** Whether the quorum device of a member votes and says that its side wins. */
-export function hasWinningDevice(nodes: Iterable<VotingNode>): boolean {
+export function hasWinningDevice(nodes: NodeTable): boolean {
   const wanted = NodeFlag.deviceMasterWins | NodeFlag.deviceCastsVote;
-  for (const node of nodes) {
-    if (node.state === NodeState.member && (node.flags & wanted) === wanted) return true;
-  }
-  return false;
+  return nodes.members.some(({ flags }) => (flags & wanted) === wanted);
 }

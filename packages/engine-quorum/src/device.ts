@@ -10,7 +10,7 @@ import {
   type Timers,
 } from '@coterie/sdk';
 import type { Introduction } from './introduction.js';
-import { NodeFlag, NodeState } from './nodes.js';
+import { NodeFlag } from './nodes.js';
 import { DEVICE_SYNC_TIMEOUT, DEVICE_TIMEOUT } from './rules.js';
 import { VoteResponse, type DevicePoll } from './votequorum-wire.js';
 import type { Votes } from './votes.js';
@@ -161,9 +161,6 @@ export class QuorumDevice {
   }
 
   private registeredAnywhere(): boolean {
-    for (const node of this.votes.nodes) {
-      if (node.state === NodeState.member && (node.flags & NodeFlag.deviceRegistered) !== 0) return true;
-    }
-    return false;
+    return this.votes.nodes.members.some(({ flags }) => (flags & NodeFlag.deviceRegistered) !== 0);
   }
 }

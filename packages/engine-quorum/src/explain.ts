@@ -1,6 +1,5 @@
 import type { NodeId } from '@coterie/sdk';
 import type { Explanation, QuorumChange } from './explanation.js';
-import { NodeState } from './nodes.js';
 import type { Votes } from './votes.js';
 
 /** A listed node that is not a member, and the votes that it would add. */
@@ -19,8 +18,8 @@ export function explain(votes: Votes, absent: readonly AbsentNode[]): Explanatio
 }
 
 function losses(votes: Votes): QuorumChange[] {
-  const others = [...votes.nodes]
-    .filter((node) => node.state === NodeState.member && node !== votes.self)
+  const others = votes.nodes.members
+    .filter((node) => node !== votes.self)
     .sort((a, b) => b.votes - a.votes)
     .map(({ nodeId }) => nodeId);
   const lost = (nodes: readonly NodeId[]) => !without(votes, nodes).quorate;

@@ -55,6 +55,14 @@ export class NodeTable implements Iterable<VotingNode> {
     return this.known.get(nodeId);
   }
 
+  get members(): VotingNode[] {
+    return this.ordered.filter(({ state }) => state === NodeState.member);
+  }
+
+  isMember(nodeId: NodeId | undefined): boolean {
+    return nodeId !== undefined && this.known.get(nodeId)?.state === NodeState.member;
+  }
+
   /** The node whose votes an administrator sets. Node id 0 means the quorum device. */
   voter(nodeId: NodeId): { votes: number } | undefined {
     return nodeId === 0 ? this.device : this.known.get(nodeId);

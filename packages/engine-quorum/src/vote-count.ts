@@ -1,5 +1,5 @@
 import { inject, type VoteCount, type Votes as VotesPort } from '@coterie/sdk';
-import { NodeFlag, NodeState } from './nodes.js';
+import { NodeFlag } from './nodes.js';
 import { Primary, type PrimaryComponent } from './primary.js';
 import type { Votes } from './votes.js';
 
@@ -15,7 +15,7 @@ export class CountedVotes implements VotesPort {
 export function countVotes(votes: Votes): VoteCount {
   const { self, nodes, quorum } = votes;
   const { totalVotes, highestExpected } = votes.tally();
-  const members = [...nodes].filter(({ state }) => state === NodeState.member);
+  const members = nodes.members;
   const device = (self.flags & NodeFlag.deviceRegistered) !== 0 ? nodes.device.votes : undefined;
   return {
     expected: self.expectedVotes,

@@ -145,11 +145,8 @@ export class VotequorumEngine implements Engine {
   }
 
   private explain(): Explanation {
-    const here = (nodeId: NodeId) => this.votes.members.includes(nodeId);
-    return explain(
-      this.votes,
-      this.nodelist.nodes.filter(({ nodeId }) => !here(nodeId)),
-    );
+    const absent = this.nodelist.nodes.filter(({ nodeId }) => !this.votes.members.includes(nodeId));
+    return explain(this.votes, absent);
   }
 
   dump(): unknown {
@@ -342,8 +339,7 @@ export class VotequorumEngine implements Engine {
   private keysChanged(keys: ReadonlySet<string>): void {
     if (keys.has(CANCEL_WAIT_FOR_ALL) && Number(this.database.get(CANCEL_WAIT_FOR_ALL)?.value ?? 0) > 0) {
       this.database.set(CANCEL_WAIT_FOR_ALL, value.u8(0));
-      const body = { parameter: Parameter.cancelWaitForAll, nodeId: this.cluster.nodeId, value: 0 };
-      this.outbox.send(Fn.reconfigure, wire.Reconfigure, body);
+      this.tell(Parameter.cancelWaitForAll, 0);
     }
     if (keys.size > 1 || !keys.has(CANCEL_WAIT_FOR_ALL)) this.reconfigure();
   }
@@ -360,15 +356,12 @@ export class VotequorumEngine implements Engine {
     this.change(() => this.votes.configure(rules));
     this.introduction.self();
     this.introduction.device();
-    const { nodeId } = self;
-    if (self.votes !== before.votes) {
-      const body = { parameter: Parameter.nodeVotes, nodeId, value: self.votes };
-      this.outbox.send(Fn.reconfigure, wire.Reconfigure, body);
-    }
-    if (self.expectedVotes !== before.expectedVotes) {
-      const body = { parameter: Parameter.expectedVotes, nodeId, value: self.expectedVotes };
-      this.outbox.send(Fn.reconfigure, wire.Reconfigure, body);
-    }
+    if (self.votes !== before.votes) this.tell(Parameter.nodeVotes, self.votes);
+    if (self.expectedVotes !== before.expectedVotes) this.tell(Parameter.expectedVotes, self.expectedVotes);
+  }
+
+  private tell(parameter: number, value: number): void {
+    this.outbox.send(Fn.reconfigure, wire.Reconfigure, { parameter, nodeId: this.cluster.nodeId, value });
   }
 }
 

@@ -1,5 +1,5 @@
 import type { NodeId, RingId, View } from '@coterie/sdk';
-import { hasWinningDevice, hasTieBreaker, isMember, majority, tally, type Tally } from './calculation.js';
+import { hasWinningDevice, hasTieBreaker, majority, tally, type Tally } from './calculation.js';
 import { NodeFlag, NodeState, NodeTable, type VotingNode } from './nodes.js';
 import type { FixedRules, Rules, TieBreaker } from './rules.js';
 
@@ -120,7 +120,7 @@ export class Votes {
     const present = this.members.length;
     if (present >= this.quorum && left) return true;
     // corosync checks the lowest node with any tie-breaker. A side without quorum does not change the expected votes.
-    return present <= this.quorum && this.rules.tieBreaker !== 'none' && isMember(this.nodes, this.lowest);
+    return present <= this.quorum && this.rules.tieBreaker !== 'none' && this.nodes.isMember(this.lowest);
   }
 
   /** Reduces the expected votes, because the window of last_man_standing has ended. */
@@ -267,9 +267,7 @@ export class Votes {
 
   private expect(votes: number): void {
     if (votes === 0) return;
-    for (const node of this.nodes) {
-      if (node.state === NodeState.member) node.expectedVotes = votes;
-    }
+    for (const node of this.nodes.members) node.expectedVotes = votes;
   }
 
   /** are_we_quorate */
@@ -305,14 +303,9 @@ export class Votes {
   }
 
   private markExtremes(): void {
-    for (const node of this.nodes) {
-      if (node.state !== NodeState.member) continue;
-      this.lowest = node.nodeId;
-      break;
-    }
-    for (const node of this.nodes) {
-      if (node.state === NodeState.member) this.highest = node.nodeId;
-    }
+    const { members } = this.nodes;
+    this.lowest = members[0]?.nodeId ?? this.lowest;
+    this.highest = members.at(-1)?.nodeId ?? this.highest;
   }
 
   private setWaiting(waiting: boolean): void {
