@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { closeSync, fsyncSync, openSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, fsyncSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
 import { makeFolderSync } from '@coterie/sdk/internal';
@@ -16,7 +16,7 @@ export function writeKey(file: string, size = KEY_SIZE): void {
   const descriptor = create(file);
   const key = randomBytes(size);
   try {
-    for (let written = 0; written < size;) written += writeSync(descriptor, key, written);
+    writeFileSync(descriptor, key);
     fsyncSync(descriptor);
   } catch (error) {
     rmSync(file, { force: true });

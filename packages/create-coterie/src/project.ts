@@ -1,4 +1,4 @@
-import { basename, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { Script } from 'node:vm';
 import { CoterieError } from '@coterie/sdk';
 
@@ -106,10 +106,6 @@ export function variableName(name: string): string {
 /** The name that `npm pack` gives to the tarball. Its version is that of the template. */
 export function tarball(packageName: string, version: string): string {
   return `${packageName.replace(/^@/, '').replace('/', '-')}-${version}.tgz`;
-}
-
-export function folderOf({ directory }: Project): string {
-  return basename(directory);
 }
 
 function refused(message: string): CoterieError {

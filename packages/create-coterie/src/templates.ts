@@ -1,9 +1,9 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { serviceOf } from '@coterie/sdk/define';
-import { KEY, className, folderOf, tarball, variableName, type Project } from './project.js';
-import { unitValues } from './unit.js';
+import { KEY, className, tarball, variableName, type Project } from './project.js';
+import { shellWord } from './shell-word.js';
 
 /** A file of the project, with its path in the folder. */
 export interface File {
@@ -47,10 +47,12 @@ function filler(project: Project): (text: string) => string {
     package: packageName,
     Name: className(name),
     variable: variableName(name),
-    ...unitValues(project),
+    // A percent sign begins a specifier, see systemd.unit(5). Blanks and quotes need no escape in this setting.
+    workingDirectory: project.directory.replaceAll('%', '%%'),
+    unit: shellWord(join(project.directory, `${name}.service`)),
     service: `${service}`,
     serviceLine: service === serviceOf(name) ? '' : `\n  service: ${service},`,
-    folder: folderOf(project),
+    folder: basename(project.directory),
     tarball: tarball(packageName, '0.1.0'),
     protection: protection(project).join('\n  '),
   };

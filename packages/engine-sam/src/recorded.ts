@@ -4,17 +4,8 @@ import type { Supervision } from './supervision/supervision.js';
 export type RecordedState = 'stopped' | 'running' | 'waiting for quorum' | 'failed';
 
 export function recordedState({ phase, checking, startAsked }: Supervision): RecordedState {
-  switch (phase) {
-    case 'waiting':
-      return 'waiting for quorum';
-    case 'running':
-    case 'ending':
-      if (startAsked) return 'waiting for quorum';
-      return checking ? 'running' : 'stopped';
-    case 'pausing':
-    case 'ended':
-      return 'stopped';
-    case 'failed':
-      return 'failed';
-  }
+  if (phase === 'failed') return 'failed';
+  if (phase === 'pausing' || phase === 'ended') return 'stopped';
+  if (phase === 'waiting' || startAsked) return 'waiting for quorum';
+  return checking ? 'running' : 'stopped';
 }

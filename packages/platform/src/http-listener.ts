@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import { isIP, type Socket } from 'node:net';
 import type {
@@ -27,11 +28,8 @@ export class SystemHttpListener implements HttpListener {
     const [address] = isIP(host) === 0 ? await hostNames.lookUp(host, 'ipv4-6').addresses : [host];
     const server = createServer({ maxHeaderSize: MAX_HEADERS }, responder(answer));
     const sockets = limitConnections(server);
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject);
-      server.listen({ host: address, port, backlog: BACKLOG }, resolve);
-    });
-    server.removeAllListeners('error').on('error', () => undefined);
+    await once(server.listen({ host: address, port, backlog: BACKLOG }), 'listening');
+    server.on('error', () => undefined);
     return {
       close: () =>
         new Promise((resolve) => {

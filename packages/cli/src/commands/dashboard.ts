@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { DaemonCommand, interruption } from '@coterie/cli-kit';
 import { readRing } from '@coterie/engine-quorum/internal';
 import { Flags } from '@oclif/core';
@@ -32,10 +33,7 @@ export default class Dashboard extends DaemonCommand {
     const runDir = this.runDir(flags);
     // Later the page waits for the daemon, but at first a wrong folder is more likely.
     await readRing(runDir);
-    const interrupted = interruption();
-    const ended = new Promise<void>((resolve) =>
-      interrupted.addEventListener('abort', () => resolve(), { once: true }),
-    );
+    const ended = once(interruption(), 'abort');
     let fail: (error: unknown) => void = () => undefined;
     const failed = new Promise<never>((_, reject) => (fail = reject));
     const watcher = new Watcher(runDir, fail);

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { interruption } from '@coterie/cli-kit';
@@ -51,9 +52,7 @@ export default class Dev extends Command {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Dev);
     const interrupted = interruption();
-    const ended = new Promise<void>((end) =>
-      interrupted.addEventListener('abort', () => end(), { once: true }),
-    );
+    const ended = once(interrupted, 'abort');
     let onDeath: (node: NodeProcess, how: string) => void = () => undefined;
     const failed = new Promise<never>((_, reject) => {
       onDeath = (node, how) => reject(deathError(node, how));

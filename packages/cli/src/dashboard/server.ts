@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { isIP, type AddressInfo, type Socket } from 'node:net';
 import { printable } from '@coterie/cli-kit';
@@ -66,13 +67,12 @@ export class DashboardServer implements AsyncDisposable {
   ): Promise<DashboardServer> {
     const dashboard = new DashboardServer(source, host.toLowerCase(), patience, refusal);
     const { server } = dashboard;
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', ({ message, code }: NodeJS.ErrnoException) => {
+    await once(server.listen({ host, port }), 'listening').catch(
+      ({ message, code }: NodeJS.ErrnoException) => {
         const hint = code === 'EADDRINUSE' ? ': choose another one with --port' : '';
-        reject(new CoterieError('COTERIE_E_USAGE', `the dashboard cannot listen: ${message}${hint}`));
-      });
-      server.listen({ host, port }, resolve);
-    });
+        throw new CoterieError('COTERIE_E_USAGE', `the dashboard cannot listen: ${message}${hint}`);
+      },
+    );
     return dashboard;
   }
 

@@ -15,7 +15,7 @@ export class LiveSection implements Config {
     failed: (error: unknown) => void,
   ) {
     this.section = configuration.section(name);
-    this.present = isPresent(configuration, name);
+    this.present = configuration.lineOf(name) > 0;
     this.listeners = new Listeners<Record<string, unknown>>(failed);
   }
 
@@ -25,16 +25,12 @@ export class LiveSection implements Config {
 
   reload(configuration: Pick<Configuration, 'section' | 'lineOf'>): void {
     const section = configuration.section(this.name);
-    const present = isPresent(configuration, this.name);
+    const present = configuration.lineOf(this.name) > 0;
     if (present === this.present && isDeepStrictEqual(section, this.section)) return;
     this.section = section;
     this.present = present;
     this.listeners.call(section);
   }
-}
-
-function isPresent({ lineOf }: Pick<Configuration, 'lineOf'>, name: string): boolean {
-  return lineOf(name) > 0;
 }
 
 /** The nodelist of the configuration that is in force. */

@@ -15,49 +15,30 @@ export class EngineTimers implements Timers {
   ) {}
 
   timer(expire: () => void): Timer {
-    const over = () => this.ended;
-    return new EngineTimer(this.source, this.running, over, () =>
-      this.guard.runReplicated('a timer', expire, undefined, false),
-    );
+    const { running, guard } = this;
+    const timer = this.source.timer(() => {
+      running.delete(timer);
+      guard.runReplicated('a timer', expire, undefined, false);
+    });
+    return {
+      get running() {
+        return timer.running;
+      },
+      start: (milliseconds) => {
+        if (this.ended) return;
+        running.add(timer);
+        timer.start(milliseconds);
+      },
+      stop: () => {
+        running.delete(timer);
+        timer.stop();
+      },
+    };
   }
 
   end(): void {
     this.ended = true;
     for (const timer of this.running) timer.stop();
-  }
-}
-
-class EngineTimer implements Timer {
-  private readonly timer: Timer;
-
-  /**
-   * @param all the running timers of the engine
-   * @param over returns true after the engine has ended: its timers then do not start any more
-   */
-  constructor(
-    source: Timers,
-    private readonly all: Set<Timer>,
-    private readonly over: () => boolean,
-    expire: () => void,
-  ) {
-    this.timer = source.timer(() => {
-      all.delete(this);
-      expire();
-    });
-  }
-
-  get running(): boolean {
-    return this.timer.running;
-  }
-
-  start(milliseconds: number): void {
-    if (this.over()) return;
-    this.all.add(this);
-    this.timer.start(milliseconds);
-  }
-
-  stop(): void {
-    this.all.delete(this);
-    this.timer.stop();
+    this.running.clear();
   }
 }

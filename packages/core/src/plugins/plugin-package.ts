@@ -25,10 +25,7 @@ export interface PluginProblem {
 }
 
 /** A plugin whose entry was imported and agrees with its manifest. */
-export interface LoadedPlugin {
-  readonly manifest: Manifest;
-  readonly packageName: string;
-  readonly version: string;
+export interface LoadedPlugin extends Pick<PluginPackage, 'manifest' | 'packageName' | 'version'> {
   readonly plugin: Plugin;
 }
 

@@ -1,23 +1,17 @@
 import { describeError, value, type DatabaseValue } from '@coterie/sdk';
 import type { Manifest } from '@coterie/sdk/manifest';
 import type { PluginPlan } from './plan.js';
-import type { PluginProblem } from './plugin-package.js';
+import type { PluginProblem, PluginPackage } from './plugin-package.js';
 
 /** A problem with what to do about it. */
 export interface ReportedProblem extends PluginProblem {
   readonly remedy: string;
 }
 
-export interface ReportedPlugin {
-  readonly name: string;
-  readonly kind: Manifest['kind'];
-  readonly packageName: string;
-  readonly version: string;
-  readonly directory: string;
-  readonly services: Manifest['services'];
-  readonly transports: readonly string[];
-  readonly provides: readonly string[];
-  readonly requires: readonly string[];
+type Declared = Pick<Manifest, 'name' | 'kind' | 'services' | 'transports' | 'provides' | 'requires'>;
+
+export interface ReportedPlugin
+  extends Declared, Pick<PluginPackage, 'packageName' | 'version' | 'directory'> {
   /** True: corosync.conf has a section with the name of the plugin. */
   readonly configured: boolean;
   /** The plugin's place in the order of start, from 1. Undefined: it does not start. */

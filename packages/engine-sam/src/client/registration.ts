@@ -47,7 +47,8 @@ export class Registration {
   /** Sends a report. Without a daemon, the next one will get it. */
   report(report: Infer<typeof Report>): void {
     this.last = report;
-    void this.send(report);
+    // If the connection breaks, `closed` notices it, and the next daemon gets the whole state.
+    this.connection?.call(SamRequest.report, Report, report, empty).catch(() => undefined);
   }
 
   /** Sends a last report and disconnects. */
@@ -63,11 +64,6 @@ export class Registration {
       if (report !== undefined) await this.sendLastReport(connection, report);
       await connection.close();
     }
-  }
-
-  private async send(report: Infer<typeof Report>): Promise<void> {
-    // If the connection breaks, `closed` notices it, and the next daemon gets the whole state.
-    await this.connection?.call(SamRequest.report, Report, report, empty).catch(() => undefined);
   }
 
   /** Sends the last report. A daemon that is stuck reads it later, and the end of the program does not wait for that. */
@@ -90,7 +86,7 @@ export class Registration {
         throw error;
       });
     this.connection = connection;
-    if (this.last !== undefined) void this.send(this.last);
+    if (this.last !== undefined) this.report(this.last);
     // The program has ended in the meantime, and its last report was sent.
     if (this.closed) return connection.close();
     void connection.closed.then(() => this.lost());

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { Logger, ProcessEnd } from '@coterie/sdk';
+import type { ProcessEnd } from '@coterie/sdk';
 import { SystemProcesses } from '@coterie/sdk/client';
 import { NAME_ROOM, REASON_ROOM, clip, recoveries, states } from '../client-wire.js';
 import { recordedState, type RecordedState } from '../recorded.js';
@@ -76,13 +76,14 @@ export class Supervisor implements AsyncDisposable {
     private readonly options: SuperviseOptions,
   ) {
     this.recorded = options.recorded ?? true;
-    this.terms = { ...defaultTerms, environment: ownEnvironment(), ...terms };
+    this.terms = { ...defaultTerms, environment: { ...process.env } as Record<string, string>, ...terms };
     this.ended = new Promise((resolve) => (this.settle = resolve));
+    const say = (line: string) => options.log?.(line);
     this.supervision = new Supervision(this.terms, {
       processes: new SystemProcesses({ input: 'shared' }),
       timers: ownTime,
       clock: ownTime,
-      log: this.logger(),
+      log: { error: say, warn: say, info: say },
       quorate: () => this.registration?.quorate ?? false,
       awaitsProgram: false,
       changed: () => this.changed(),
@@ -170,16 +171,4 @@ export class Supervisor implements AsyncDisposable {
       reason: clip(reason, REASON_ROOM),
     };
   }
-
-  private logger(): Logger {
-    const say = (line: string) => this.options.log?.(line);
-    const nothing = () => undefined;
-    return { error: say, warn: say, info: say, debug: nothing, trace: nothing, enabled: () => false };
-  }
-}
-
-function ownEnvironment(): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(process.env).filter((entry): entry is [string, string] => entry[1] !== undefined),
-  );
 }

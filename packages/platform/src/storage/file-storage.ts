@@ -6,10 +6,10 @@ import {
   renameSync,
   rmSync,
   statSync,
-  writeSync,
+  writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { CoterieError, type Storage } from '@coterie/sdk';
+import { CoterieError, type Storage, type ErrorCode } from '@coterie/sdk';
 import { makeFolderSync } from '@coterie/sdk/internal';
 import { KeptFile } from './kept-file.js';
 import { SECTOR } from './sector.js';
@@ -26,11 +26,7 @@ export class FileStorage implements Storage {
     try {
       makeFolderSync(folder, 0o700);
     } catch (cause) {
-      throw new CoterieError(
-        'COTERIE_E_STATE_WRITE',
-        `cannot make the state folder ${folder}: ${reason(cause)}`,
-        { cause },
-      );
+      throw failure('COTERIE_E_STATE_WRITE', `make the state folder ${folder}`, cause);
     }
   }
 
@@ -40,7 +36,7 @@ export class FileStorage implements Storage {
       return readFileSync(path);
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-      throw new CoterieError('COTERIE_E_STATE_READ', `cannot read ${path}: ${reason(cause)}`, { cause });
+      throw failure('COTERIE_E_STATE_READ', `read ${path}`, cause);
     }
   }
 
@@ -48,11 +44,11 @@ export class FileStorage implements Storage {
     const path = this.path(name);
     try {
       if (bytes.length <= SECTOR && statSync(path, { throwIfNoEntry: false })?.size === bytes.length) {
-        return durably(path, 'r+', (file) => writeAll(file, bytes));
+        return durably(path, 'r+', (file) => writeFileSync(file, bytes));
       }
       this.replace(path, bytes);
     } catch (cause) {
-      throw new CoterieError('COTERIE_E_STATE_WRITE', `cannot write ${path}: ${reason(cause)}`, { cause });
+      throw failure('COTERIE_E_STATE_WRITE', `write ${path}`, cause);
     }
   }
 
@@ -63,14 +59,14 @@ export class FileStorage implements Storage {
     try {
       await file.save(bytes);
     } catch (cause) {
-      throw new CoterieError('COTERIE_E_STATE_WRITE', `cannot write ${path}: ${reason(cause)}`, { cause });
+      throw failure('COTERIE_E_STATE_WRITE', `write ${path}`, cause);
     }
   }
 
   private replace(path: string, bytes: Uint8Array): void {
     const fresh = `${path}.new`;
     try {
-      durably(fresh, 'w', (file) => writeAll(file, bytes));
+      durably(fresh, 'w', (file) => writeFileSync(file, bytes));
       renameSync(fresh, path);
     } catch (error) {
       // The incomplete file must not take up the disk.
@@ -96,12 +92,6 @@ function durably(path: string, flags: string, use: (file: number) => void): void
   }
 }
 
-/** A disk that is nearly full may take some of the bytes without an error. */
-function writeAll(file: number, bytes: Uint8Array): void {
-  let written = 0;
-  while (written < bytes.length) written += writeSync(file, bytes, written, bytes.length - written, written);
-}
-
-function reason(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause);
+function failure(code: ErrorCode, action: string, cause: unknown): CoterieError {
+  return new CoterieError(code, `cannot ${action}: ${(cause as Error).message}`, { cause });
 }

@@ -60,8 +60,7 @@ async function overwrite(path: string, bytes: Uint8Array): Promise<void> {
   const before = await sizeOf(path);
   const file = await open(path, before === undefined ? 'w' : 'r+', 0o600);
   try {
-    for (let at = 0; at < bytes.length;)
-      at += (await file.write(bytes, at, bytes.length - at, at)).bytesWritten;
+    await file.writeFile(bytes);
     if (before !== bytes.length) await file.truncate(bytes.length);
     await file.sync();
   } catch (error) {

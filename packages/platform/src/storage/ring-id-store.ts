@@ -69,8 +69,6 @@ export class StoredRingId implements RingIdStore {
 
 export function ringIdBytes(sequence: number): Uint8Array {
   const bytes = new Uint8Array(8);
-  const view = new DataView(bytes.buffer);
-  view.setUint32(0, sequence % 2 ** 32, true);
-  view.setUint32(4, Math.floor(sequence / 2 ** 32), true);
+  new DataView(bytes.buffer).setBigUint64(0, BigInt(sequence), true);
   return bytes;
 }
