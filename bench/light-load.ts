@@ -1,6 +1,5 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdCluster } from './etcd-cluster.js';
 import { median, percentiles, print, printTable, type Percentiles } from './report.js';
 import { Ring, type Kind, type Network, type Programs } from './ring.js';
@@ -12,8 +11,8 @@ const BUSY_LOOPS = 8;
 const PAUSE = 5;
 /** Back-to-back round trips between fresh and warm. etcd has no JIT, but its client has. */
 const WARM_UP = { ring: 10_000, etcd: 1000 };
-/** Milliseconds after the warm-up, in which the JIT finishes. */
-const SETTLING = 1000;
+/** Paced round trips that end the warm-up: back to back, the ring never holds its token. */
+const SETTLING = 600;
 
 type Column = Kind | 'etcd';
 export type Machine = 'idle' | 'busy';
@@ -44,11 +43,14 @@ export async function measureLightLoad(
   for (let round = 1; round <= rounds; round++) {
     for (const machine of machines) {
       for (const kind of kinds) {
-        const both = async (paced: () => Promise<number[]>, warmUp: () => unknown): Promise<void> => {
+        const both = async (
+          paced: (count: number) => Promise<number[]>,
+          warmUp: () => unknown,
+        ): Promise<void> => {
           for (const age of ['fresh', 'warm'] as const) {
-            if (age === 'warm') await Promise.resolve(warmUp()).then(() => delay(SETTLING));
+            if (age === 'warm') await Promise.resolve(warmUp()).then(() => paced(SETTLING));
             const { p50, p90, p99 } = percentiles(
-              await besideLoops(machine === 'busy' ? BUSY_LOOPS : 0, paced),
+              await besideLoops(machine === 'busy' ? BUSY_LOOPS : 0, () => paced(count)),
             );
             print(`${kind}, ${age}, ${machine}: round trip p50 ${p50} p90 ${p90} p99 ${p99} us`);
             trips.push({ kind, machine, age, p50, p90, p99 });
@@ -57,13 +59,13 @@ export async function measureLightLoad(
         await (kind === 'etcd'
           ? whileRunning(new EtcdCluster(NODES), (etcd) =>
               both(
-                () => etcd.roundTrips(count, PAUSE),
+                (many) => etcd.roundTrips(many, PAUSE),
                 () => etcd.roundTrips(WARM_UP.etcd, 0),
               ),
             )
           : whileRunning(new Ring(kind, network, NODES, programs), (ring) =>
               both(
-                async () => ring.measure('paced', '64', `${count}`).microseconds,
+                async (many) => ring.measure('paced', '64', `${many}`).microseconds,
                 () => ring.measure('latency', '64', `${WARM_UP.ring}`),
               ),
             ));

@@ -7,6 +7,7 @@ export { TraceFile } from './logging/trace-file.js';
 export { processName } from './processes/accounts.js';
 export { takePriority } from './processes/priority.js';
 export { takeRealtime } from './processes/realtime.js';
+export { optimizeEarly } from './processes/tiering.js';
 export { systemProcesses } from './processes/processes.js';
 export { systemdNotifier } from './processes/service-manager.js';
 export { systemRandom } from './random.js';

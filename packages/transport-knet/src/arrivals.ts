@@ -42,8 +42,8 @@ export class Arrivals {
             },
       );
     }
-    for (const slab of slabs) slab.release();
-    slabs.length = 0;
+    // Setting the length to 0 would free the array's memory, and each token would allocate it again.
+    while (slabs.length > 0) slabs.pop()!.release();
     this.count = 0;
   }
 }

@@ -45,7 +45,8 @@ export class Outbox {
     this.position += length;
     this.packets.add(offset, length);
     const run = this.routes.length;
-    if (this.routes[run - 1] === route) {
+    // V8 looks the index -1 up as a string, in its runtime.
+    if (run > 0 && this.routes[run - 1] === route) {
       this.ends[run - 1] = this.packets.count;
     } else {
       this.routes.push(route);
@@ -66,7 +67,9 @@ export class Outbox {
     for (const { hops } of routes) for (const { link } of hops) link.send();
     slab.release();
     this.slab = undefined;
-    this.position = packets.count = routes.length = ends.length = 0;
+    this.position = packets.count = 0;
+    // Setting the length to 0 would free the arrays' memory, and each token would allocate it again.
+    while (routes.pop() !== undefined) ends.pop();
   }
 
   private hand(

@@ -25,8 +25,8 @@ export class SendQueue {
   /** Adds a packet and retains its slab until {@link clear}. The queue must not be full. */
   push(target: number, slab: Slab, offset: number, length: number): void {
     let buffer = this.slabs.length - 1;
-    // Most packets come from the same slab as the one before.
-    if (this.slabs[buffer] !== slab) {
+    // Most packets come from the same slab as the one before. V8 would look the index -1 up as a string, in its runtime.
+    if (buffer < 0 || this.slabs[buffer] !== slab) {
       slab.retain();
       this.slabs.push(slab);
       this.memory.push(slab.bytes);
@@ -40,9 +40,8 @@ export class SendQueue {
   }
 
   clear(): void {
-    for (const slab of this.slabs) slab.release();
-    this.slabs.length = 0;
-    this.memory.length = 0;
+    // Setting the length to 0 would free the arrays' memory, and each token would allocate it again.
+    while (this.memory.pop() !== undefined) this.slabs.pop()!.release();
     this.count = 0;
   }
 }
