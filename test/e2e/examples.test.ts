@@ -92,7 +92,7 @@ describeWith([program('setpriv')], 'the examples on a cluster of three', functio
     await assert.rejects(near.done(1), /receipt 1 has expired/);
     await near.done(dry.receipt);
 
-    for (const id of [1, 2]) await cluster.node(id).kill();
+    for (const id of [1, 2]) await cluster.node(id).die();
     await whole();
     assert.deepEqual(await far.take(HOUR), { id: 1, body: 'wash', receipt: 3 });
     assert.equal(await far.take(HOUR), undefined);

@@ -39,7 +39,7 @@ describeWith([program('setpriv')], 'Daemons whose state is on a node that is los
       await write(1);
       assert.match((await coterie(cluster, 1, 'force')).output, /nothing was changed/);
 
-      await Promise.all([1, 2, 3].map((id) => cluster.node(id).kill()));
+      await Promise.all([1, 2, 3].map((id) => cluster.node(id).die()));
       const address = `127.0.0.1:${await freeTcpPort()}`;
       appendFileSync(join(cluster.folder, '1', 'corosync.conf'), `metrics {\n  listen: ${address}\n}\n`);
       await cluster.start(1);

@@ -2,6 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { killSilently } from '@coterie/test-support';
 import type { Kind } from '../interop/cluster.js';
 import { project as thisProject, type Outcome } from '../interop/nodes.js';
 import { TrafficClient } from '../interop/traffic-client.js';
@@ -18,6 +19,8 @@ export interface StartOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** More arguments of the daemon. */
   readonly args?: readonly string[];
+  /** The command line of another daemon than {@link Node.daemon}. */
+  readonly daemon?: readonly string[];
 }
 
 /** A daemon with its default paths on a machine of its own, and a C program that uses it. */
@@ -56,9 +59,9 @@ export class Node {
   }
 
   /** Starts the daemon, and a program that connects as soon as it can. */
-  start({ env = {}, args = [] }: StartOptions = {}): void {
+  start({ env = {}, args = [], daemon = this.daemon }: StartOptions = {}): void {
     const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-    const [program, ...rest] = this.machine.command('env', ...variables, ...this.daemon, '-f', ...args);
+    const [program, ...rest] = this.machine.command('env', ...variables, ...daemon, '-f', ...args);
     const log = openSync(this.logFile, 'a');
     const child = spawn(program, rest, { stdio: ['ignore', log, log] });
     closeSync(log);
@@ -82,8 +85,23 @@ export class Node {
     return this.end('SIGTERM');
   }
 
+  /** Kills the daemon without a goodbye, as the death of its machine would. */
+  die(): Promise<void> {
+    if (this.running) killSilently(this.pid);
+    return this.kill();
+  }
+
+  /** Kills the daemon. The companion of a coteried says goodbye for it. */
   kill(): Promise<void> {
     return this.end('SIGKILL');
+  }
+
+  /** Waits for an end that the scenario causes in another way, and returns the exit code. */
+  async ended(): Promise<number | null> {
+    const child = this.child!;
+    this.child = undefined;
+    await once(child, 'exit');
+    return child.exitCode;
   }
 
   signal(signal: NodeJS.Signals): void {

@@ -18,6 +18,61 @@ export async function isReady(system: System): Promise<void> {
   );
 }
 
+/** Two nodes that would take minutes to notice a silent death. With the delay, systemd has time to kill the companion. */
+const TWO_NODES = `totem {
+  version: 2
+  cluster_name: coterie
+  transport: udpu
+  token: 100000
+  goodbye_delay: 300
+}
+nodelist {
+  node {
+    nodeid: 1
+    ring0_addr: 127.0.0.1
+  }
+  node {
+    nodeid: 2
+    ring0_addr: 127.0.0.2
+  }
+}
+`;
+
+/** Kills the daemon of the unit beside a second node. That one must get the goodbye, and then the restarted daemon. */
+export async function saysGoodbye(system: System): Promise<void> {
+  const file = join(system.folder, CONFIGURATION);
+  const original = readFileSync(file, 'utf8');
+  const second = ['--run-dir', '/run/second'];
+  const whole = async (): Promise<void> => {
+    const status = (): string => system.attempt('coterie', 'status', ...second);
+    await until(() => status().includes('2 of 2 nodes'), status, 60_000);
+  };
+  try {
+    writeFileSync(file, TWO_NODES);
+    system.run('systemctl', 'restart', 'coterie');
+    const daemon = [
+      '/usr/sbin/coteried',
+      '-f',
+      '-c',
+      CONFIGURATION,
+      '--node',
+      '2',
+      '--state-dir',
+      '/run/second',
+    ];
+    system.run('systemd-run', '--unit=second', '--property=RuntimeDirectory=second', ...daemon, ...second);
+    await whole();
+    system.run('systemctl', 'kill', '--kill-whom=main', '--signal=KILL', 'coterie');
+    const history = (): string => system.attempt('coterie', 'history', '--json', ...second);
+    await until(() => /"crashed": ?true/.test(history()), history, 60_000);
+    await whole();
+  } finally {
+    system.attempt('systemctl', 'stop', 'second');
+    writeFileSync(file, original);
+    system.run('systemctl', 'restart', 'coterie');
+  }
+}
+
 export function mainProcess(system: System, unit = 'coterie'): string {
   return system.run('systemctl', 'show', '--property=MainPID', '--value', unit).trim();
 }

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync, cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith } from '@coterie/test-support';
-import { CONFIGURATION, isReady, mainProcess, reloads } from './daemon.js';
+import { CONFIGURATION, isReady, mainProcess, reloads, saysGoodbye } from './daemon.js';
 import { build, packExample } from './packages.js';
 import { needs, System } from './system.js';
 
@@ -46,6 +46,8 @@ describeWith(needs, 'The Debian package', function () {
     });
 
     it('is reloaded by systemctl', () => reloads(system, 'coterie', CONFIGURATION));
+
+    it('says goodbye for a daemon that is killed in the sandbox of its unit', () => saysGoodbye(system));
 
     it('runs plugins that an administrator has added', async () => {
       const given = join(system.folder, 'mnt');

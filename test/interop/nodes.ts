@@ -3,6 +3,7 @@ import { chmodSync, closeSync, mkdirSync, openSync, readFileSync } from 'node:fs
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { killSilently } from '@coterie/test-support';
 import type { Network } from './network.js';
 import { threadStates } from './thread-states.js';
 import { TrafficClient } from './traffic-client.js';
@@ -151,6 +152,13 @@ export abstract class ClusterNode {
     clearTimeout(timer);
   }
 
+  /** Kills the daemon without a goodbye, as the death of its machine would. */
+  die(): Promise<void> {
+    if (this.running) killSilently(this.pid);
+    return this.kill();
+  }
+
+  /** Kills the daemon. The companion of a coteried says goodbye for it. */
   async kill(): Promise<void> {
     this.end('SIGKILL');
     await this.ended;

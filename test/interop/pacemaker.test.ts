@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describeWith, file, program, root } from '@coterie/test-support';
 import { Cluster } from './cluster.js';
 import { Hosts } from './hosts.js';
-import { Pacemaker, pacemakerFolders } from './pacemaker.js';
+import { fencingFolders, Pacemaker } from './pacemaker.js';
 
 const PATIENCE = 60_000;
 const NODES = [1, 2, 3] as const;
@@ -12,9 +12,10 @@ const needs = [
   root,
   ...['gcc', 'ip', 'nsenter', 'setpriv', 'pacemakerd', 'crm_mon', 'corosync-cfgtool'].map(program),
   file('/usr/lib/ocf/resource.d/pacemaker/Dummy'),
+  file(fencingFolders.agents),
 ];
 
-/** Three nodes, each with its own Pacemaker. */
+/** Three nodes, each with its own Pacemaker, with fencing and with the timeouts of a generated configuration. */
 describeWith(needs, 'Pacemaker on three coteried', function () {
   this.timeout(240_000);
   let hosts: Hosts;
@@ -24,7 +25,8 @@ describeWith(needs, 'Pacemaker on three coteried', function () {
   before(async () => {
     hosts = await Hosts.create(NODES);
     const nodes = ['coteried', 'coteried', 'coteried'] as const;
-    const plan = { transport: 'udpu', token: 1000, nodes, library: 'libcpg', own: pacemakerFolders } as const;
+    const totem = ['failure_timeout: 3000'];
+    const plan = { transport: 'udpu', totem, nodes, library: 'libcpg', own: fencingFolders } as const;
     cluster = Cluster.create(plan, hosts);
     pacemaker = new Pacemaker(cluster, { name: 'dummy', agent: 'Dummy' });
     await cluster.start(...NODES);
@@ -57,15 +59,17 @@ describeWith(needs, 'Pacemaker on three coteried', function () {
     assert.equal(cluster.node(place).running, true);
   });
 
-  it('moves the resource when its node is killed', async () => {
-    const lost = place;
-    const rest = NODES.filter((id) => id !== lost);
-    await Promise.all([cluster.node(lost).kill(), hosts.powerOff(lost)]);
-    place = await pacemaker.settled(...rest);
+  /** The node with the resource is lost. The resource must wait for its fencing. */
+  async function fencedBeforeMove(lost: number): Promise<void> {
+    await pacemaker.fences(lost, async () => {
+      await hosts.powerOff(lost);
+      assert.deepEqual(marked(), []);
+    });
+    place = await pacemaker.settled(...NODES.filter((id) => id !== lost));
     assert.deepEqual(marked(), [place]);
-  });
+  }
 
-  it('takes the node back', async () => {
+  async function takeBack(): Promise<void> {
     const back = cluster.nodes.find((node) => !node.running)!;
     // This folder is empty after the start of a machine.
     rmSync(back.runDir, { recursive: true });
@@ -74,7 +78,25 @@ describeWith(needs, 'Pacemaker on three coteried', function () {
     await cluster.agree(NODES, PATIENCE);
     pacemaker.start(back.id);
     place = await pacemaker.settled(...NODES);
+  }
+
+  it('fences a node whose daemon is killed, despite the goodbye, and only then moves the resource', async () => {
+    await cluster.node(place).kill();
+    await fencedBeforeMove(place);
+    const { output } = await cluster
+      .node(place)
+      .run('corosync-cmapctl', '-m', 'stats', 'stats.srp.consensus_timeouts');
+    assert.match(output, /= 0$/m);
   });
+
+  it('takes the node back', takeBack);
+
+  it('fences a dead machine after the failure timeout', async () => {
+    await Promise.all([cluster.node(place).die(), hosts.powerOff(place)]);
+    await fencedBeforeMove(place);
+  });
+
+  it('takes that node back too', takeBack);
 
   it('moves the resource when Pacemaker stops on a node, while the ring stays complete', async () => {
     const left = place;
@@ -83,5 +105,6 @@ describeWith(needs, 'Pacemaker on three coteried', function () {
     place = await pacemaker.settled(...rest);
     assert.deepEqual(marked(), [place]);
     await cluster.agree(NODES, PATIENCE);
+    assert.deepEqual(pacemaker.unconfirmed, []);
   });
 });

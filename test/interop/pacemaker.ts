@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Background } from './background.js';
 import type { Cluster } from './cluster.js';
@@ -10,6 +10,9 @@ const PATIENCE = 60_000;
 
 /** The folders of which each node needs its own copy: `own` of the cluster's plan. */
 export const pacemakerFolders = { run: '/run', pacemaker: '/var/lib/pacemaker' } as const;
+
+/** With these folders a cluster can have fencing: the last one takes the fence agent. */
+export const fencingFolders = { ...pacemakerFolders, agents: '/usr/lib/stonith/plugins/external' } as const;
 
 /** The resource of a cluster: its name, and an agent of the provider `pacemaker`. */
 export interface Resource {
@@ -25,17 +28,36 @@ export class Pacemaker {
     private readonly cluster: Cluster,
     private readonly resource: Resource,
   ) {
+    const fences = cluster.plan.own === fencingFolders;
     for (const { id } of cluster.nodes) {
       const folder = join(cluster.folder, `${id}`, 'pacemaker');
       for (const name of ['blackbox', 'cib', 'cores', 'pengine']) mkdirSync(join(folder, name));
-      writeFileSync(join(folder, 'cib', 'cib.xml'), cib(resource), { mode: 0o600 });
+      writeFileSync(join(folder, 'cib', 'cib.xml'), cib(resource, fences), { mode: 0o600 });
+      if (fences)
+        writeFileSync(join(folder, '../agents/switch'), fenceAgent(cluster.folder), { mode: 0o755 });
       execFileSync('chown', ['-R', 'hacluster:haclient', folder]);
     }
   }
 
   start(id: number): void {
     const log = ['PCMK_logfile=none', 'PCMK_logfacility=none', 'PCMK_stderr=yes'];
-    this.running.set(id, new Background(this.cluster.node(id).beside('env', ...log, 'pacemakerd', '-f')));
+    // Pacemaker can answer a fatal error with a reboot of the machine.
+    const command = ['setpriv', '--bounding-set', '-sys_boot', 'env', ...log, 'pacemakerd', '-f'];
+    this.running.set(id, new Background(this.cluster.node(id).beside(...command)));
+  }
+
+  /** Waits until Pacemaker wants this node fenced, and confirms that when `powerOff` has ended. */
+  async fences(id: number, powerOff: () => Promise<void>): Promise<void> {
+    const request = join(this.cluster.folder, `fence-node${id}`);
+    const tails = () => [...this.running.values()].map(({ tail }) => tail).join('\n');
+    await until(`the fencing of node ${id}`, PATIENCE, () => (existsSync(request) ? undefined : tails()));
+    await powerOff();
+    rmSync(request);
+  }
+
+  /** The nodes that Pacemaker waits to have fenced. */
+  get unconfirmed(): string[] {
+    return readdirSync(this.cluster.folder).filter((name) => name.startsWith('fence-'));
   }
 
   /** Stops Pacemaker on a node. Unless the cluster is in maintenance mode, it moves the resource first. */
@@ -90,17 +112,31 @@ export class Pacemaker {
   }
 }
 
+/** A power switch: it makes a file for each request, and reports success when the test has removed that. */
+function fenceAgent(folder: string): string {
+  return `#!/bin/sh
+case $1 in
+  reset | off) touch ${folder}/fence-$2; while [ -e ${folder}/fence-$2 ]; do sleep 0.1; done ;;
+  gethosts) echo node1 node2 node3 ;;
+  getinfo-xml) echo '<parameters/>' ;;
+  getinfo-*) echo switch ;;
+esac
+`;
+}
+
 /**
- * A resource that moves without fencing when its node is lost, and stays where it is when a node comes back. Pacemaker raises the
+ * A resource that moves when its node is lost, with or without fencing, and stays where it is when a node comes back. Pacemaker raises the
  * feature set to its own version.
  */
-function cib({ name, agent }: Resource): string {
+function cib({ name, agent }: Resource, fences: boolean): string {
+  const device = '<primitive id="switch" class="stonith" type="external/switch"/>';
   return `
 <cib crm_feature_set="3.0.0" validate-with="pacemaker-3.0" admin_epoch="0" epoch="1" num_updates="0">
   <configuration>
     <crm_config>
       <cluster_property_set id="options">
-        <nvpair id="fencing" name="stonith-enabled" value="false"/>
+        <nvpair id="fencing" name="stonith-enabled" value="${fences}"/>
+        <nvpair id="late-nodes" name="startup-fencing" value="false"/>
         <nvpair id="patience" name="dc-deadtime" value="3s"/>
       </cluster_property_set>
     </crm_config>
@@ -109,6 +145,7 @@ function cib({ name, agent }: Resource): string {
       <primitive id="${name}" class="ocf" provider="pacemaker" type="${agent}">
         <operations><op id="look" name="monitor" interval="5s"/></operations>
       </primitive>
+      ${fences ? device : ''}
     </resources>
     <constraints/>
     <rsc_defaults>

@@ -26,7 +26,7 @@ describeWith(needs, 'two coteried with corosync-qdevice', function () {
     cluster = Cluster.create(
       {
         transport: 'udpu',
-        token: 1000,
+        totem: ['failure_timeout: 3000'],
         nodes: ['coteried', 'coteried'],
         library: 'libcpg',
         qnetd: hosts.address(QNETD),
@@ -40,11 +40,14 @@ describeWith(needs, 'two coteried with corosync-qdevice', function () {
     qnetd = new Background(hosts.on(QNETD, 'sh', '-c', mount));
     await cluster.start(1, 2);
     await cluster.agree([1, 2], PATIENCE);
-    for (const node of cluster.nodes) {
-      mkdirSync(join(node.runDir, 'corosync-qdevice'));
-      devices.push(new Background(node.beside('corosync-qdevice', '-f')));
-    }
+    for (const id of [1, 2]) startDevice(id);
   });
+
+  function startDevice(id: number): void {
+    const node = cluster.node(id);
+    mkdirSync(join(node.runDir, 'corosync-qdevice'), { recursive: true });
+    devices.push(new Background(node.beside('corosync-qdevice', '-f')));
+  }
 
   after(async () => {
     await cluster.dispose(false);
@@ -95,7 +98,24 @@ describeWith(needs, 'two coteried with corosync-qdevice', function () {
   });
 
   it('continue in the other half when the host of the first is lost', async () => {
-    await Promise.all([cluster.node(1).kill(), hosts.powerOff(1)]);
+    await Promise.all([cluster.node(1).die(), hosts.powerOff(1)]);
     await becomes(2, true, 2, [2]);
+  });
+
+  it('continue there after the goodbye when only the daemon of the first is killed', async () => {
+    await cluster.start(1);
+    await cluster.agree([1, 2], PATIENCE);
+    startDevice(1);
+    await until('the device of node 1', PATIENCE, async () => {
+      const { output } = await cluster.node(2).run('corosync-quorumtool', '-s');
+      return /^ +1 +1 +A,V,NMW node1$/m.test(output) ? undefined : output;
+    });
+    const timeouts = () =>
+      cluster.node(2).run('corosync-cmapctl', '-m', 'stats', 'stats.srp.consensus_timeouts');
+    const before = await timeouts();
+    assert.match(before.output, /= [1-9]/);
+    await cluster.node(1).kill();
+    await becomes(2, true, 2, [2]);
+    assert.deepEqual(await timeouts(), before);
   });
 });

@@ -35,7 +35,7 @@ export function boot(order: readonly number[], apart: number): Scenario {
 export const powerFailure: Scenario = {
   title: 'forms a ring again after all nodes were killed and started, the highest first',
   async run(cluster) {
-    await Promise.all(cluster.nodes.map((node) => node.kill()));
+    await Promise.all(cluster.nodes.map((node) => node.die()));
     await boot(ids(cluster).reverse(), 200).run(cluster);
   },
 };
@@ -71,7 +71,7 @@ export function crash(which?: readonly number[]): Scenario {
       await underLoad(cluster, async () => {
         for (const id of which ?? ids(cluster)) {
           using watch = new Stopwatch();
-          await cluster.node(id).kill();
+          await cluster.node(id).die();
           const others = without(cluster, id);
           const installed = await cluster.agree(others, patience(cluster) + cluster.failover);
           watch.mustBeWithin(cluster.failover, installed, `ring ${others.join()} after the crash of ${id}`);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith, program } from '@coterie/test-support';
 import { ROOT } from './installation.js';
@@ -17,6 +17,26 @@ describeWith([program('readelf')], 'The prebuilt native part', () => {
   it('is there for some packages', () => {
     assert.deepEqual(packages, ['ipc-qb', 'platform', 'transport-ib', 'transport-knet', 'udp-sockets']);
   });
+
+  for (const [architecture, machine] of Object.entries(machines)) {
+    it(`of udp-sockets for ${architecture} has an executable companion that needs only an old glibc`, () => {
+      const file = join(
+        ROOT,
+        'packages/udp-sockets/native/prebuilds',
+        `linux-${architecture}`,
+        'coterie-goodbye',
+      );
+      accessSync(file, constants.X_OK);
+      const told = execFileSync('readelf', ['--wide', '--file-header', '--version-info', file], {
+        encoding: 'utf8',
+      });
+      assert.match(told, new RegExp(`Machine: .*${machine}$`, 'm'));
+      const versions = Array.from(told.matchAll(/\b(GLIBC|GLIBCXX)_([\d.]+)/g));
+      assert.notEqual(versions.length, 0);
+      for (const [whole, library, version] of versions)
+        assert(library === 'GLIBC' && !isNewer(version!, newest[library]!), whole);
+    });
+  }
 
   for (const name of packages) {
     const native = join(ROOT, 'packages', name, 'native');

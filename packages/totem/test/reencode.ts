@@ -17,6 +17,7 @@ import {
   decodeMergeDetect,
   decodeOrfToken,
   encodeCommitToken,
+  encodeCrashLeave,
   encodeGapReport,
   encodeHoldCancel,
   encodeJoin,
@@ -46,6 +47,7 @@ export function reencode(packet: Uint8Array): Uint8Array | DropReason {
     case PacketType.join: {
       const { join, reason } = decodeJoin(from, 0, packet.length);
       if (reason !== undefined) return reason;
+      if (join.crashed) return Buffer.from(encodeCrashLeave(join.systemFrom, join.ringSequence));
       return encoded(joinSize(join.proc.length, join.failed.length, join.unlisted?.length), (into) =>
         encodeJoin(join, into, 0),
       );
