@@ -103,7 +103,7 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
 
   it('says that a node or the daemon has gone, and goes on when it is back', async () => {
     await page.getByRole('link', { name: 'Ring' }).click();
-    await cluster.node(3).kill();
+    await cluster.node(3).die();
     await page.getByText('A node is not in the ring').waitFor();
     await page.getByRole('listitem').filter({ hasText: 'node3 left' }).waitFor();
     await page.getByText('Without the history of node3').waitFor();

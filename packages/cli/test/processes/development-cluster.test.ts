@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { isAlive, until } from '@coterie/test-support';
+import { isAlive, killSilently, until } from '@coterie/test-support';
 import { Coterie } from '../coterie.js';
 import { Project } from '../project.js';
 
@@ -544,7 +544,7 @@ describe('The commands on a development cluster', function () {
     // The stopped command cannot start the nodes again until the test has looked at the loss.
     dev.child.kill('SIGSTOP');
     try {
-      for (const pid of project.daemons().slice(1)) process.kill(pid, 'SIGKILL');
+      for (const pid of project.daemons().slice(1)) killSilently(pid);
       await watch.says(/of 1, not quorate; left: 2 3/);
       await live.says(
         /Not quorate: 1 of 3 votes[^]*ring 1\.[0-9a-f]+ of 1 node; left: 2 3; the token was lost/,
