@@ -198,6 +198,11 @@ describeScenarios('Forming a cluster', [
       assert.doesNotMatch(one.machine.read(CONF), /node3/);
       await cluster(one, 'invite', '--count', '0');
       await site.until('a closed port', () => listeners(one));
+
+      await invitation(one);
+      // As systemd does when the daemon stops.
+      await one.machine.must('rm', '/run/coterie/invitations.sock');
+      await site.until('a closed port', () => listeners(one));
     },
   },
   {

@@ -1,6 +1,6 @@
 /** The background process that holds the invitations of a node. The daemon itself never listens for them. */
 import { once } from 'node:events';
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { CoterieError } from '@coterie/sdk';
 import { Invitations, type Offer } from './invitations.js';
@@ -25,6 +25,8 @@ try {
     control.close();
     socket.destroy();
   });
+  // systemd removes the folder when the daemon stops. Then nobody could withdraw the invitations.
+  setInterval(() => existsSync(controlSocket(runDir)) || invitations.withdraw(), 250).unref();
   report({ tokens: invitations.tokens });
   await invitations.closed;
   if (control.listening) control.close();
