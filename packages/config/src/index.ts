@@ -1,3 +1,4 @@
+export { FileEditor } from './adapters/editor.js';
 export { readHost, type HostOptions } from './adapters/host.js';
 export { readConfiguration, textOf, type Place } from './adapters/read.js';
 export { isHostName } from './address.js';

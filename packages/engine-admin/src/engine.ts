@@ -1,5 +1,7 @@
 import {
+  CATCHING_UP,
   Cluster,
+  ConfigurationEditor,
   CsError,
   Database,
   Delivery,
@@ -19,7 +21,6 @@ import {
   type Synchroniser,
   type Timer,
 } from '@coterie/sdk';
-import { CATCHING_UP, ConfigurationEditor } from '@coterie/sdk/internal';
 import { Coordinator } from './coordinator.js';
 import './errors.js';
 import { Peers } from './peers.js';

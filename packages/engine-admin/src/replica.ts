@@ -1,5 +1,5 @@
-import type { AgreedSettings, Logger, ReloadReport } from '@coterie/sdk';
-import { settingDifferences, type ConfigurationEditor } from '@coterie/sdk/internal';
+import type { AgreedSettings, ConfigurationEditor, Logger, ReloadReport } from '@coterie/sdk';
+import { settingDifferences } from '@coterie/sdk/internal';
 import { ownerOf } from './owner.js';
 import { stampOf, stamped, supersedes, versionOf, type Stamp } from './stamp.js';
 import type { LocalFile, NodeState, Proposal, Vote } from './wire.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { plugin } from '@coterie/engine-admin';
-import { CsError, definePlugin, type AgreedSettings, type NodeId, type ReloadReport } from '@coterie/sdk';
-import { ConfigurationEditor, listedNodes } from '@coterie/sdk/internal';
+import { ConfigurationEditor, CsError, definePlugin, type AgreedSettings, type NodeId, type ReloadReport } from '@coterie/sdk';
+import { listedNodes } from '@coterie/sdk/internal';
 import { json } from '@coterie/sdk/json';
 import { cluster, type SimulatedCluster } from '@coterie/testkit';
 

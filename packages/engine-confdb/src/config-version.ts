@@ -1,6 +1,5 @@
 import type { Cluster, Database, Infer, Logger, NodeId, Outbox, SyncView, Synchroniser } from '@coterie/sdk';
-import { ValueType, value } from '@coterie/sdk';
-import { CATCHING_UP } from '@coterie/sdk/internal';
+import { CATCHING_UP, ValueType, value } from '@coterie/sdk';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
 import { ANNOUNCE, Announcement, Reason } from './wire.js';
 

@@ -32,6 +32,7 @@ export {
   type Synchroniser,
   type SyncView,
 } from './ports/cluster.js';
+export { CATCHING_UP, ConfigurationEditor } from './ports/config-editor.js';
 export {
   type AgreedSettings,
   Config,

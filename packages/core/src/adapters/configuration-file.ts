@@ -1,33 +1,26 @@
-import { readFileSync, watch, type FSWatcher } from 'node:fs';
-import { basename, dirname, resolve } from 'node:path';
 import {
+  FileEditor,
   agreedSettings,
   formatProblem,
   planReload,
   readConfiguration,
   sameKey,
-  textOf,
   type Configuration,
   type Reload,
 } from '@coterie/config';
-import type { AgreedSettings, ConfigurationFile, Logger, ReloadReport } from '@coterie/sdk';
-import type { ConfigurationEditor } from '@coterie/sdk/internal';
+import type { ConfigurationFile, Logger, ReloadReport } from '@coterie/sdk';
 import type { Logging } from '@coterie/platform';
 import type { Executive } from '../executive.js';
 import type { PluginPlan } from '../plugins/plan.js';
 import type { CommandLine } from './command-line.js';
-import { FileReplacement } from './file-replacement.js';
 import { logFileProblems } from './places.js';
-import { privilegedChanges } from './privileged-settings.js';
 import { protectionOf } from './protection.js';
 
 const UNLISTED: readonly string[] = ['COTERIE_E_CONFIG_LOCAL_NODE', 'COTERIE_E_CONFIG_RELOAD_LOCAL'];
 
 /** The corosync.conf of a running daemon. */
-export class DaemonConfigurationFile implements ConfigurationFile, ConfigurationEditor {
-  readonly path: string;
-  private readonly replacement: FileReplacement;
-  private readonly listeners = new Set<() => void>();
+export class DaemonConfigurationFile implements ConfigurationFile {
+  readonly editor: FileEditor;
   private executive: Executive | undefined;
   private readonly log: Logger;
   /** The last reload, which may still be running. */
@@ -41,59 +34,17 @@ export class DaemonConfigurationFile implements ConfigurationFile, Configuration
     private readonly logging: Logging,
   ) {
     this.log = logging.logs('main');
-    this.path = resolve(line.config);
-    this.replacement = new FileReplacement(this.path, `.new-${configuration.local.nodeId}`);
-  }
-
-  get settings(): AgreedSettings {
-    return agreedSettings(this.configuration);
+    const daemon = {
+      inForce: () => this.configuration,
+      check: (text: string) => this.check(undefined, text),
+      reload: () => this.reload(),
+    };
+    this.editor = new FileEditor(line.config, daemon, this.log);
   }
 
   /** Tells which executive to reload. */
   attach(executive: Executive): void {
     this.executive = executive;
-  }
-
-  read(): string {
-    return textOf(readFileSync(this.path)).text;
-  }
-
-  async preview(text: string): Promise<ReloadReport> {
-    // Without a key, anybody on the network could have sent the text.
-    const keys = this.configuration.key === undefined ? privilegedChanges(this.read(), text) : [];
-    if (keys.length === 0) return this.check(undefined, text);
-    const error = `a ring without a key cannot change ${keys.slice(0, 5).join(', ')}: edit the file on every node, and run "coterie reload"`;
-    return { changed: [], warnings: [], errors: [error] };
-  }
-
-  stage(text: string): Promise<void> {
-    return this.replacement.stage(text);
-  }
-
-  discard(): Promise<void> {
-    return this.replacement.discard();
-  }
-
-  install(text: string): Promise<void> {
-    return this.replacement.install(text);
-  }
-
-  onChange(listener: () => void): () => void {
-    this.listeners.add(listener);
-    let watcher: FSWatcher | undefined;
-    const unwatched = (error: unknown): void => this.log.debug(`cannot watch ${this.path}: ${String(error)}`);
-    try {
-      // Editors replace the file, so a watch on the file itself would see only the first change.
-      watcher = watch(dirname(this.path), { persistent: false }, (_, name) => {
-        if (name === basename(this.path)) listener();
-      }).on('error', unwatched);
-    } catch (error) {
-      unwatched(error);
-    }
-    return () => {
-      this.listeners.delete(listener);
-      watcher?.close();
-    };
   }
 
   async check(challenge?: string, text?: string): Promise<ReloadReport> {
@@ -141,7 +92,7 @@ export class DaemonConfigurationFile implements ConfigurationFile, Configuration
     this.logging.open(reload.configuration.logging);
     this.configuration = reload.configuration;
     this.executive?.reload(reload);
-    for (const listener of this.listeners) listener();
+    this.editor.reloaded();
     return report;
   }
 

@@ -1,14 +1,18 @@
 import type { AgreedSettings, ReloadReport } from './config.js';
 import { token } from './token.js';
 
-/** Replaces this daemon's corosync.conf. The caller runs one `stage`, `install` or `discard` at a time. */
+/**
+ * Replaces this daemon's corosync.conf. The caller runs one `stage`, `install` or `discard` at a time. A member has no file,
+ * so inject it with `{ optional: true }`.
+ */
 export interface ConfigurationEditor {
+  /** The absolute path of the file. */
   readonly path: string;
   /** Of the configuration that is in force. */
   readonly settings: AgreedSettings;
   /** The file as it is on the disk now. */
   read(): string;
-  /** Reports what a reload would do if the file had this text. */
+  /** Reports what a reload would do if the file had this text. Without a key, changes of commands, paths and users are errors. */
   preview(text: string): Promise<ReloadReport>;
   /** Writes the text and a copy of the file beside the file, so that `install` needs no more disk space. */
   stage(text: string): Promise<void>;
@@ -16,6 +20,7 @@ export interface ConfigurationEditor {
   discard(): Promise<void>;
   /** Replaces the file atomically and durably, and keeps the old one as `PATH.previous`. */
   install(text: string): Promise<void>;
+  /** Puts the file into force on this node. */
   reload(): Promise<ReloadReport>;
   /** Calls `listener` after each reload, and when the file may have changed. Returns the function that removes it. */
   onChange(listener: () => void): () => void;

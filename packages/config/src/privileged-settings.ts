@@ -1,4 +1,4 @@
-import { parseCorosyncConf, type Section } from '@coterie/config';
+import { parseCorosyncConf, type Section } from './corosync-conf.js';
 
 /** An allowlist, because the section of any plugin may name a command, a path or a user. */
 const ORDINARY = /^(totem|nodelist|quorum|logging)\./;

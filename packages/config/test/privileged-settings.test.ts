@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { privilegedChanges } from '../../dist/adapters/privileged-settings.js';
+import { privilegedChanges } from '../dist/privileged-settings.js';
 
 describe('the settings that a ring without a key cannot change', () => {
   const file = (text: string): string => text.replaceAll(/; |(?<=\{) /g, '\n');

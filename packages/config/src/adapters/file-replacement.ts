@@ -8,7 +8,7 @@ export class FileReplacement {
 
   /** @param suffix of the temporary files; daemons that share the file need different ones */
   constructor(
-    private readonly path: string,
+    readonly path: string,
     private readonly suffix: string,
   ) {}
 
