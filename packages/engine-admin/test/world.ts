@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { plugin } from '@coterie/engine-admin';
-import { ConfigurationEditor, CsError, definePlugin, type AgreedSettings, type NodeId, type ReloadReport } from '@coterie/sdk';
+import {
+  ConfigurationEditor,
+  CsError,
+  definePlugin,
+  type AgreedSettings,
+  type NodeId,
+  type ReloadReport,
+} from '@coterie/sdk';
 import { listedNodes } from '@coterie/sdk/internal';
 import { json } from '@coterie/sdk/json';
 import { cluster, type SimulatedCluster } from '@coterie/testkit';

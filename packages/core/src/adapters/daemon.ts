@@ -2,7 +2,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { formatProblem, readConfiguration, type Configuration, type Problem } from '@coterie/config';
-import { CoterieError, type ErrorCode } from '@coterie/sdk';
+import { ConfigurationEditor, CoterieError, type ErrorCode } from '@coterie/sdk';
 import { SOCKET_NAME } from '@coterie/sdk/client';
 import {
   FileStorage,
@@ -23,7 +23,7 @@ import {
   TraceFile,
   UnixListener,
 } from '@coterie/platform';
-import { ConfigurationEditor, LOOP, defaultStateDir } from '@coterie/sdk/internal';
+import { LOOP, defaultStateDir } from '@coterie/sdk/internal';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
@@ -153,7 +153,7 @@ class Daemon {
       logs,
       processes: systemProcesses,
       configurationFile: file,
-      hostPorts: new Map([[ConfigurationEditor, file]]),
+      hostPorts: new Map([[ConfigurationEditor, file.editor]]),
       httpListener: new SystemHttpListener(),
       clientFiles: new SharedFolders(),
       ringIds: this.ringIds(),
