@@ -24,8 +24,6 @@ describeScenarios('Diagnoses of real faults', [
   {
     title: 'status reports 20 % packet loss, and does not blame the MTU for 60 %',
     corosync: 'cannot',
-    // Three times as many pings as by default make the scenario shorter.
-    totem: ['interface {', 'linknumber: 0', 'knet_ping_interval: 300', 'knet_ping_timeout: 1825', '}'],
     sections: METRICS,
     async run(site) {
       await site.boot();

@@ -1,43 +1,56 @@
-/** The number of pings that the loss rate covers: about a minute with the default timeouts. */
-const WINDOW = 64;
+/** The number of pings that the loss rate covers. */
+const WINDOW = 100;
 /** After so many answers in a row, the loss is over. */
-const RECOVERED = 30;
+const RECOVERED = 50;
 /** Fewer separate gaps are no packet loss: a restart of the member or a short outage makes one, too. */
 const LEAST_GAPS = 4;
+/** Milliseconds between pings after a lost one. The regular pings alone would need half a minute to show a loss of 20 %. */
+const INTERVAL = 200;
 
 /**
  * Measures the packet loss of a path by its pings. A ping is lost only if a later one is answered before it, so a late answer
  * from a busy or paused member is no loss.
  */
 export class Loss {
-  /** When the unanswered pings left, the oldest first. */
-  private pending: number[] = [];
+  /** The number of answers in a row. */
+  streak = 0;
+  /** The unanswered pings, the oldest first. */
+  private pending: { readonly at: number; readonly extra: boolean }[] = [];
   /** Whether each of the last pings was lost. Empty while there is no loss. */
   private outcomes: boolean[] = [];
-  /** The number of answers in a row. */
-  private streak = 0;
+  private lastPing = -Infinity;
 
-  sent(now: number): void {
-    if (this.pending.push(now) > WINDOW) this.pending.shift();
+  /** When an extra ping is due, which serves only this measurement. */
+  get due(): number {
+    return this.recent ? this.lastPing + INTERVAL : Infinity;
   }
 
-  /** @param outage milliseconds from which a gap is an outage of the path, which does not count */
-  answered(sentAt: number, outage: number): void {
-    const gap = this.pending.indexOf(sentAt);
-    if (gap < 0) return;
-    const counts = gap > 0 && sentAt - this.pending[0]! < outage;
+  sent(now: number, extra = false): void {
+    this.lastPing = now;
+    if (this.pending.push({ at: now, extra }) > WINDOW) this.pending.shift();
+  }
+
+  /**
+   * Returns true if the ping was an extra one.
+   * @param outage milliseconds from which a gap is an outage of the path, which does not count
+   */
+  answered(sentAt: number, outage: number): boolean {
+    const gap = this.pending.findIndex(({ at }) => at === sentAt);
+    if (gap < 0) return false;
+    const { extra } = this.pending[gap]!;
+    const lost = sentAt - this.pending[0]!.at < outage ? gap : 0;
     this.pending.splice(0, gap + 1);
     this.streak = gap > 0 ? 1 : this.streak + 1;
     if (this.streak >= RECOVERED) this.outcomes.length = 0;
-    else if (counts || this.recent)
-      this.outcomes = [...this.outcomes, ...Array<boolean>(counts ? gap : 0).fill(true), false].slice(
-        -WINDOW,
-      );
+    else if (lost > 0 || this.recent)
+      this.outcomes = [...this.outcomes, ...Array<boolean>(lost).fill(true), false].slice(-WINDOW);
+    return extra;
   }
 
   /** Forgets the unanswered pings, because the path has just come up. */
   wentUp(): void {
     this.pending = [];
+    this.streak = 0;
   }
 
   /** Whether a ping was lost lately, even a single one. */

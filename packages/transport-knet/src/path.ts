@@ -101,7 +101,9 @@ export class Path implements Candidate {
 
   /** Whether packet loss may be the reason why the MTU is not larger. */
   get mtuUncertain(): boolean {
-    return this.loss.recent || this.sinceShrink < CERTAIN;
+    const { loss, pings, sinceShrink } = this;
+    // Heavy loss looks like outages, which `loss` does not count.
+    return loss.recent || sinceShrink < CERTAIN || (pings.downs > 0 && loss.streak < CERTAIN);
   }
 
   /** Sets the index of the member in the list of the link (-1 if it has no address there), and its address. */
@@ -141,6 +143,7 @@ export class Path implements Candidate {
     if (pinging) this.ping(now, true);
     const next = Math.min(pings.due(alone), pings.judgement);
     if (!this.up) return next;
+    if (now >= this.loss.due) this.pingForLoss(now);
     const { size } = mtu;
     if (pinging || this.mtuDoubted) this.verifyMtu(now);
     if (pinging && this.loss.recent) mtu.probeLarger();
@@ -150,7 +153,7 @@ export class Path implements Candidate {
     if (pinging && !mtu.isSearching && !this.loss.recent)
       this.mtuReport.settled(mtu.size, configured !== 0 && mtu.isLimited ? configured : undefined, now);
     this.segmentation.beat(pinging);
-    return Math.min(next, mtu.due);
+    return Math.min(next, mtu.due, this.loss.due);
   }
 
   ping(now: number, regular: boolean): void {
@@ -163,7 +166,7 @@ export class Path implements Candidate {
   /** Takes a pong. Returns false if it is too old to tell anything. */
   pongReceived(now: number, sentAt: number): boolean {
     const { up, doubtful } = this;
-    if (up) this.loss.answered(sentAt, this.link.settings.pingTimeout);
+    if (up && this.loss.answered(sentAt, this.link.settings.pingTimeout)) return true;
     if (!this.pings.pongReceived(now, sentAt)) return false;
     this.recentLatency.add(now, now - sentAt);
     this.link.lastPong = now;
@@ -206,6 +209,12 @@ export class Path implements Candidate {
   clearStatistics(): void {
     this.traffic.clear();
     this.pings.clearStatistics();
+  }
+
+  /** It has no say in whether the path is up, so that a lossy link fails over as it does with libknet. */
+  private pingForLoss(now: number): void {
+    this.owner.signals.ping(this, now, true);
+    this.loss.sent(now, true);
   }
 
   private verifyMtu(now: number): void {

@@ -27,11 +27,13 @@ describe('the packet loss of a path', () => {
             assert.ok(!now.up || now.mtu === mtu || now.mtuUncertain, `seed ${seed}: MTU ${now.mtu}`);
           }
         };
-        run(60);
+        run(20);
+        assert.ok(a.peer(2).loss !== undefined, `seed ${seed}: not noticed in 20 s`);
+        run(40);
         const { loss = 0 } = a.peer(2);
         assert.ok(loss > share / 3 && loss < share + 0.2, `seed ${seed}: ${loss}`);
         repair();
-        run(35);
+        run(15);
         assert.deepEqual(
           [a.peer(2).loss, a.peer(2).mtu, a.peer(2).mtuUncertain],
           [undefined, mtu, undefined],
@@ -39,6 +41,20 @@ describe('the packet loss of a path', () => {
       }
     });
   }
+
+  it('is not taken for a smaller MTU when it takes the link down again and again', async () => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const ring = await new FakeRing().settle();
+      const [a] = ring.nodes as [KnetNode];
+      const { mtu } = a.peer(2);
+      lose(ring, 0.84, seed);
+      for (let i = 0; i < 480; i++) {
+        ring.time.run(250);
+        const now = a.peer(2);
+        assert.ok(!now.up || now.mtu === mtu || now.mtuUncertain, `seed ${seed}: MTU ${now.mtu}`);
+      }
+    }
+  });
 
   it('is not an outage, however often it comes', async () => {
     const ring = await new FakeRing().settle();
