@@ -81,6 +81,23 @@ describeScenarios('Diagnoses of real faults', [
     },
   },
   {
+    title: 'a pulled cable is named on udpu too, and a crash is a warning but a clean stop is none',
+    corosync: 'cannot',
+    transport: 'udpu',
+    async run(site) {
+      await site.boot();
+      await site.node(3).stop();
+      await site.formed([1, 2]);
+      await site.node(2).kill();
+      await site.logs(1, /warning .*members lost .*: 2$/m);
+      assert.doesNotMatch(site.node(1).log(), /members lost .*: .*3/);
+      await site.hosts.cable(1, 0).cut();
+      await shows(site, site.node(1), 'status', /^The link at \S+ is down: .* no carrier/);
+      await site.hosts.heal();
+      await shows(site, site.node(1), 'status', /^Not quorate.*\n +Start node2/);
+    },
+  },
+  {
     title: 'status names a slow node on every member, until it is fast again',
     corosync: 'cannot',
     async run(site) {

@@ -2,7 +2,7 @@ import type { LinkStatus, Logger, NodeEvent, NodeId } from '@coterie/sdk';
 
 /** Warns when a member or the link to one is lost. A node that has said goodbye is not lost, and neither are the links to it. */
 export class LossWarnings {
-  /** The nodes whose last join was a LEAVE. */
+  /** The nodes whose last join was a LEAVE, and not one on behalf of a dead daemon. */
   private readonly departed = new Set<NodeId>();
   /** The paths that were up at the last look. */
   private up = new Set<string>();
@@ -11,7 +11,7 @@ export class LossWarnings {
 
   follow(event: NodeEvent): void {
     if (event.kind === 'join') {
-      if (event.goodbye) this.departed.add(event.from);
+      if (event.goodbye && !event.crashed) this.departed.add(event.from);
       else this.departed.delete(event.from);
     } else if (event.kind === 'transitional') {
       const lost = event.left.filter((node) => !this.departed.has(node));

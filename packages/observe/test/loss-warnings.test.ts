@@ -25,6 +25,12 @@ describe('The warnings of a loss', () => {
     ]);
   });
 
+  it('name a member whose goodbye says that it has crashed', () => {
+    assert.deepEqual(warnings({ kind: 'join', from: 2, goodbye: true, crashed: true }, left), [
+      'members lost without a clean shutdown: 2',
+    ]);
+  });
+
   it('spare a node that has said goodbye, until it is back', () => {
     assert.deepEqual(warnings(path(true), join(true), left, path(false)), []);
     assert.equal(warnings(join(true), left, join(false), path(true), path(false), left).length, 2);

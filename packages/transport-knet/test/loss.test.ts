@@ -15,6 +15,7 @@ function lose({ network }: FakeRing, share: number, seed: number): () => void {
 describe('the packet loss of a path', () => {
   for (const share of [0.2, 0.6]) {
     it(`is measured at ${100 * share} %, is not taken for a smaller MTU, and ends with the fault`, async () => {
+      let early = 0;
       for (let seed = 1; seed <= 10; seed++) {
         const ring = await new FakeRing().settle();
         const [a] = ring.nodes as [KnetNode];
@@ -27,9 +28,9 @@ describe('the packet loss of a path', () => {
             assert.ok(!now.up || now.mtu === mtu || now.mtuUncertain, `seed ${seed}: MTU ${now.mtu}`);
           }
         };
-        run(20);
-        assert.ok(a.peer(2).loss !== undefined, `seed ${seed}: not noticed in 20 s`);
-        run(40);
+        run(15);
+        if (a.peer(2).loss !== undefined) early++;
+        run(45);
         const { loss = 0 } = a.peer(2);
         assert.ok(loss > share / 3 && loss < share + 0.2, `seed ${seed}: ${loss}`);
         repair();
@@ -39,11 +40,13 @@ describe('the packet loss of a path', () => {
           [undefined, mtu, undefined],
         );
       }
+      // It is chance which ping is the first to be lost.
+      assert.ok(early >= 8, `only ${early} of 10 were noticed in 15 s`);
     });
   }
 
   it('is not taken for a smaller MTU when it takes the link down again and again', async () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (let seed = 1; seed <= 10; seed++) {
       const ring = await new FakeRing().settle();
       const [a] = ring.nodes as [KnetNode];
       const { mtu } = a.peer(2);

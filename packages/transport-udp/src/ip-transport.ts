@@ -77,6 +77,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
   private sockets: Sockets | undefined;
   /** The interface that has this node's address, or had it last. */
   private device: string | undefined;
+  private noCarrier = false;
   /** The number of that interface when the sockets were opened, if known. */
   private joinedOn: number | undefined;
   private targets = new Map<NodeId, number>();
@@ -168,7 +169,9 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
 
   links(): readonly LinkStatus[] {
     const address = this.site?.address ?? this.listedAddress;
-    return [{ link: 0, address, up: this.downReason === undefined, reason: this.downReason }];
+    const reason =
+      this.downReason ?? (this.noCarrier ? `the interface of ${address} has no carrier` : undefined);
+    return [{ link: 0, address, up: reason === undefined, reason }];
   }
 
   addressOf(node: NodeId): string | undefined {
@@ -363,7 +366,18 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
       this.bringDown(`${site.address} is not on this machine, or its interface is down`);
       this.events!.linkChanged(false);
     }
+    if (usable) this.followCarrier(site);
     if (usable && !this.sockets) await this.returnTo(site);
+  }
+
+  /** Only reports: the sockets outlive the loss of the carrier. */
+  private followCarrier({ address }: Site): void {
+    // An address that no interface ever had may work all the same, by a local route.
+    const lost = this.device !== undefined && this.machine.isRunning?.(address) === false;
+    if (lost === this.noCarrier) return;
+    this.noCarrier = lost;
+    if (lost) this.log.warn(`The interface of ${address} has no carrier`);
+    else this.log.info(`The interface of ${address} has a carrier again`);
   }
 
   /**

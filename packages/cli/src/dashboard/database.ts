@@ -1,3 +1,4 @@
+import { unlessHung } from '@coterie/cli-kit';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { showValue, typeName } from '@coterie/engine-confdb/internal';
 import type { Listing } from '../../page/update.js';
@@ -17,17 +18,17 @@ export class DatabaseReader {
 
   /** @throws CoterieError COTERIE_E_CLIENT_* */
   read(): Promise<Listing> {
-    this.reading ??= this.readAll().finally(() => {
+    this.reading ??= unlessHung(this.runDir, (signal) => this.readAll(signal)).finally(() => {
       setTimeout(() => (this.reading = undefined), FRESH).unref();
     });
     return this.reading;
   }
 
-  private async readAll(): Promise<Listing> {
+  private async readAll(signal: AbortSignal): Promise<Listing> {
     const at = Date.now();
     const keys: Listing['keys'][number][] = [];
     for (const map of ['icmap', 'stats'] as const) {
-      await using database = await ConfdbClient.connect({ runDir: this.runDir, map });
+      await using database = await ConfdbClient.connect({ runDir: this.runDir, map, signal });
       for await (const { key, value } of database.iterate()) {
         if (keys.length === MOST) return { at, keys, more: true };
         keys.push({ key, type: typeName(value.type), value: shorten(showValue(value)) });
