@@ -76,32 +76,22 @@ const onOff = ['yes', 'no', 'on', 'off'] as const;
 const logTarget: Record<string, SectionSchema> = {
   to_stderr: choice(
     onOff,
-    undefined,
     'Writes the log to standard error, if the daemon was started with -f. Default yes.',
   ),
-  to_logfile: choice(onOff, undefined, 'Writes the log to the file that logfile names. Default no.'),
-  to_syslog: choice(onOff, undefined, 'Writes the log to syslog. Default yes.'),
-  to_file: choice(onOff, undefined, 'Old name of to_logfile.'),
+  to_logfile: choice(onOff, 'Writes the log to the file that logfile names. Default no.'),
+  to_syslog: choice(onOff, 'Writes the log to syslog. Default yes.'),
+  to_file: choice(onOff, 'Old name of to_logfile.'),
   logfile: text('Path of the log file.'),
   logfile_priority: caseless(
-    choice(
-      priorities,
-      undefined,
-      'The log file gets messages of this level and more severe ones. Default info.',
-    ),
+    choice(priorities, 'The log file gets messages of this level and more severe ones. Default info.'),
   ),
-  syslog_facility: choice(
-    facilities,
-    undefined,
-    'Facility that syslog gets with each message. Default daemon.',
-  ),
+  syslog_facility: choice(facilities, 'Facility that syslog gets with each message. Default daemon.'),
   syslog_priority: caseless(
-    choice(priorities, undefined, 'Syslog gets messages of this level and more severe ones. Default info.'),
+    choice(priorities, 'Syslog gets messages of this level and more severe ones. Default info.'),
   ),
-  syslog_level: caseless(choice(priorities, undefined, 'Old name of syslog_priority.')),
+  syslog_level: caseless(choice(priorities, 'Old name of syslog_priority.')),
   debug: choice(
     ['off', 'on', 'trace'],
-    undefined,
     'on: the log also has debug messages. trace: it has all messages. Default off.',
   ),
 };
@@ -121,31 +111,19 @@ const logging = section({
   ...logTarget,
   timestamp: choice(
     ['off', 'on', 'hires'],
-    'hires',
     'on: each line begins with the time. hires: the time has milliseconds.',
+    'hires',
   ),
   fileline: unused(
-    choice(
-      ['on', 'off'],
-      undefined,
-      'Whether corosync logs the source file and line of each message. This setting has no effect.',
-    ),
+    choice(['on', 'off'], 'Whether corosync logs the source file and line of each message.'),
     'lines name their subsystem',
   ),
   function_name: unused(
-    choice(
-      ['on', 'off'],
-      undefined,
-      'Whether corosync logs the function of each message. This setting has no effect.',
-    ),
+    choice(['on', 'off'], 'Whether corosync logs the function of each message.'),
     'lines name their subsystem',
   ),
   blackbox: unused(
-    choice(
-      ['on', 'off'],
-      undefined,
-      'Whether corosync keeps its last messages in memory. This setting has no effect.',
-    ),
+    choice(['on', 'off'], 'Whether corosync keeps its last messages in memory.'),
     'there always is a flight recorder',
   ),
   logger_subsys: several(
@@ -157,10 +135,7 @@ const logging = section({
             : 'This setting has no effect on a single subsystem.',
         ),
         subsys: name('Name of the subsystem, as the log shows it: TOTEM, CPG and so on.'),
-        tags: unused(
-          text('Functions that corosync 1 traces. This setting has no effect.'),
-          'it was for corosync 1',
-        ),
+        tags: unused(text('Functions that corosync 1 traces.'), 'it was for corosync 1'),
       },
       { required: ['subsys'] },
     ),
@@ -190,31 +165,22 @@ const OWN_PROCESS = 'the service manager decides about the process';
 const system = section({
   qb_ipc_type: choice(
     ['native', 'shm', 'socket'],
-    'native',
     "How programs that use corosync's C libraries exchange data with the daemon. native and shm: in shared memory. socket: over a socket.",
+    'native',
   ),
   sched_rr: choice(
     ['yes', 'no'],
-    undefined,
     'Whether the daemon runs before other programs, with the nice value -10. Default yes. Only root may do so, and a nice value that the daemon was started with counts more.',
   ),
   priority: text(
     'The nice value of the daemon, with sched_rr: no. max stands for the lowest one, and min for the highest.',
   ),
   move_to_root_cgroup: unused(
-    choice(
-      ['yes', 'no', 'auto'],
-      undefined,
-      'Whether corosync moves to the root control group. This setting has no effect.',
-    ),
+    choice(['yes', 'no', 'auto'], 'Whether corosync moves to the root control group.'),
     OWN_PROCESS,
   ),
   allow_knet_handle_fallback: unused(
-    choice(
-      ['yes', 'no'],
-      undefined,
-      'Whether corosync starts if socket buffers are small. This setting has no effect.',
-    ),
+    choice(['yes', 'no'], 'Whether corosync starts if socket buffers are small.'),
     'small socket buffers are no error',
   ),
   state_dir: text(
@@ -232,11 +198,8 @@ const watched = {
 };
 
 const resources = section({
-  watchdog_device: unused(text('Device of the watchdog. This setting has no effect.'), NO_WATCHDOG),
-  watchdog_timeout: unused(
-    whole('uint32', 'Seconds until the watchdog restarts the machine. This setting has no effect.'),
-    NO_WATCHDOG,
-  ),
+  watchdog_device: unused(text('Device of the watchdog.'), NO_WATCHDOG),
+  watchdog_timeout: unused(whole('uint32', 'Seconds until the watchdog restarts the machine.'), NO_WATCHDOG),
   system: {
     type: 'object',
     additionalProperties: watched,
@@ -290,14 +253,8 @@ export const coreSchemas: ReadonlyMap<string, SectionSchema> = new Map([
   [
     'pload',
     section({
-      count: unused(
-        whole('uint32', 'How many messages the load test of corosync sends. This setting has no effect.'),
-        NO_PLOAD,
-      ),
-      size: unused(
-        whole('uint32', 'How many bytes each of these messages has. This setting has no effect.'),
-        NO_PLOAD,
-      ),
+      count: unused(whole('uint32', 'How many messages the load test of corosync sends.'), NO_PLOAD),
+      size: unused(whole('uint32', 'How many bytes each of these messages has.'), NO_PLOAD),
     }),
   ],
 ]);

@@ -111,19 +111,13 @@ const INSTEAD_OF_RINGS = 'the links of transport knet take the place of redundan
 
 /** Of versions whose place links have taken. */
 const rings: Record<string, SectionSchema> = {
-  vsftype: unused(
-    text('Membership filter of corosync 1. This setting has no effect.'),
-    'it was for corosync 1',
-  ),
-  rrp_mode: unused(text('Redundant rings of corosync 2. This setting has no effect.'), INSTEAD_OF_RINGS),
+  vsftype: unused(text('Membership filter of corosync 1.'), 'it was for corosync 1'),
+  rrp_mode: unused(text('Redundant rings of corosync 2.'), INSTEAD_OF_RINGS),
   ...Object.fromEntries(
     [
       ...['rrp_token_expired_timeout', 'rrp_problem_count_timeout', 'rrp_problem_count_threshold'],
       ...['rrp_problem_count_mcast_threshold', 'rrp_autorecovery_check_timeout'],
-    ].map((name) => [
-      name,
-      unused(whole('uint32', 'Belongs to rrp_mode. This setting has no effect.'), INSTEAD_OF_RINGS),
-    ]),
+    ].map((name) => [name, unused(whole('uint32', 'Belongs to rrp_mode.'), INSTEAD_OF_RINGS)]),
   ),
 };
 
@@ -137,7 +131,7 @@ const linkKeys: Record<string, SectionSchema> = {
   ),
   ringnumber: text('Name of linknumber in corosync 2. This setting has no effect.'),
   bindnetaddr: unused(
-    text('Network of the link in older versions of corosync. This setting has no effect.'),
+    text('Network of the link in older versions of corosync.'),
     'the addresses of the nodelist take its place',
   ),
   mcastaddr: text(
@@ -179,25 +173,18 @@ const totemKeys: Record<string, SectionSchema> = {
   ),
   ip_version: choice(
     ['ipv4', 'ipv6', 'ipv4-6', 'ipv6-4'],
-    undefined,
     'IP version of the addresses. ipv4-6 and ipv6-4 allow both, and prefer the first one if a host name has both. Default ipv6-4; with udp ipv4.',
   ),
   crypto_model: unused(
-    choice(
-      ['nss', 'openssl', 'gcrypt'],
-      undefined,
-      'The library with which corosync encrypts. This setting has no effect.',
-    ),
+    choice(['nss', 'openssl', 'gcrypt'], 'The library with which corosync encrypts.'),
     'Coterie encrypts with the OpenSSL of Node.js, which the others understand',
   ),
   crypto_cipher: choice(
     ['none', 'aes128', 'aes192', 'aes256', 'aes-128-cbc', 'aes-192-cbc', 'aes-256-cbc'],
-    undefined,
     'The cipher that encrypts packets, with a transport that supports encryption, such as knet. aes-256-cbc is another name for aes256, and so on. Default none: any machine on the network can read them.',
   ),
   crypto_hash: choice(
     ['none', 'md5', 'sha1', 'sha256', 'sha384', 'sha512'],
-    undefined,
     'The HMAC hash that authenticates packets, with a transport that supports encryption. Default none: any machine on the network can send packets to the ring.',
   ),
   secauth: toggle(
@@ -219,16 +206,16 @@ const totemKeys: Record<string, SectionSchema> = {
   ip_dscp: text(
     'Class of service (DSCP) by which routers can prefer the packets of knet, udpu and udp: 0 to 63, or a name such as ef, cs6 or af41. Default 0: the transport decides.',
   ),
-  nodeid: unused(
-    whole('uint32', 'This setting has no effect: write nodeid into the section of the node.'),
-    'nodelist.node.nodeid counts',
-  ),
+  nodeid: {
+    ...whole('uint32', 'This setting has no effect: write nodeid into the section of the node.'),
+    'x-unused': 'nodelist.node.nodeid counts',
+  },
   clear_node_high_bit: toggle(
     ['yes', 'no'],
     'no',
     'yes: if the daemon makes a nodeid from an IPv4 address, it sets the highest bit to 0. Default no.',
   ),
-  threads: unused(whole('uint32', 'This setting has no effect.'), 'it was for corosync 2'),
+  threads: { ...whole('uint32', 'This setting has no effect.'), 'x-unused': 'it was for corosync 2' },
   ...rings,
   block_unlisted_ips: toggle(
     ['yes', 'no'],

@@ -45,8 +45,8 @@ export function whole64(description: string): SectionSchema {
   return { type: 'string', pattern: '^[0-9]{1,20}$', description, 'x-icmap': 'uint64' };
 }
 
-export function text(description: string, fallback?: string): SectionSchema {
-  return { type: 'string', description, ...(fallback === undefined ? {} : { default: fallback }) };
+export function text(description: string): SectionSchema {
+  return { type: 'string', description };
 }
 
 /** A name that becomes part of a database key. */
@@ -61,7 +61,7 @@ export function host(description: string): SectionSchema {
 
 /** A setting without any effect. @param why the reason, such as `it was for corosync 2` */
 export function unused(schema: SectionSchema, why: string): SectionSchema {
-  return { ...schema, 'x-unused': why };
+  return { ...schema, description: `${schema['description']} This setting has no effect.`, 'x-unused': why };
 }
 
 /** A switch of which corosync knows one position only. Every other word means the other one. */
@@ -70,14 +70,10 @@ export function toggle(
   otherwise: string,
   description: string,
 ): SectionSchema {
-  return { ...choice(values, undefined, description), 'x-otherwise': otherwise };
+  return { ...choice(values, description), 'x-otherwise': otherwise };
 }
 
-export function choice(
-  values: readonly string[],
-  fallback: string | undefined,
-  description: string,
-): SectionSchema {
+export function choice(values: readonly string[], description: string, fallback?: string): SectionSchema {
   return { enum: values, description, ...(fallback === undefined ? {} : { default: fallback }) };
 }
 
