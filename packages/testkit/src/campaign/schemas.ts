@@ -15,34 +15,20 @@ const node = { type: 'integer', minimum: 1, maximum: 2 ** 32 - 1 };
 const nodes = { type: 'array', items: node };
 const limit = { anyOf: [time, { type: 'null' }] };
 const someNode = { anyOf: [node, { type: 'null' }] };
-const conditions = {
-  type: 'object',
-  properties: {
-    cut: { type: 'boolean' },
-    flapping: time,
-    loss: share,
-    damage: share,
-    delay: time,
-    mtu: integer,
-  },
-  additionalProperties: false,
-};
-const loss = {
-  type: 'object',
-  properties: {
-    rate: share,
-    from: node,
-    to: node,
-    largerThan: integer,
-    kinds: { type: 'array', items: text },
-  },
-  required: ['rate'],
-  additionalProperties: false,
-};
+const flag = { type: 'boolean' };
+const conditions = record(
+  {},
+  { cut: flag, flapping: time, loss: share, damage: share, delay: time, mtu: integer },
+);
+const loss = record(
+  { rate: share },
+  { from: node, to: node, largerThan: integer, kinds: { type: 'array', items: text } },
+);
 
-/** All properties are required. */
-function record(properties: Record<string, object>): object {
-  return { type: 'object', properties, required: Object.keys(properties), additionalProperties: false };
+/** An object that has no further properties. */
+function record(required: Record<string, object>, optional: Record<string, object> = {}): object {
+  const properties = { ...required, ...optional };
+  return { type: 'object', properties, required: Object.keys(required), additionalProperties: false };
 }
 
 const faults: Readonly<Record<Fault['kind'], Record<string, object>>> = {
@@ -78,7 +64,7 @@ const faults: Readonly<Record<Fault['kind'], Record<string, object>>> = {
     link,
     from: someNode,
     to: someNode,
-    bothWays: { type: 'boolean' },
+    bothWays: flag,
     conditions,
   },
   interface: { node, link, mtu: limit },
@@ -99,10 +85,9 @@ const fault = {
 };
 
 const transport = { enum: Object.keys(socketTransports) };
-const setting = {
-  type: 'object',
-  properties: {
-    nodes: { anyOf: [node, { ...nodes, minItems: 1, uniqueItems: true }] },
+const setting = record(
+  { nodes: { anyOf: [node, { ...nodes, minItems: 1, uniqueItems: true }] } },
+  {
     seed: integer,
     uptime: integer,
     startSeq: integer,
@@ -113,14 +98,12 @@ const setting = {
       additionalProperties: { type: 'object', additionalProperties: { anyOf: [text, number] } },
     },
   },
-  required: ['nodes'],
-  additionalProperties: false,
-};
+);
 
-const schedule = record({
+const schedule = {
   cluster: setting,
   token: { type: 'integer', minimum: 1 },
-  forgetful: { type: 'boolean' },
+  forgetful: flag,
   latency: time,
   talk: record({
     seed: integer,
@@ -129,21 +112,14 @@ const schedule = record({
     size: node,
     share,
   }),
-  ring: { type: 'boolean' },
+  ring: flag,
   steps: { type: 'array', items: record({ at: time, fault }) },
-});
-/** Schedules of earlier versions have neither of these. */
-const script = {
-  ...schedule,
-  properties: {
-    ...(schedule as { properties: object }).properties,
-    windows: { type: 'object', additionalProperties: integer },
-    safe: share,
-  },
 };
+/** Schedules of earlier versions have neither of these. */
+const script = record(schedule, { windows: { type: 'object', additionalProperties: integer }, safe: share });
 
 const ranges = { type: 'array', items: { type: 'array', items: integer, minItems: 2, maxItems: 2 } };
-const figures = record({
+const results = {
   format: { const: 1 },
   code: record({ version: text, hash: text }),
   machines: {
@@ -163,18 +139,8 @@ const figures = record({
   coverage: { type: 'object', additionalProperties: { type: 'object', additionalProperties: time } },
   failures: {
     type: 'array',
-    items: {
-      type: 'object',
-      properties: { name: text, kind: { enum: ['violation', 'crash', 'hang'] }, what: text, script },
-      required: ['name', 'kind', 'what'],
-      additionalProperties: false,
-    },
+    items: record({ name: text, kind: { enum: ['violation', 'crash', 'hang'] }, what: text }, { script }),
   },
-});
-
-const results = {
-  ...figures,
-  properties: { ...(figures as { properties: object }).properties, transport },
 };
 
 /** The schedule that a file holds, or why there is none. */
@@ -184,7 +150,7 @@ export function decodeScript(bytes: Uint8Array): Decoded<Script> {
 
 /** The results that a file holds, or why there are none. */
 export function decodeResults(bytes: Uint8Array): Decoded<ResultsData> {
-  return decode(json<ResultsData>(results), bytes);
+  return decode(json<ResultsData>(record(results, { transport })), bytes);
 }
 
 function decode<T>(codec: Codec<T>, { buffer, byteOffset, length }: Uint8Array): Decoded<T> {

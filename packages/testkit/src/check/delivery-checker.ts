@@ -48,7 +48,7 @@ interface Ring {
   /** Packets that were delivered, but not sent so far. */
   readonly claimed: Set<Packet>;
   /** The first packet delivered, and the node that did. */
-  first: { readonly seq: number; readonly life: string } | undefined;
+  first?: { readonly seq: number; readonly life: string };
   /** By the next ring of the nodes: the packets that they delivered here in a regular or transitional configuration. */
   readonly fates: Map<string, Fate>;
   readonly holes: Hole[];
@@ -61,14 +61,14 @@ interface Life {
   readonly life: number;
   readonly name: string;
   /** Ring of the last regular configuration; undefined before the first. */
-  ring: Ring | undefined;
+  ring?: Ring;
   /** Members of the transitional configuration; undefined outside of one. */
-  transitional: readonly NodeId[] | undefined;
+  transitional?: readonly NodeId[] | undefined;
   /** Name of the ring that the transitional configuration leads to. */
   next: string;
   /** Delivered first and last on this ring; undefined: nothing yet. */
-  firstSeq: number | undefined;
-  lastSeq: number | undefined;
+  firstSeq?: number | undefined;
+  lastSeq?: number | undefined;
   /** Highest sequence number delivered or originated on this ring. */
   highest: number;
   /** Originated on this ring and not delivered to itself yet. */
@@ -79,7 +79,7 @@ interface Life {
   /** Numbers of packets skipped on this ring. */
   readonly skipped: number[];
   /** Last vertex in the order graph. */
-  vertex: Vertex<Label> | undefined;
+  vertex?: Vertex<Label>;
 }
 
 const PRIME = 0x01000193;
@@ -313,21 +313,8 @@ export class DeliveryChecker implements Checker {
   private life({ node, life }: TraceEvent): Life {
     let found = this.lives.get(node);
     if (found?.life !== life) {
-      found = {
-        life,
-        name: `${node}.${life}`,
-        ring: undefined,
-        transitional: undefined,
-        next: '',
-        firstSeq: undefined,
-        lastSeq: undefined,
-        highest: -1,
-        own: new Set(),
-        count: 0,
-        hash: 0,
-        skipped: [],
-        vertex: undefined,
-      };
+      const name = `${node}.${life}`;
+      found = { life, name, next: '', highest: -1, own: new Set(), count: 0, hash: 0, skipped: [] };
       this.lives.set(node, found);
     }
     return found;
@@ -340,7 +327,7 @@ function newRing(id: RingId): Ring {
     name: formatRing(id),
     packets: new Map(),
     claimed: new Set(),
-    first: undefined,
+
     fates: new Map(),
     holes: [],
     configurations: new Map(),

@@ -19,10 +19,10 @@ interface Program {
   /** By sender: number of the last message received since this program joined. */
   readonly last: Map<number, number>;
   /** Last vertex in the group's order. */
-  vertex: Vertex<string> | undefined;
+  vertex?: Vertex<string>;
   /** Messages received since {@link ring}, in order; undefined if the program joined later. */
-  heard: Heard | undefined;
-  ring: string | undefined;
+  heard?: Heard;
+  ring?: string;
   /** Messages come that were held up until nodes had left, so their senders may have left, too. */
   late: boolean;
   /** Changes of membership caused by the change to this ring: of nodes that left, and of nodes that came. */
@@ -251,9 +251,6 @@ export class GroupChecker implements Checker {
       members: [],
       entered: false,
       last: new Map(),
-      vertex: undefined,
-      heard: undefined,
-      ring: undefined,
       late: false,
       brought: { down: 0, up: 0 },
     }));

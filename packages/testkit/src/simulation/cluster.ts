@@ -1,6 +1,7 @@
 import type { Configuration } from '@coterie/config';
-import type { NodeId, Plugin } from '@coterie/sdk';
+import { type NodeId, type Plugin, sameRing } from '@coterie/sdk';
 import { clientOn, type EngineClient, type EngineDescription, type UseOptions } from '@coterie/sdk/define';
+import { getOrCreate } from '../get-or-create.js';
 import { Coverage } from '../trace/coverage.js';
 import { Trace } from '../trace/trace.js';
 import { configure, type SectionSettings, type Settings } from './configuration.js';
@@ -110,12 +111,7 @@ export class SimulatedCluster {
 
   /** The nodes that are alive, in the order of their ids. */
   get nodes(): readonly SimulatedNode[] {
-    const nodes: SimulatedNode[] = [];
-    for (const id of this.ids) {
-      const node = this.alive(id);
-      if (node !== undefined) nodes.push(node);
-    }
-    return nodes;
+    return this.ids.map((id) => this.alive(id)).filter((node) => node !== undefined);
   }
 
   /** A node that is up. @throws RangeError if it is down */
@@ -131,16 +127,12 @@ export class SimulatedCluster {
   }
 
   disk(id: NodeId): SimulatedDisk {
-    let disk = this.disks.get(id);
-    if (disk === undefined) this.disks.set(id, (disk = new SimulatedDisk(id, this.random.fork())));
-    return disk;
+    return getOrCreate(this.disks, id, () => new SimulatedDisk(id, this.random.fork()));
   }
 
   /** Programs that engines can start on a node. They survive a crash of the daemon. */
   programs(id: NodeId): SimulatedPrograms {
-    let programs = this.machines.get(id);
-    if (programs === undefined) this.machines.set(id, (programs = new SimulatedPrograms(this.schedule, id)));
-    return programs;
+    return getOrCreate(this.machines, id, () => new SimulatedPrograms(this.schedule, id));
   }
 
   /**
@@ -291,13 +283,9 @@ export class SimulatedCluster {
     return nodes.every(({ id: own, view }) => {
       if (view === undefined) return false;
       const peers = nodes.filter(({ id }) => network.joined(id, own, this.links));
-      return (
-        view.members.length === peers.length &&
-        peers.every(({ id, view: theirs }, i) => {
-          const same = theirs?.ring.sequence === view.ring.sequence;
-          return same && theirs.ring.representative === view.ring.representative && view.members[i] === id;
-        })
-      );
+      const shares = ({ id, view: theirs }: SimulatedNode, i: number): boolean =>
+        theirs !== undefined && sameRing(theirs.ring, view.ring) && view.members[i] === id;
+      return view.members.length === peers.length && peers.every(shares);
     });
   }
 

@@ -1,4 +1,5 @@
 import { CoterieError, type NodeId, type Storage } from '@coterie/sdk';
+import { getOrCreate } from '../get-or-create.js';
 import type { Prng } from './prng.js';
 import { SimulatedStore } from './stores.js';
 
@@ -50,9 +51,7 @@ export class SimulatedDisk implements Storage {
 
   /** The durable state of the engine with this name. */
   store(name: string): SimulatedStore {
-    let store = this.stores.get(name);
-    if (store === undefined) this.stores.set(name, (store = new SimulatedStore(this, this.random)));
-    return store;
+    return getOrCreate(this.stores, name, () => new SimulatedStore(this, this.random));
   }
 
   /** Adds a line to {@link history}, as a daemon does. @internal */
