@@ -1,6 +1,6 @@
-import { CoterieError } from '@coterie/sdk';
 import type { Hook } from '@oclif/core';
 import { distance } from 'fastest-levenshtein';
+import { usage } from './usage.js';
 
 /** oclif calls this for a command that does not exist. */
 const refuse: Hook.CommandNotFound = async ({ id, config }) => {
@@ -15,10 +15,7 @@ const refuse: Hook.CommandNotFound = async ({ id, config }) => {
   const hint = isSimilar ? `did you mean "${nearest}"? ` : '';
   const [topic = ''] = wanted.split(' ');
   const parent = known.some((command) => command.startsWith(`${topic} `)) ? `coterie ${topic}` : 'coterie';
-  throw new CoterieError(
-    'COTERIE_E_USAGE',
-    `there is no command "${wanted}": ${hint}"${parent} --help" lists all commands`,
-  );
+  throw usage(`there is no command "${wanted}": ${hint}"${parent} --help" lists all commands`);
 };
 
 export default refuse;

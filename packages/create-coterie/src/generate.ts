@@ -54,3 +54,10 @@ function next({ directory }: Wishes, { kind, name }: Project): string[] {
   const last = kind === 'daemon' ? 'npm run dev' : 'npm test';
   return [`cd ${shellWord(directory ?? name)}`, 'npm install', last];
 }
+
+/** Lists the files that were written, and the next commands for the user. */
+export function describe({ project, files, next }: Generated, dryRun: boolean): string {
+  const list = files.map((path) => `  ${path}`).join('\n');
+  if (dryRun) return `${project.directory} would contain\n${list}`;
+  return `${project.directory} contains\n${list}\n\nNext:\n${next.map((line) => `  ${line}`).join('\n')}`;
+}

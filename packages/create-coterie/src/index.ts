@@ -1,4 +1,4 @@
 export { askFor, type Asker } from './ask.js';
-export { generate, type Choices, type Generated } from './generate.js';
+export { describe, generate, type Choices, type Generated } from './generate.js';
 export { KEY_SIZE, writeKey } from './key-file.js';
 export { KINDS, type Kind } from './project.js';

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
 import { CoterieError } from '@coterie/sdk';
 import { askFor, type Wanted } from './ask.js';
-import { generate, type Generated } from './generate.js';
+import { generate, describe } from './generate.js';
 import { KINDS } from './project.js';
 
 const USAGE = `Usage: create-coterie [${KINDS.join('|')}] [NAME] [options]
@@ -35,13 +35,6 @@ export async function main(args: readonly string[]): Promise<number> {
 /** Ignores that the reader of the output has gone away, as in `... | head -1`. */
 function unlessUnread(error: NodeJS.ErrnoException): void {
   if (error.code !== 'EPIPE') throw error;
-}
-
-/** Lists the files that were written, and the next commands for the user. */
-export function describe({ project, files, next }: Generated, dryRun: boolean): string {
-  const list = files.map((path) => `  ${path}`).join('\n');
-  if (dryRun) return `${project.directory} would contain\n${list}`;
-  return `${project.directory} contains\n${list}\n\nNext:\n${next.map((line) => `  ${line}`).join('\n')}`;
 }
 
 function wantedBy(

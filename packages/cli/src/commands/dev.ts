@@ -11,6 +11,7 @@ import type { NodeProcess } from '../dev/node-process.js';
 import { reservePorts } from '../dev/ports.js';
 import { Demo } from '../dev/demo.js';
 import { planOf, pluginProject } from '../plugins/project.js';
+import { usage } from '../usage.js';
 
 /** Number of log lines that an error shows. */
 const LOG_LINES = 5;
@@ -133,10 +134,7 @@ export default class Dev extends Command {
 /** @throws CoterieError COTERIE_E_USAGE */
 function projectIn(folder: string): string {
   if (existsSync(join(folder, 'package.json'))) return resolve(folder);
-  throw new CoterieError(
-    'COTERIE_E_USAGE',
-    `${resolve(folder)} has no package.json: name the folder of a daemon or of a plugin`,
-  );
+  throw usage(`${resolve(folder)} has no package.json: name the folder of a daemon or of a plugin`);
 }
 
 /** @throws CoterieError COTERIE_E_USAGE if the transport does not declare so many links, or encryption */
@@ -148,10 +146,7 @@ async function checkTransport({ transport, links, encrypt, plugins }: DevPlan): 
   if (!declarations.transports.includes(transport) || (links <= can.links && (!encrypt || can.encryption)))
     return;
   const has = `${can.links === 1 ? 'one link' : `${can.links} links`}${can.encryption ? '' : ' and no encryption'}`;
-  throw new CoterieError(
-    'COTERIE_E_USAGE',
-    `transport ${transport} has ${has}: remove --transport, or write --transport knet`,
-  );
+  throw usage(`transport ${transport} has ${has}: remove --transport, or write --transport knet`);
 }
 
 function deathError(node: NodeProcess, how: string): CoterieError {

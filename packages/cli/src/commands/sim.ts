@@ -1,7 +1,7 @@
 import { Command, Flags } from '@coterie/cli-kit';
-import { CoterieError } from '@coterie/sdk';
 import { seedsOf } from '../sim/seeds.js';
 import { testkit } from '../testkit.js';
+import { usage } from '../usage.js';
 
 /** The names of the testkit's `socketTransports`. "--help" must work without the testkit. */
 const transports = ['udpu', 'knet'] as const;
@@ -60,15 +60,13 @@ export default class Sim extends Command {
     await testkit();
     const { Simulations } = await import('../sim/simulations.js');
     const simulations = new Simulations((line) => this.log(line));
-    if (flags.replay !== undefined) return simulations.replay(flags.replay);
-    if (flags.schedule !== undefined) return simulations.replayFile(flags.schedule);
+    const { replay, replayFile } = await import('../sim/replay.js');
+    if (flags.replay !== undefined) return simulations.show(await replay(flags.replay));
+    if (flags.schedule !== undefined) return simulations.show(await replayFile(flags.schedule));
     const { seeds, from, count, exhaustive, results } = flags;
     const random = seeds !== undefined || from !== undefined || count !== undefined || !exhaustive;
     if (results !== undefined && random && seeds === undefined && from === undefined)
-      throw new CoterieError(
-        'COTERIE_E_USAGE',
-        '--results needs --seeds or --from: a campaign with random seeds cannot be resumed',
-      );
+      throw usage('--results needs --seeds or --from: a campaign with random seeds cannot be resumed');
     return simulations.campaign(random ? seedsOf(seeds, from, count) : undefined, exhaustive, flags);
   }
 }

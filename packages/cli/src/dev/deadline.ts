@@ -1,25 +1,10 @@
 import { CoterieError } from '@coterie/sdk';
+import { withTimeout } from '../timeout.js';
 
 /** Waits at most `milliseconds` for `work`, which `what` describes. @throws CoterieError COTERIE_E_DEV_TIMEOUT */
 export async function within<T>(milliseconds: number, what: string, work: Promise<T>): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(
-      () =>
-        reject(
-          new CoterieError(
-            'COTERIE_E_DEV_TIMEOUT',
-            `timeout after ${milliseconds / 1000} s waiting for ${what}`,
-          ),
-        ),
-      milliseconds,
-    );
-  });
-  try {
-    return await Promise.race([work, late]);
-  } finally {
-    clearTimeout(timer);
-  }
+  const message = `timeout after ${milliseconds / 1000} s waiting for ${what}`;
+  return withTimeout(work, milliseconds, () => new CoterieError('COTERIE_E_DEV_TIMEOUT', message));
 }
 
 /** A value that others can observe while it changes. */

@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { type DoctorCheck, type DoctorContext, type Examined, type Finding } from '@coterie/cli-kit';
 import type { Configuration } from '@coterie/config';
@@ -7,6 +6,7 @@ import type { PluginPlan } from '@coterie/core';
 import { describeError, type CoterieError } from '@coterie/sdk';
 import { load } from '../discovery.js';
 import { commandSources, unusable } from '../plugins/commands.js';
+import { withTimeout } from '../timeout.js';
 
 const CHECK_TIMEOUT_MS = 10_000;
 
@@ -33,7 +33,8 @@ export async function* pluginChecks(
     };
     try {
       if (distrust !== undefined) throw new Error(`${distrust}; --project runs it anyway`);
-      yield* await withTimeout(runCheck(join(directory, manifest.doctor), context));
+      const late = () => new Error(`timeout after ${CHECK_TIMEOUT_MS / 1000} s`);
+      yield* await withTimeout(runCheck(join(directory, manifest.doctor), context), CHECK_TIMEOUT_MS, late);
     } catch (error) {
       yield {
         area: manifest.name,
@@ -58,14 +59,6 @@ async function runCheck(file: string, context: DoctorContext): Promise<readonly 
   const examined = await check(context);
   if (Array.isArray(examined) && examined.every(isExamined)) return examined;
   throw new Error('it must return a list of { area, findings: [{ severity, what, hint }] }');
-}
-
-async function withTimeout<T>(work: Promise<T>): Promise<T> {
-  const done = new AbortController();
-  const timeout = sleep(CHECK_TIMEOUT_MS, undefined, { signal: done.signal }).then(() => {
-    throw new Error(`timeout after ${CHECK_TIMEOUT_MS / 1000} s`);
-  });
-  return Promise.race([work, timeout]).finally(() => done.abort());
 }
 
 function isExamined(value: Partial<Examined> | undefined): boolean {

@@ -1,4 +1,4 @@
-import { askFor, generate, type Generated, type Kind } from 'create-coterie';
+import { askFor, generate, type Generated, type Kind, describe, type Choices } from 'create-coterie';
 import { Args, Command, Flags } from '@coterie/cli-kit';
 
 export const generatorArgs = {
@@ -13,13 +13,8 @@ export const generatorFlags = {
   'dry-run': Flags.boolean({ summary: 'List the files without writing them' }),
 };
 
-interface Options {
+interface Options extends Pick<Choices, 'service' | 'encrypt' | 'lowLevel'> {
   readonly packageName: string | undefined;
-  readonly service?: number | undefined;
-  /** Only for a daemon. */
-  readonly encrypt?: boolean | undefined;
-  /** Only for an engine. */
-  readonly lowLevel?: boolean | undefined;
   readonly flags: { directory?: string | undefined; yes: boolean; 'dry-run': boolean };
 }
 
@@ -27,24 +22,17 @@ interface Options {
 export abstract class GenerateCommand extends Command {
   static override enableJsonFlag = true;
 
-  protected async write(
-    kind: Kind,
-    { packageName, service, encrypt, lowLevel, flags }: Options,
-  ): Promise<Generated> {
+  protected async write(kind: Kind, { packageName, flags, ...choices }: Options): Promise<Generated> {
     const { directory, yes, 'dry-run': dryRun } = flags;
     const answers = await askFor({
       kind,
-      service,
       directory,
-      encrypt,
-      lowLevel,
       yes,
+      ...choices,
       ...(packageName ? { packageName } : {}),
     });
     const generated = generate({ ...answers, dryRun }, process.cwd());
-    this.log(`${generated.project.directory} ${dryRun ? 'would contain' : 'contains'}`);
-    for (const path of generated.files) this.log(`  ${path}`);
-    if (!dryRun) this.log(`\nNext:\n${generated.next.map((line) => `  ${line}`).join('\n')}`);
+    this.log(describe(generated, dryRun));
     return generated;
   }
 }

@@ -1,14 +1,9 @@
-import type { PluginPlan } from '@coterie/core';
+import type { PluginPlan, ReportedProblem } from '@coterie/core';
 import type { Manifest } from '@coterie/sdk/manifest';
 import type { PluginStatus } from '../status/snapshot.js';
 
 /** A problem of an installed plugin, and what to do about it. */
-export interface InstalledProblem {
-  readonly code: string;
-  readonly severity: 'error' | 'warning';
-  readonly message: string;
-  readonly remedy: string;
-}
+export type InstalledProblem = Omit<ReportedProblem, 'packageName'>;
 
 /** Describes the plugins of a project: in the order of their start, and at the end those that cannot start. */
 export async function installedPlugins(

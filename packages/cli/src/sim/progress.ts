@@ -36,17 +36,13 @@ export class Progress {
     const now = performance.now();
     if (now - this.shown < (this.terminal ? REDRAW_INTERVAL : LINE_INTERVAL)) return;
     this.shown = now;
-    this.write(this.terminal ? `\r\x1b[2K${this.bar()} ${this.line()}` : `${this.line()}\n`);
+    process.stderr.write(this.terminal ? `\r\x1b[2K${this.bar()} ${this.line()}` : `${this.line()}\n`);
   }
 
   /** Removes the bar, before other output and at the end. */
   clear(): void {
-    if (this.terminal) this.write('\r\x1b[2K');
+    if (this.terminal) process.stderr.write('\r\x1b[2K');
     this.shown = -Infinity;
-  }
-
-  private write(text: string): void {
-    process.stderr.write(text);
   }
 
   private bar(): string {

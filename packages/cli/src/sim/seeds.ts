@@ -1,4 +1,4 @@
-import { CoterieError } from '@coterie/sdk';
+import { usage } from '../usage.js';
 
 /** Number of random schedules if the user does not choose it. */
 const DEFAULT_COUNT = 1000;
@@ -17,18 +17,11 @@ export function seedsOf(seeds: string | undefined, from: number | undefined, cou
     return checked(first, first + count - 1, `${first}..${first + count - 1}`);
   }
   const [, first, last] = /^(\d+)\.\.(\d+)$/.exec(seeds) ?? [];
-  if (first === undefined || last === undefined)
-    throw new CoterieError(
-      'COTERIE_E_USAGE',
-      `--seeds ${seeds}: give the first and the last seed, as in 1..1000`,
-    );
-  return checked(Number(first), Number(last), seeds);
+  if (first !== undefined && last !== undefined) return checked(Number(first), Number(last), seeds);
+  throw usage(`--seeds ${seeds}: give the first and the last seed, as in 1..1000`);
 }
 
 function checked(first: number, last: number, text: string): Seeds {
   if (first <= last && last <= HIGHEST) return [first, last];
-  throw new CoterieError(
-    'COTERIE_E_USAGE',
-    `seeds ${text}: the last seed must not be lower than the first, nor higher than ${HIGHEST}`,
-  );
+  throw usage(`seeds ${text}: the last seed must not be lower than the first, nor higher than ${HIGHEST}`);
 }

@@ -13,7 +13,7 @@ import {
   type SocketTransportName,
 } from '@coterie/testkit';
 import { Progress, duration } from './progress.js';
-import { replay, replayFile, type Replayed } from './replay.js';
+import type { Replayed } from './replay.js';
 import type { Seeds } from './seeds.js';
 
 /** Milliseconds between two updates of the results file. */
@@ -31,15 +31,6 @@ interface CampaignFlags {
 /** Runs campaigns and single schedules, and prints their results. */
 export class Simulations {
   constructor(private readonly print: (line: string) => void) {}
-
-  /** @param name a seed or the name of a systematic schedule */
-  async replay(name: string): Promise<object> {
-    return this.show(await replay(name));
-  }
-
-  async replayFile(file: string): Promise<object> {
-    return this.show(await replayFile(file));
-  }
 
   async campaign(
     seeds: Seeds | undefined,
@@ -117,7 +108,7 @@ export class Simulations {
   }
 
   /** Prints the whole trace of a schedule. */
-  private show({ name, run, description }: Replayed): object {
+  show({ name, run, description }: Replayed): object {
     if (description !== undefined) this.print(`${description}\n`);
     this.print(describeRun(run, Infinity));
     const { violations, trace, packets, duration: simulated } = run;

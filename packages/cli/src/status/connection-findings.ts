@@ -1,4 +1,5 @@
 import type { Finding } from './findings.js';
+import { isMember } from './link-findings.js';
 import type { Snapshot } from './snapshot.js';
 
 /** Finds pairs of nodes that do not hear each other, or of which one does not hear the other. */
@@ -40,8 +41,4 @@ function isNamed({ node, links }: Snapshot, one: number, other: number): boolean
   return links.some(
     ({ peer, up }) => !up && ((node === one && peer === other) || (node === other && peer === one)),
   );
-}
-
-function isMember({ nodes }: Snapshot, id: number): boolean {
-  return nodes.some(({ nodeId, member }) => nodeId === id && member);
 }

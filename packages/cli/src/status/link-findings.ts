@@ -150,7 +150,7 @@ function pathsOver({ links }: Snapshot, link: number): Path[] {
   return links.filter((path): path is Path => path.link === link && path.peer !== undefined);
 }
 
-function isMember({ nodes }: Snapshot, node: number): boolean {
+export function isMember({ nodes }: Snapshot, node: number): boolean {
   return nodes.some(({ nodeId, member }) => nodeId === node && member);
 }
 
