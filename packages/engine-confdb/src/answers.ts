@@ -1,11 +1,6 @@
 import { CoterieError, type DatabaseValue } from '@coterie/sdk';
-import { encodeValue, unless } from '@coterie/sdk/client';
+import { encodeValue } from '@coterie/sdk/client';
 import { codecOf, valueFromBytes, valueToBytes } from './value-bytes.js';
-
-/** Returns the answer, or undefined if it is this error. */
-export function undefinedIf<T>(error: number, answer: Promise<T>): Promise<T | undefined> {
-  return unless(undefined, [error], answer);
-}
 
 /** Encodes the value of `key` for the daemon. @throws TypeError for a number that its type cannot hold */
 export function written(stored: DatabaseValue, key: string): Uint8Array {

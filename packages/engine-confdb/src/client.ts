@@ -1,6 +1,13 @@
 import { CsError, empty, type DatabaseChange, type DatabaseValue, type Infer } from '@coterie/sdk';
-import { Channel, Connections, leavable, type Connection, type DaemonOptions } from '@coterie/sdk/client';
-import { read, undefinedIf, written } from './answers.js';
+import {
+  Channel,
+  Connections,
+  leavable,
+  type Connection,
+  type DaemonOptions,
+  unless,
+} from '@coterie/sdk/client';
+import { read, written } from './answers.js';
 import * as lib from './client-wire.js';
 import { CHANGE_EVENT, MapNumber, MapRequest, TrackFlag } from './client-wire.js';
 
@@ -58,7 +65,7 @@ export class ConfdbClient implements AsyncDisposable {
   /** Returns the value of a key; undefined if there is no such key. */
   async get(key: string): Promise<DatabaseValue | undefined> {
     const answer = this.channel.ask(MapRequest.get, lib.Get, { key, length: LARGEST_VALUE }, lib.Value);
-    const found = await unlessMissing(answer);
+    const found = await unless(undefined, [CsError.NOT_EXIST], answer);
     return found && read(found.type, found.value, key);
   }
 
@@ -70,7 +77,7 @@ export class ConfdbClient implements AsyncDisposable {
   /** Deletes a key. Returns false if there was no such key. */
   async delete(key: string): Promise<boolean> {
     const answer = this.channel.call(MapRequest.delete, lib.Key, { key }, empty).then(() => true);
-    return (await unlessMissing(answer)) ?? false;
+    return unless(false, [CsError.NOT_EXIST], answer);
   }
 
   /**
@@ -90,7 +97,7 @@ export class ConfdbClient implements AsyncDisposable {
       expected: expected ? written(expected, key) : NOTHING,
     };
     const answer = this.channel.call(MapRequest.exchange, lib.Exchange, request, empty).then(() => true);
-    return (await undefinedIf(CsError.FAILED_OPERATION, answer)) ?? false;
+    return unless(false, [CsError.FAILED_OPERATION], answer);
   }
 
   /** Adds `step` (i32) to an integer, which may wrap around. Throws NOT_EXIST for a missing key, and INVALID_PARAM for another type. */
@@ -105,7 +112,7 @@ export class ConfdbClient implements AsyncDisposable {
     try {
       for (;;) {
         const answer = connection.call(MapRequest.next, lib.Handle, iterator, lib.Item);
-        const item = await undefinedIf(CsError.NO_SECTIONS, answer);
+        const item = await unless(undefined, [CsError.NO_SECTIONS], answer);
         if (!item) return;
         const value = await this.get(item.key);
         if (value) yield { key: item.key, value };
@@ -177,8 +184,4 @@ function changeOf({ key, event, newType, newValue, oldType, oldValue }: ChangeEv
     old: oldType === 0 ? undefined : read(oldType, oldValue, key),
     value: newType === 0 ? undefined : read(newType, newValue, key),
   };
-}
-
-function unlessMissing<T>(answer: Promise<T>): Promise<T | undefined> {
-  return undefinedIf(CsError.NOT_EXIST, answer);
 }

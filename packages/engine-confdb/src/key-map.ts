@@ -11,34 +11,25 @@ const clearable = ['knet', 'ipc', 'totem', 'schedmiss', 'all'];
 const ACCESS_RIGHTS = 'uidgid.';
 
 /** The part of the database that a client has selected, with its rules. */
-export interface KeyMap {
-  get(key: string): DatabaseValue | undefined;
-  /** The keys that start with `prefix`, in ascending order. */
-  keys(prefix: string): string[];
-  /** Whether this client may change the key. */
-  writable(key: string, client: Client): boolean;
-  /** Makes a change that the client is allowed to make. `done` gets the result, for shared keys once all members have made the change. */
-  change(change: Change, done: (error: CsError) => void): void;
-  /** The error with which `track` refuses these flags, or OK. */
-  trackable(prefix: boolean, adds: boolean, deletes: boolean): CsError;
-  track(key: string, prefix: boolean, listener: (change: DatabaseChange) => void): () => void;
-}
-
-abstract class Part implements KeyMap {
+export abstract class KeyMap {
   constructor(protected readonly database: Database) {}
 
   protected abstract shows(key: string): boolean;
+  /** Whether this client may change the key. */
   abstract writable(key: string, client: Client): boolean;
+  /** Makes a change that the client is allowed to make. `done` gets the result, for shared keys once all members have made the change. */
   abstract change(change: Change, done: (error: CsError) => void): void;
 
   get(key: string): DatabaseValue | undefined {
     return this.shows(key) ? this.database.get(key) : undefined;
   }
 
+  /** The keys that start with `prefix`, in ascending order. */
   keys(prefix: string): string[] {
     return this.database.keys(prefix).filter((key) => this.shows(key));
   }
 
+  /** The error with which `track` refuses these flags, or OK. */
   trackable(_prefix: boolean, _adds: boolean, _deletes: boolean): CsError {
     return CsError.OK;
   }
@@ -51,7 +42,7 @@ abstract class Part implements KeyMap {
 }
 
 /** All keys but the statistics. Keys below `cluster.` change on all members. */
-export class Configuration extends Part {
+export class Configuration extends KeyMap {
   constructor(
     database: Database,
     private readonly replicated: ReplicatedMap,
@@ -82,7 +73,7 @@ export class ClusterPart extends Configuration {
 }
 
 /** The statistics, which clients can read and reset (corosync: stats.c). */
-export class Statistics extends Part {
+export class Statistics extends KeyMap {
   writable(key: string): boolean {
     return key.startsWith(CLEAR);
   }

@@ -1,6 +1,6 @@
 import { CsError, type Codec, type DatabaseValue, type Infer } from '@coterie/sdk';
-import { Connections, type Connection, type DaemonOptions } from '@coterie/sdk/client';
-import { read, undefinedIf, written } from './answers.js';
+import { Connections, type Connection, type DaemonOptions, unless } from '@coterie/sdk/client';
+import { read, written } from './answers.js';
 import * as lib from './objects-wire.js';
 import { ObjectsEvent, ObjectsRequest, ROOT, type KeyChange, type ReloadPhase } from './objects-wire.js';
 
@@ -238,7 +238,7 @@ const phases = ['start', 'end', 'failed'] as const satisfies readonly (keyof typ
 
 /** Returns undefined for ACCESS, which is also the answer at the end of a search. */
 function undefinedAtEnd<T>(answer: Promise<T>): Promise<T | undefined> {
-  return undefinedIf(CsError.ACCESS, answer);
+  return unless(undefined, [CsError.ACCESS], answer);
 }
 
 async function* made<T>(makers: AsyncIterable<() => T>): AsyncGenerator<T, void> {

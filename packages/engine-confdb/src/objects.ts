@@ -152,13 +152,9 @@ export class ObjectsEngine implements Engine {
   @Request(ObjectsRequest.set, lib.SetIn)
   set({ object, name, type, replace, value: bytes }: Infer<typeof lib.SetIn>, client: Client): void {
     const key = this.keyOf(object, name);
-    const old = key === undefined ? undefined : this.map.get(key);
-    const missing = replace !== 0 && !old;
-    const value =
-      replace !== 0 && old ? this.replacement(client, key!, old, bytes) : valueFromBytes(type, bytes);
-    const change: Change | undefined =
-      key !== undefined && value && !missing ? { kind: 'set', key, value } : undefined;
-    this.change(client, ObjectsRequest.set, change, () => client.respond(ObjectsRequest.set, CsError.OK));
+    if (key === undefined) return client.respond(ObjectsRequest.set, CsError.ACCESS);
+    const value = replace === 0 ? valueFromBytes(type, bytes) : this.replacement(client, key, bytes);
+    this.change(client, ObjectsRequest.set, value && { kind: 'set', key, value });
   }
 
   @Request(ObjectsRequest.get, lib.NameIn, { readOnly: true })
@@ -172,22 +168,20 @@ export class ObjectsEngine implements Engine {
   @Request(ObjectsRequest.delete, lib.NameIn)
   delete({ object, name }: Infer<typeof lib.NameIn>, client: Client): void {
     const key = this.keyOf(object, name);
-    const change: Change | undefined = key === undefined ? undefined : { kind: 'delete', key };
-    this.change(client, ObjectsRequest.delete, change, () =>
-      client.respond(ObjectsRequest.delete, CsError.OK),
-    );
+    this.change(client, ObjectsRequest.delete, key === undefined ? undefined : { kind: 'delete', key });
   }
 
   @Request(ObjectsRequest.adjust, lib.AdjustIn)
   adjust({ object, name, step }: Infer<typeof lib.AdjustIn>, client: Client): void {
     const key = this.keyOf(object, name);
-    const old = key === undefined ? undefined : this.map.get(key);
-    const change: Change | undefined = key === undefined ? undefined : adjustment(key, old, step);
+    if (key === undefined) return client.respond(ObjectsRequest.adjust, CsError.ACCESS);
+    const old = this.map.get(key);
+    const change = adjustment(key, old, step);
     const answer = () => {
       const value = old && numberOf(this.valueOf(object, name) ?? old);
       client.respond(ObjectsRequest.adjust, CsError.OK, lib.Adjusted, { value: value ?? 0 });
     };
-    if (change?.kind !== 'exchange') return this.change(client, ObjectsRequest.adjust, change, answer);
+    if (change.kind !== 'exchange') return this.change(client, ObjectsRequest.adjust, change, answer);
     if (!this.map.writable(change.key, client)) return client.respond(ObjectsRequest.adjust, CsError.ACCESS);
     this.map.change(change, (error) => {
       if (error === CsError.OK) answer();
@@ -244,12 +238,10 @@ export class ObjectsEngine implements Engine {
     client.respond(ObjectsRequest.readText, CsError.OK);
   }
 
-  private replacement(
-    client: Client,
-    key: string,
-    old: DatabaseValue,
-    bytes: Uint8Array,
-  ): DatabaseValue | undefined {
+  /** The new value of a key that keeps its type. Undefined: there is no such key, or the bytes do not fit. */
+  private replacement(client: Client, key: string, bytes: Uint8Array): DatabaseValue | undefined {
+    const old = this.map.get(key);
+    if (old === undefined) return undefined;
     return sessionOf(client).readsText ? fromText(key, old, bytes) : valueFromBytes(old.type, bytes);
   }
 
@@ -271,11 +263,11 @@ export class ObjectsEngine implements Engine {
   }
 
   /** Makes a change if the client is allowed to. All errors become ACCESS, unless the client can try again later. */
-  private change(client: Client, id: number, change: Change | undefined, made: () => void): void {
+  private change(client: Client, id: number, change: Change | undefined, made?: () => void): void {
     if (!change || !this.map.writable(change.key, client)) return client.respond(id, CsError.ACCESS);
     this.map.change(change, (error) => {
-      if (error === CsError.OK) made();
-      else client.respond(id, error === CsError.TRY_AGAIN ? error : CsError.ACCESS);
+      if (error === CsError.OK && made !== undefined) made();
+      else client.respond(id, error === CsError.OK || error === CsError.TRY_AGAIN ? error : CsError.ACCESS);
     });
   }
 }

@@ -1,5 +1,6 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { attempt } from './attempt.js';
 
 /**
  * The default state folder: that of the systemd unit (`StateDirectory=`), or else /var/lib/coterie for root and `coterie`
@@ -15,9 +16,5 @@ export function defaultStateDir(): string {
 
 /** A user of a container may have no entry in /etc/passwd, and so no home. */
 function home(): string {
-  try {
-    return homedir();
-  } catch {
-    return '/';
-  }
+  return attempt(homedir) ?? '/';
 }

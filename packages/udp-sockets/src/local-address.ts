@@ -112,17 +112,17 @@ function ipv6Addresses(): { address: string; device: string }[] {
 
 /** The system's number of an interface. A new interface of the same name gets another one. Undefined if it is unknown. */
 export function numberOf(device: string | undefined): number | undefined {
-  try {
-    return Number(readFileSync(`/sys/class/net/${device}/ifindex`, 'utf8'));
-  } catch {
-    return undefined;
-  }
+  return attributeOf(device, 'ifindex');
 }
 
 /** The size in bytes of the largest IP packet that the interface carries; undefined if it is unknown. */
 export function mtuOf(device: string | undefined): number | undefined {
+  return attributeOf(device, 'mtu');
+}
+
+function attributeOf(device: string | undefined, name: string): number | undefined {
   try {
-    return Number(readFileSync(`/sys/class/net/${device}/mtu`, 'utf8'));
+    return Number(readFileSync(`/sys/class/net/${device}/${name}`, 'utf8'));
   } catch {
     return undefined;
   }

@@ -40,46 +40,30 @@ const OWN_OFFER: WireOffer = { min: 1, max: 1, active: false };
 const ABSENT: Participant = { process: () => 'done', activate: () => undefined };
 
 /** The services that the members have named so far. */
-class Announcements {
-  private readonly services = new Map<NodeId, readonly number[]>();
-
-  add(from: NodeId, services: readonly number[]): void {
-    this.services.set(from, services);
-  }
-
-  fromAll(members: readonly NodeId[]): boolean {
-    return members.every((member) => this.services.has(member));
-  }
-
+class Announcements extends Map<NodeId, readonly number[]> {
   lacking(members: readonly NodeId[]): NodeId[] {
-    return members.filter((member) => !this.services.has(member));
+    return members.filter((member) => !this.has(member));
   }
 
   /** The members that have named `service`. */
   naming(members: readonly NodeId[], service: number): NodeId[] {
-    return members.filter((member) => this.services.get(member)?.includes(service));
+    return members.filter((member) => this.get(member)?.includes(service));
   }
 
   /** The services of all `members`, each once, in ascending order. */
   union(members: readonly NodeId[]): number[] {
-    const all = new Set(members.flatMap((member) => this.services.get(member) ?? []));
+    const all = new Set(members.flatMap((member) => this.get(member) ?? []));
     return [...all].sort((a, b) => a - b);
   }
 }
 
 /** The versions that the engines of each member speak. */
-class Offers {
-  private readonly all = new Map<NodeId, WireOffers>();
-
-  add(from: NodeId, offers: WireOffers): void {
-    this.all.set(from, offers);
-  }
-
+class Offers extends Map<NodeId, WireOffers> {
   /** The versions of one service, for each of the `members` that run it, in their order. */
   of(service: number, members: readonly NodeId[]): Map<NodeId, WireOffer> {
     const found = new Map<NodeId, WireOffer>();
     for (const member of members) {
-      const range = this.all.get(member)?.get(service);
+      const range = this.get(member)?.get(service);
       if (range !== undefined) found.set(member, range);
     }
     return found;
@@ -304,7 +288,7 @@ export class Synchronisation {
       return;
     }
     if (message.kind === 'wire') {
-      if (foreign && round.list === undefined) round.offers.add(from, message.offers);
+      if (foreign && round.list === undefined) round.offers.set(from, message.offers);
       if (foreign && message.token !== undefined) this.tokens?.heard(from, message.token);
     } else if (message.kind === 'services') this.announced(round, foreign, from, message.services);
     else if (foreign) round.foreignList?.barrier(from);
@@ -315,11 +299,11 @@ export class Synchronisation {
     // The members have begun to work on the first list. A later one must not change it.
     if (round.list !== undefined) return;
     if (foreign) {
-      round.foreign.add(from, services);
+      round.foreign.set(from, services);
       return;
     }
-    round.classic.add(from, services);
-    if (!round.classic.fromAll(round.members)) return;
+    round.classic.set(from, services);
+    if (round.classic.lacking(round.members).length > 0) return;
     for (const running of round.late) {
       const view = round.pending.get(running);
       if (view !== undefined) initialise(running, view);

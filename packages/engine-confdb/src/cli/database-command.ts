@@ -34,18 +34,14 @@ export abstract class DatabaseCommand extends DaemonCommand {
   /** True: the command reads once, so it can give up a daemon that hangs. */
   protected readonly onlyReads: boolean = false;
 
-  /** The map with the key, unless the user has chosen another one. */
-  protected mapOf(key: string, map: (typeof maps)[number]): (typeof maps)[number] {
-    return map === 'icmap' && key.startsWith('stats.') ? 'stats' : map;
-  }
-
   protected async open(
     flags: { 'run-dir'?: string | undefined; node?: number | undefined; map: (typeof maps)[number] },
     key: string,
     signal?: AbortSignal,
   ): Promise<ConfdbClient> {
     checkLength('the key', key, MAX_KEY);
-    const map = this.mapOf(key, flags.map);
+    // The map with the key, unless the user has chosen another one.
+    const map = flags.map === 'icmap' && key.startsWith('stats.') ? 'stats' : flags.map;
     const runDir = this.runDir(flags);
     if (this.onlyReads) this.exitIfHung(runDir);
     return ConfdbClient.connect({ runDir, map, ...(signal ? { signal } : {}) });

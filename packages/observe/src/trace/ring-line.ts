@@ -1,4 +1,4 @@
-import { formatRing, type NodeId, type RingId } from '@coterie/sdk';
+import { formatRing } from '@coterie/sdk';
 import type { Origin, RingEvent, RingHappening } from './ring-event.js';
 
 /**
@@ -39,9 +39,14 @@ export const TORN = '~';
 const LINE = /^ *(\d+\.\d{3}) (?:-|(\d+)\.(\d+)) +([a-z-]+) *(.*)$/;
 const RING = '([0-9a-f]+)\\.([0-9a-f]+) +';
 const CONFIGURATION = new RegExp(`^${RING}\\[([\\d ]*)\\]$`);
-const ORIGINATE = new RegExp(`^${RING}#(\\d+) ([0-9a-f]{8})$`);
-const STABLE = new RegExp(`^${RING}#(\\d+)$`);
-const DELIVER = new RegExp(`^${RING}#(\\d+) ([0-9a-f]{8}) from (\\d+)$`);
+/** The details of the events that are about a ring. */
+const DETAILS = {
+  transitional: CONFIGURATION,
+  regular: CONFIGURATION,
+  stable: new RegExp(`^${RING}#(\\d+)$`),
+  originate: new RegExp(`^${RING}#(\\d+) ([0-9a-f]{8})$`),
+  deliver: new RegExp(`^${RING}#(\\d+) ([0-9a-f]{8}) from (\\d+)$`),
+};
 
 /**
  * The event of a line. `other`: the line is torn, or is about something else than a ring. Undefined: it is not a line
@@ -69,28 +74,8 @@ function parseHappening(kind: string, details: string): RingHappening | 'other' 
       const [, state, cause] = /^(\S+) +(.*)$/.exec(details) ?? [];
       return state === undefined || cause === undefined ? undefined : { kind, state, cause };
     }
-    case 'transitional':
-    case 'regular':
-      return parseConfiguration(kind, details);
-    case 'originate': {
-      const [, representative, sequence, seq, content] = ORIGINATE.exec(details) ?? [];
-      const ring = parseRing(representative, sequence);
-      if (ring === undefined) return undefined;
-      return { kind, ring, seq: Number(seq), content: parseInt(content!, 16) };
-    }
-    case 'stable': {
-      const [, representative, sequence, seq] = STABLE.exec(details) ?? [];
-      const ring = parseRing(representative, sequence);
-      return ring === undefined ? undefined : { kind, ring, seq: Number(seq) };
-    }
-    case 'deliver': {
-      const [, representative, sequence, seq, content, from] = DELIVER.exec(details) ?? [];
-      const ring = parseRing(representative, sequence);
-      if (ring === undefined) return undefined;
-      return { kind, ring, seq: Number(seq), from: Number(from), content: parseInt(content!, 16) };
-    }
     default:
-      return 'other';
+      return Object.hasOwn(DETAILS, kind) ? parseOfRing(kind as keyof typeof DETAILS, details) : 'other';
   }
 }
 
@@ -100,18 +85,18 @@ function parseStart(details: string): RingHappening | undefined {
   return Number.isNaN(wall) ? undefined : { kind: 'start', wall };
 }
 
-function parseConfiguration(kind: 'transitional' | 'regular', details: string): RingHappening | undefined {
-  const [, representative, sequence, list = ''] = CONFIGURATION.exec(details) ?? [];
-  const ring = parseRing(representative, sequence);
-  if (ring === undefined) return undefined;
-  const members: NodeId[] = list.split(' ').filter(Boolean).map(Number);
-  return { kind, ring, members };
-}
-
-function parseRing(representative: string | undefined, sequence: string | undefined): RingId | undefined {
-  if (representative === undefined || sequence === undefined) return undefined;
+function parseOfRing(kind: keyof typeof DETAILS, details: string): RingHappening | undefined {
+  const [, representative = '', sequence = '', first = '', hash = '', from] =
+    DETAILS[kind].exec(details) ?? [];
   const ring = { representative: parseInt(representative, 16), sequence: parseInt(sequence, 16) };
-  return Number.isSafeInteger(ring.sequence) && Number.isSafeInteger(ring.representative) ? ring : undefined;
+  if (!Number.isSafeInteger(ring.sequence) || !Number.isSafeInteger(ring.representative)) return undefined;
+  if (kind === 'transitional' || kind === 'regular')
+    return { kind, ring, members: first.split(' ').filter(Boolean).map(Number) };
+  const [seq, content] = [Number(first), parseInt(hash, 16)];
+  if (kind === 'stable') return { kind, ring, seq };
+  return kind === 'originate'
+    ? { kind, ring, seq, content }
+    : { kind, ring, seq, from: Number(from), content };
 }
 
 function hex(hash: number): string {

@@ -1,5 +1,6 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
+import { attempt } from '../attempt.js';
 import { SOCKET_NAME, SYSTEM_RUN_DIR, defaultRunDir } from './frames.js';
 
 /** The socket at which this process has reached a daemon, and the user's own run folder at that time. */
@@ -25,9 +26,5 @@ export function rememberSocket(path: string): void {
 }
 
 function ownerOf(path: string): number | undefined {
-  try {
-    return statSync(path).uid;
-  } catch {
-    return undefined;
-  }
+  return attempt(() => statSync(path).uid);
 }

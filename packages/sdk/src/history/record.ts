@@ -1,3 +1,4 @@
+import { attempt } from '../attempt.js';
 import type { GatherReason, LinkDownReason, ShutdownReason } from '../reasons.js';
 import type { NodeId } from '../ring.js';
 import type { StallCause } from '../ports/node-events.js';
@@ -101,12 +102,7 @@ export function recordLine(record: HistoryRecord): string {
 
 /** The record of a line. Undefined: the line is damaged, or of a later version. */
 export function parseRecord(line: string): HistoryRecord | undefined {
-  let record: unknown;
-  try {
-    record = JSON.parse(line);
-  } catch {
-    return undefined;
-  }
+  const record = attempt((): unknown => JSON.parse(line));
   if (!isObject(record) || !is.number(record['at']) || !is.number(record['up'])) return undefined;
   const { kind } = record;
   if (typeof kind !== 'string' || !Object.hasOwn(kinds, kind)) return undefined;
