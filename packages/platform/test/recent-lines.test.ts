@@ -25,6 +25,19 @@ describe('the recent lines of a log', () => {
     assert.deepEqual(await texts(lines, { from: 0 }, 1), ['one']);
   });
 
+  it('move with each step of the clock', async () => {
+    let [now, offset] = [0, 5_000_000];
+    const lines = new RecentLines({ now: () => now, wall: () => now + offset });
+    const times = async () =>
+      (await lines.read({}, 1e6)).lines.map((line) => (JSON.parse(line) as { at: number }).at);
+    lines.add('info', 'one');
+    [now, offset] = [10, 1_000_000];
+    lines.add('info', 'two');
+    assert.deepEqual(await times(), [1_000_000, 1_000_010]);
+    offset = 9_000_000;
+    assert.deepEqual(await times(), [9_000_000, 9_000_010]);
+  });
+
   it('begin anew with the daemon', async () => {
     const before = new RecentLines(clock);
     for (let i = 0; i < 9; i++) before.add('info', 'before');

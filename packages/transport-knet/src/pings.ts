@@ -36,6 +36,8 @@ export class Pings {
   /** True if the link is up but an answer is late. */
   doubtful = false;
   readonly latency = new Latency();
+  /** Pings that left, those of them that were answered in time, and pings of the member that arrived. Never reset. */
+  readonly counts = { sent: 0, answered: 0, received: 0 };
   ups = 0;
   downs = 0;
   /** When the last ping left that was answered. */
@@ -74,6 +76,7 @@ export class Pings {
   }
 
   sent(now: number): void {
+    this.counts.sent++;
     this.lastPing = now;
     this.waitingSince ??= now;
   }
@@ -84,6 +87,7 @@ export class Pings {
     const took = now - sentAt;
     if (!(took >= 0 && took <= pingTimeout)) return false;
     this.latency.add(took, pingPrecision);
+    this.counts.answered++;
     this.lastPong = now;
     if (sentAt > this.answered) this.answered = sentAt;
     if (this.lastPing <= sentAt) this.waitingSince = undefined;
@@ -100,6 +104,7 @@ export class Pings {
 
   /** Takes note of a ping from the member. The member is there, so this node pings it at once. */
   pingReceived(now: number, alone: boolean): void {
+    this.counts.received++;
     if (!this.up && this.mayHurry(alone) && now - this.lastPing >= URGENT_INTERVAL) this.lastPing = -Infinity;
   }
 

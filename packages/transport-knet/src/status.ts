@@ -44,7 +44,7 @@ function peerStatus(link: Link, { nodeId, member, paths }: Peer, now: number): P
   }
   const { up, shownMtu, pings } = path;
   const why = up ? { reason: undefined } : whyDown(path, now);
-  const status = { nodeId, address, up, ...why, mtu: shownMtu };
+  const status = { nodeId, address, up, ...why, mtu: shownMtu, pings: { ...pings.counts } };
   return pings.latency.samples === 0 ? status : { ...status, latency: pings.latency.mean };
 }
 

@@ -69,12 +69,15 @@ export function explainAll({ own, others, missing }: Histories): Changes {
     const before = { ...own, records };
     const verdict = explain(before, aligned);
     if (verdict === undefined) break;
-    const { change, changes, first, title, summary, evidence, advice } = verdict;
+    const { change, changes, first, title } = verdict;
+    const faults = [verdict, ...verdict.also];
+    const text = faults.map(({ summary }) => summary).join(' Also: ');
+    const advice = [...new Set(faults.map((fault) => fault.advice))].join(' ');
     const further = changesOf(before)
       .slice(-changes)
       .filter(({ at }) => at !== change.at);
     list.push({
-      ...{ at: change.at, title, text: summary, evidence, advice },
+      ...{ at: change.at, title, text, evidence: faults.flatMap(({ evidence }) => evidence), advice },
       further: further.slice(-FURTHER).map((each) => ({ at: each.at, text: changeText(each, own.names) })),
       more: Math.max(0, further.length - FURTHER),
     });

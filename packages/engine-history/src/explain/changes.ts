@@ -20,6 +20,8 @@ const QUIET = 30_000;
 /** The longest time before a change in which its cause is looked for, and after it. */
 const BEFORE = 60_000;
 const AFTER = 10_000;
+/** For so long after a node went, further changes belong to the same incident. If it comes back, it may be any time. */
+const AWAY = 600_000;
 
 /** The changes in a history, oldest first. */
 export function changesOf({ records }: Pick<NodeHistory, 'records'>): Change[] {
@@ -79,10 +81,64 @@ export function incidentOf(changes: readonly Change[], ring?: string): Incident 
   };
 }
 
+/**
+ * The incident together with the changes by which nodes went that have come back in it, or that went shortly before and are
+ * still away.
+ * @param ring as for {@link incidentOf}
+ */
+export function withAbsences(all: readonly Change[], incident: Incident, ring?: string): Incident {
+  if (ring !== undefined && !isGrowth(incident.change)) return incident;
+  const begin = all.indexOf(incident.first);
+  const last = ring === undefined ? all.length - 1 : all.indexOf(incident.change);
+  const went = new Map<NodeId, number>();
+  const reach = all.slice(0, last + 1).map(({ ring, members, at }, i) => {
+    const before = all[i - 1];
+    if (before === undefined) return i;
+    const recent = [...went.values()].filter((j) => at - all[j]!.at < AWAY);
+    const back = members.flatMap((node) => went.get(node) ?? []);
+    for (const node of members) went.delete(node);
+    if (ring !== NONE) for (const node of before.members) if (!members.includes(node)) went.set(node, i);
+    return Math.min(at - before.at < QUIET ? i - 1 : i, ...recent, ...back);
+  });
+  let first = begin;
+  for (let i = last; i >= first; i--) first = Math.min(first, reach[i]!);
+  const gone = all.slice(first, last + 1).findLast((change) => !isGrowth(change));
+  return {
+    change: ring === undefined ? (gone ?? incident.change) : incident.change,
+    changes: incident.changes + begin - first,
+    first: all[first]!,
+    from: all[first]!.at - QUIET,
+    to: Math.max(incident.to, all[last]!.at + AFTER),
+  };
+}
+
+/** A node that is cut off does not see the changes that follow among the others. */
+export function withSequel(incident: Incident, histories: readonly NodeHistory[]): Incident {
+  const times = histories.flatMap(({ records }) => records.filter(isRing).map(({ at }) => at));
+  let last = incident.to - AFTER;
+  for (const at of times.sort((a, b) => a - b)) if (at > last && at - last < QUIET) last = at;
+  return { ...incident, to: last + AFTER };
+}
+
+/** The last record before the first restart of a node in an incident: that is when the node may have gone. */
+export function beforeRestart({ records }: NodeHistory, { from, to }: Incident): HistoryRecord | undefined {
+  const start = records.findIndex(({ kind, at }) => kind === 'start' && at >= from && at <= to);
+  return records.slice(0, Math.max(0, start)).findLast(({ kind }) => kind !== 'node' && kind !== 'gap');
+}
+
 /** How far back a history has to go that tells the cause of the change with this ring, or of the last one. */
 export function beginOfIncident(history: NodeHistory, ring?: string): number {
-  const incident = incidentOf(changesOf(history), ring);
-  return incident === undefined ? -Infinity : Math.min(incident.from, incident.first.at - QUIET);
+  const changes = changesOf(history);
+  const near = incidentOf(changes, ring);
+  if (near === undefined) return -Infinity;
+  const incident = withAbsences(changes, near, ring);
+  const begin = Math.min(incident.first.at, beforeRestart(history, incident)?.at ?? Infinity) - QUIET;
+  // A node that has come may have gone before the part of the history that has been read.
+  const known = new Set(
+    changes.slice(0, Math.max(1, changes.indexOf(incident.first))).flatMap(({ members }) => members),
+  );
+  const isWhole = history.records.find(({ kind }) => kind !== 'node')?.kind === 'start';
+  return isWhole || near.change.members.every((node) => known.has(node)) ? begin : -Infinity;
 }
 
 /** Have nodes only come? */
@@ -98,12 +154,22 @@ export function alignClocks(own: NodeHistory, others: readonly NodeHistory[]): N
   const installed = new Map<string, number>();
   for (const record of own.records) if (isRing(record)) installed.set(record.ring, record.at);
   const aligned = others.map((history): NodeHistory => {
-    const common = history.records.findLast(
-      (record) => isRing(record) && record.members.length > 1 && installed.has(record.ring),
+    const shifts = history.records.map((record) =>
+      isRing(record) && record.members.length > 1 && installed.has(record.ring)
+        ? installed.get(record.ring)! - record.at
+        : undefined,
     );
-    if (common === undefined || !isRing(common)) return history;
-    const shift = installed.get(common.ring)! - common.at;
-    return { ...history, records: history.records.map((record) => ({ ...record, at: record.at + shift })) };
+    // A clock may have been set while the daemon was down, so each life of the daemon has its own shift.
+    let shift = shifts.find((each) => each !== undefined);
+    if (shift === undefined) return history;
+    const ahead = [...shifts];
+    for (let i = ahead.length - 2; i >= 0; i--)
+      if (history.records[i + 1]!.kind !== 'start') ahead[i] ??= ahead[i + 1];
+    const records = history.records.map((record, i) => ({
+      ...record,
+      at: record.at + (shift = ahead[i] ?? shift!),
+    }));
+    return { ...history, records };
   });
   return [own, ...aligned];
 }

@@ -1,17 +1,21 @@
+import type { NodeId } from '@coterie/sdk';
 import type { NodeHistory } from '@coterie/sdk/history';
-import { NONE, alignClocks, changesOf, incidentOf } from './changes.js';
-import { keyMismatch, settingMismatch } from './mismatches.js';
-import { mtuTooSmall, packetLoss, partition, retransmissions, tokenTimeout } from './network-faults.js';
-import { asked, crashed, ended, grown, saidGoodbye, slowDisk, stalled, withdrew } from './node-faults.js';
-import { causes, type Finding, type Verdict } from './verdict.js';
-import { Witness, type Rule } from './witness.js';
+import {
+  NONE,
+  alignClocks,
+  beforeRestart,
+  changesOf,
+  incidentOf,
+  withAbsences,
+  withSequel,
+  type Incident,
+} from './changes.js';
+import { diagnose } from './diagnose.js';
+import { causes, type Verdict } from './verdict.js';
+import { Witness } from './witness.js';
 
-/** In this order: what a node says about itself counts more than what others conclude from its silence. */
-const rules: readonly Rule[] = [
-  ...[keyMismatch, ended, withdrew, saidGoodbye, crashed, stalled, slowDisk, grown],
-  ...[settingMismatch('nodelist'), partition, packetLoss, mtuTooSmall, asked],
-  ...[settingMismatch('transport', 'crypto_cipher', 'crypto_hash', 'token', 'consensus'), tokenTimeout],
-];
+/** Milliseconds before the others noticed a fault in which it may have begun. */
+const UNNOTICED = 30_000;
 
 /**
  * Why the membership changed: the pure function from what the nodes have recorded to a verdict.
@@ -24,19 +28,32 @@ export function explain(
   others: readonly NodeHistory[] = [],
   ring?: string,
 ): Verdict | undefined {
-  const incident = incidentOf(changesOf(own), ring);
-  if (incident === undefined) return undefined;
-  const witness = new Witness(alignClocks(own, others), incident);
-  const finding = diagnose(witness);
+  const all = changesOf(own);
+  const near = incidentOf(all, ring);
+  if (near === undefined) return undefined;
+  const histories = alignClocks(own, others);
+  const whole = withDowntime(withAbsences(all, near, ring), histories);
+  const incident = ring === undefined ? withSequel(whole, histories) : whole;
+  const witness = new Witness(histories, incident);
+  const findings = diagnose(own.node, {
+    whole: witness,
+    near: new Witness(histories, near),
+    since: ring === undefined ? witness.until(Math.max(incident.to, own.records.at(-1)!.at)) : witness,
+  });
+  const [finding, ...also] = findings.map((each) => ({ ...each, advice: causes[each.cause] }));
   const { change, changes, first } = incident;
-  return {
-    ...finding,
-    title: titleOf(witness),
-    change,
-    changes,
-    first,
-    advice: causes[finding.cause],
-  };
+  return { ...finding!, title: titleOf(witness), change, changes, first, also };
+}
+
+/** A node that has restarted has not seen itself go. The others have. */
+function withDowntime(incident: Incident, [own, ...others]: readonly NodeHistory[]): Incident {
+  const last = beforeRestart(own!, incident);
+  if (last === undefined) return incident;
+  const lostBy = ({ records }: NodeHistory, node: NodeId): number =>
+    records.find((record) => record.at > last.at && record.kind === 'ring' && record.left.includes(node))
+      ?.at ?? Infinity;
+  const went = last.kind === 'end' ? last.at : Math.min(...others.map((other) => lostBy(other, own!.node)));
+  return { ...incident, from: Math.min(incident.from, went - UNNOTICED) };
 }
 
 function titleOf(witness: Witness): string {
@@ -52,22 +69,4 @@ function titleOf(witness: Witness): string {
   ];
   const what = news.length > 0 ? news.join(', ') : 'the same members formed a new ring';
   return `${what} (ring ${ring}: ${witness.list(members)}${quorum})`;
-}
-
-function diagnose(witness: Witness): Finding {
-  for (const rule of rules) {
-    const found = rule(witness);
-    if (found !== undefined) return found;
-  }
-  const { left, at } = witness.incident.change;
-  const nodes = left.filter((node) => !witness.knows(node));
-  const evidence = retransmissions(witness);
-  if (nodes.length === 0)
-    return { cause: 'unknown', nodes, summary: 'The histories do not show the cause.', evidence };
-  return {
-    cause: 'unknown',
-    nodes,
-    summary: `${witness.list(nodes)} stopped responding: it crashed, stalled or was partitioned. Its own history shows which.`,
-    evidence: [{ at, text: 'the others formed a ring without it' }, ...evidence],
-  };
 }

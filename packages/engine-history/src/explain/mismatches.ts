@@ -12,7 +12,17 @@ export const keyMismatch: Rule = (witness) => {
   const counts = all.map((node) => new Set(pairs.filter((pair) => pair.includes(node)).flat()).size);
   const most = Math.max(...counts);
   const odd = all.filter((_, i) => counts[i] === most);
-  const nodes = odd.length === 1 ? odd : all;
+  // Nor does it share a ring with any.
+  const hasCompany = (node: NodeId) =>
+    found.some(
+      ({ by, peer }) =>
+        by === node &&
+        witness
+          .of(by, 'ring')
+          .some(({ members, left }) => members.length > 1 && left.includes(peer) && !members.includes(peer)),
+    );
+  const lonely = all.filter((node) => !hasCompany(node));
+  const nodes = odd.length === 1 ? odd : lonely.length > 0 ? lonely : all;
   return {
     cause: 'key',
     nodes,

@@ -1,9 +1,17 @@
 import type { GatherReason, NodeId } from '@coterie/sdk';
+import type { RecordKind } from '@coterie/sdk/history';
 import { isGrowth } from './changes.js';
-import { blame, type Cause, type Evidence } from './verdict.js';
+import { blame, type Cause, type Evidence, type Finding } from './verdict.js';
 import type { Rule, Testimony, Witness } from './witness.js';
 
 /* Causes that lie with one node: it has ended, stalled, started, or asked for a new ring. */
+
+/** Looks for one cause at one node. */
+export type NodeRule = (witness: Witness, node: NodeId) => Finding | undefined;
+
+function own<K extends RecordKind>(witness: Witness, node: NodeId, kind: K): Testimony<K>[] {
+  return witness.of(node, kind).map((record) => ({ ...record, by: node, who: witness.name(node) }));
+}
 
 /** The gravest first. */
 const endings = ['configuration', 'failure', 'operator', 'goodbye'] as const;
@@ -14,23 +22,23 @@ function causeOfEnd({ how, code }: Testimony<'end'>): (typeof endings)[number] {
   return how === 'asked' ? 'goodbye' : 'failure';
 }
 
-export const ended: Rule = (witness) => {
+export const ended: NodeRule = (witness, node) => {
   const rank = (end: Testimony<'end'>) => endings.indexOf(causeOfEnd(end));
-  const [end] = witness.all('end').sort((a, b) => rank(a) - rank(b));
+  const [end] = own(witness, node, 'end').sort((a, b) => rank(a) - rank(b));
   if (end === undefined) return undefined;
   return blame(causeOfEnd(end), end, `${end.who} shut down: ${end.why}.`, `${end.who} left the ring cleanly`);
 };
 
 /** A node that withdraws says goodbye, too, although nobody has stopped its daemon. */
-export const withdrew: Rule = (witness) => {
-  const found = witness.all('asked').find(({ code }) => code === 'withdrawal');
+export const withdrew: NodeRule = (witness, node) => {
+  const found = own(witness, node, 'asked').find(({ code }) => code === 'withdrawal');
   if (found === undefined) return undefined;
   const cause = found.stall === 'synchronisation' ? 'failure' : 'mtu';
   return blame(cause, found, `${found.who} withdrew, because it stalled the ring.`, found.why);
 };
 
-export const saidGoodbye: Rule = (witness) => {
-  const [found] = witness.all('goodbye');
+export const saidGoodbye: NodeRule = (witness, node) => {
+  const found = witness.all('goodbye').find(({ from }) => from === node);
   if (found === undefined) return undefined;
   const summary = `${witness.name(found.from)} left cleanly. Its own history shows why.`;
   return blame(
@@ -41,17 +49,20 @@ export const saidGoodbye: Rule = (witness) => {
   );
 };
 
-export const crashed: Rule = (witness) => {
-  for (const by of witness.nodes) {
-    const at = witness.brokeOff(by);
-    if (at === undefined) continue;
-    const who = witness.name(by);
-    // A daemon that has not started again may still be there.
-    const how = witness.of(by, 'start').length > 0 ? 'was killed' : 'was killed or hangs';
-    const summary = `${who} vanished without a leave message: its daemon ${how}, or the machine went down.`;
-    return blame('crash', { at, by }, summary, `the history of ${who} ends here`, ...lastToken(witness, by));
-  }
-  return undefined;
+export const crashed: NodeRule = (witness, by) => {
+  const at = witness.brokeOff(by);
+  if (at === undefined) return undefined;
+  const who = witness.name(by);
+  // A daemon that has not started again may still be there.
+  const restart = witness.of(by, 'start').find((start) => start.at >= at);
+  const how = restart === undefined ? 'was killed or hangs' : 'was killed';
+  const summary = `${who} vanished without a leave message: its daemon ${how}, or the machine went down.`;
+  const more = [
+    ...lastToken(witness, by),
+    ...(restart ? [{ at: restart.at, text: 'it started again' }] : []),
+  ];
+  const finding = blame('crash', { at, by }, summary, `the history of ${who} ends here`, ...more);
+  return restart === undefined ? { ...finding, or: 'pause' } : finding;
 };
 
 /** Who passed the token to a node and did not get it back. */
@@ -62,8 +73,8 @@ function lastToken(witness: Witness, to: NodeId): Evidence[] {
   return [{ at: found.at - found.age, text }];
 }
 
-export const stalled: Rule = (witness) => {
-  const [longest] = witness.all('stall').sort((a, b) => b.time - a.time);
+export const stalled: NodeRule = (witness, node) => {
+  const [longest] = own(witness, node, 'stall').sort((a, b) => b.time - a.time);
   if (longest === undefined) return undefined;
   const { at, by, who, time } = longest;
   const summary = `The daemon of ${who} stalled for ${(time / 1000).toFixed(1)} s, so the others formed a ring without it.`;
@@ -71,8 +82,8 @@ export const stalled: Rule = (witness) => {
   return blame('pause', { at: at - time, by }, summary, `the daemon of ${who} stalled`, ...more);
 };
 
-export const slowDisk: Rule = (witness) => {
-  const [longest] = witness.all('disk').sort((a, b) => b.time - a.time);
+export const slowDisk: NodeRule = (witness, node) => {
+  const [longest] = own(witness, node, 'disk').sort((a, b) => b.time - a.time);
   if (longest === undefined) return undefined;
   const { who, time } = longest;
   return blame(

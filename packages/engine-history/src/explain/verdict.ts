@@ -35,6 +35,8 @@ export interface Finding {
   readonly cause: Cause;
   /** The nodes at fault; with `one-way`, the sender and the node that does not hear it. */
   readonly nodes: readonly NodeId[];
+  /** What it may be instead: a history that ends looks the same whether the daemon is dead or still hangs. */
+  readonly or?: Cause;
   readonly summary: string;
   readonly evidence: readonly Evidence[];
 }
@@ -48,6 +50,8 @@ export interface Verdict extends Finding {
   /** The first of them. */
   readonly first: Change;
   readonly advice: string;
+  /** The other faults of the same incident. */
+  readonly also: readonly (Finding & { readonly advice: string })[];
 }
 
 /** A finding against one node. `text` says what happened there at that time. */

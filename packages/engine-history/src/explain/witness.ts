@@ -9,6 +9,9 @@ export type Testimony<K extends RecordKind> = HistoryRecord<K> & {
   readonly who: string;
 };
 
+/** Milliseconds within which the sides of a partition have their rings. */
+const INSTALLED = 1000;
+
 /** Looks for one cause. */
 export type Rule = (witness: Witness) => Finding | undefined;
 
@@ -34,6 +37,11 @@ export class Witness {
       for (const node of [...members, ...left]) seen.add(node);
     for (const { by } of this.all('search')) seen.add(by);
     this.nodes = [...seen].sort((a, b) => a - b);
+  }
+
+  /** The same incident up to the moment at which the members have installed the ring of that time. */
+  until(time: number): Witness {
+    return new Witness(this.histories, { ...this.incident, to: time + INSTALLED });
   }
 
   /** The name of a node for people. */
@@ -76,11 +84,32 @@ export class Witness {
     return record?.settings;
   }
 
+  /** When two nodes were first in one ring, as far as the history of the first goes back. */
+  firstMet(node: NodeId, other: NodeId): number {
+    const ring = this.recordsOf(node).find(
+      (record) => (record.kind === 'ring' || record.kind === 'left') && record.members.includes(other),
+    );
+    return ring?.kind === 'left' ? -Infinity : (ring?.at ?? Infinity);
+  }
+
+  /** The times in which a daemon may have been dead: from its last record to the next start. */
+  silences(node: NodeId): (readonly [from: number, to: number])[] {
+    const records = this.recordsOf(node);
+    const spans = records.flatMap(({ kind, at }, i) =>
+      kind === 'start' ? [[records[i - 1]?.at ?? -Infinity, at] as const] : [],
+    );
+    const isDead = this.leftWithout(node, records, false) !== undefined;
+    return isDead ? [...spans, [records.at(-1)!.at, Infinity]] : spans;
+  }
+
+  private recordsOf(node: NodeId): HistoryRecord[] {
+    const records = this.histories.find((each) => each.node === node)?.records ?? [];
+    return records.filter(({ kind }) => kind !== 'node' && kind !== 'gap');
+  }
+
   /** When this node's history broke off without a goodbye, though the other members went on. Undefined: it did not. */
   brokeOff(node: NodeId): number | undefined {
-    const records = (this.histories.find((each) => each.node === node)?.records ?? []).filter(
-      ({ kind }) => kind !== 'node' && kind !== 'gap',
-    );
+    const records = this.recordsOf(node);
     const { from, to } = this.incident;
     const starts = records.flatMap(({ kind, at }, i) =>
       i > 0 && kind === 'start' && at >= from && at <= to ? [i] : [],
@@ -92,8 +121,7 @@ export class Witness {
       const life = records.slice(0, start);
       const last = life.at(-1)!;
       if (last.kind === 'end') continue;
-      const at = last.at >= from ? last.at : this.leftWithout(node, life, true);
-      if (at !== undefined) return at;
+      return Math.min(this.leftWithout(node, life, true) ?? last.at, records[start]!.at);
     }
     return undefined;
   }
@@ -108,13 +136,15 @@ export class Witness {
     restarted: boolean,
   ): number | undefined {
     const step = records.findLast(({ kind }) => kind === 'ring' || kind === 'left');
-    if (step?.kind !== 'ring') return undefined;
+    if (step === undefined || (step.kind !== 'ring' && step.kind !== 'left')) return undefined;
     for (const record of this.all('left')) {
       const next = this.of(record.by, 'ring').find(({ at }) => at >= record.at);
       if (record.by === node || record.ring !== step.ring || next === undefined) continue;
       if (restarted) return record.at;
       if (next.members.includes(node)) continue;
-      // A node that notes something later is there.
+      // A node that notes something later is there. So may be one that looks for a ring, while its link is up.
+      if (step.kind === 'left' && !this.of(record.by, 'link').some((link) => link.peer === node && link.down))
+        return undefined;
       return records.at(-1)!.at <= next.at ? record.at : undefined;
     }
     return undefined;

@@ -9,6 +9,7 @@ import {
   type PeerStatus,
 } from '@coterie/sdk';
 import { FORMAT, recordLine, type Noted, type RecordKind, type HistoryStore } from '@coterie/sdk/history';
+import { PingTrails } from './ping-trails.js';
 import { TokenBucket } from './token-bucket.js';
 
 type Event<Kind extends NodeEvent['kind']> = NodeEvent & { readonly kind: Kind };
@@ -23,6 +24,8 @@ const SETTLED = 5000;
 
 /** These may come again and again without a change of the ring. */
 const LIMITED: readonly RecordKind[] = ['stall', 'disk', 'goodbye', 'asked'];
+
+const WITH_PINGS: readonly RecordKind[] = ['left', 'search', 'ring', 'link'];
 
 /** Writes down why the membership of this node changes. A ring that stands causes no record. */
 export class HistoryRecorder {
@@ -49,6 +52,7 @@ export class HistoryRecorder {
   private untold: Omit<Noted<'ring'>, 'sent' | 'heard'> | undefined;
   private omitted = 0;
   private readonly links = new Map<string, string>();
+  private readonly trails = new PingTrails();
   private described = '';
 
   constructor(
@@ -184,6 +188,7 @@ export class HistoryRecorder {
 
   /** Notes what has changed since the last call, once a second. */
   private linksSeen(links: readonly LinkStatus[]): void {
+    this.trails.sample(links);
     if (this.present === 'operational' && this.clock.now() - this.installedAt > SETTLED) {
       this.tellRing();
       this.tellQuorum();
@@ -222,7 +227,8 @@ export class HistoryRecorder {
   }
 
   private add(noted: Noted): void {
-    this.store.add(recordLine({ ...this.times(), ...noted }));
+    const pings = WITH_PINGS.includes(noted.kind) ? this.trails.troubled() : undefined;
+    this.store.add(recordLine({ ...this.times(), ...noted, pings }));
   }
 
   private allows(kind: RecordKind): boolean {

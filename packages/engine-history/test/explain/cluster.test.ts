@@ -16,7 +16,9 @@ function pagesOf(node: number): HistoryPage[] {
   const ring = { kind: 'ring', left: [], joined: [2], rounds: 1, took: 9, sent: 1, heard: {} };
   return Array.from({ length: 100 }, (_, hour) => ({
     ...{ time: 0, head, begin: hour, end: hour + 1 },
-    lines: [JSON.stringify({ at: hour * HOUR, up: hour, ...ring, ring: `1.${hour}`, members: [1, 2] })],
+    lines: [
+      JSON.stringify({ at: hour * HOUR, up: hour * HOUR, ...ring, ring: `1.${hour}`, members: [1, 2] }),
+    ],
   }));
 }
 

@@ -5,6 +5,9 @@ const ROOM = 512 * 1024;
 /** The longest text of a line. So a dump of the node's state, which is one line, ends before the data of the engines. */
 const LONGEST = 500;
 
+/** The smallest step of the wall clock that counts as one, in milliseconds. */
+const STEP = 1000;
+
 /** Problems of the configuration quote the file, perhaps a part of a key. */
 const CONFIGURATION = /\[COTERIE_[EW]_CONFIG_\w+\]/;
 const PLACE = /\S+:\d+(?=: (?:error|warning): )/;
@@ -15,12 +18,16 @@ export class RecentLines implements KeptLines {
   private characters = 0;
   /** The position of the first line. Those of the next daemon are higher, unless this one logs more than a line a millisecond. */
   private first: number;
+  /** How far the wall clock was ahead of the monotonic one at the last look. */
+  private offset: number;
 
   constructor(private readonly clock: Clock) {
     this.first = Math.max(0, Math.floor(clock.wall()));
+    this.offset = clock.wall() - clock.now();
   }
 
   add(severity: string, text: string): void {
+    this.followClock();
     const at = Math.round(this.clock.wall());
     const line = JSON.stringify({ at, severity, text: withoutQuotes(text).slice(0, LONGEST) });
     this.lines.push(line);
@@ -32,6 +39,7 @@ export class RecentLines implements KeptLines {
   }
 
   read(wanted: LinesWanted, bytes: number): Promise<LinePage> {
+    this.followClock();
     const { lines, first } = this;
     const last = first + lines.length;
     let begin: number;
@@ -51,6 +59,19 @@ export class RecentLines implements KeptLines {
       }
     }
     return Promise.resolve({ head: '', lines: lines.slice(begin - first, end - first), begin, end });
+  }
+
+  /** A reader corrects all lines by the present error of the clock, so they have to move with each step of it. */
+  private followClock(): void {
+    const offset = this.clock.wall() - this.clock.now();
+    const step = Math.round(offset - this.offset);
+    this.offset = offset;
+    if (Math.abs(step) <= STEP) return;
+    for (const [i, line] of this.lines.entries()) {
+      const entry = JSON.parse(line) as { at: number };
+      this.lines[i] = JSON.stringify({ ...entry, at: entry.at + step });
+      this.characters += this.lines[i].length - line.length;
+    }
   }
 }
 

@@ -16,8 +16,8 @@ export interface NodeHistory {
 }
 
 /**
- * Reads the lines of a history. If the clock of the machine was set back, the records before get earlier times, so that
- * the order in the file is the order in time. Undefined: nobody knows whose history it is.
+ * Reads the lines of a history. If the clock of the machine has stepped, the records before move by that step, so that
+ * their order and the times between them stay true. Undefined: nobody knows whose history it is.
  *
  * @param node whose history it is, if the lines that say so may be damaged
  */
@@ -48,7 +48,9 @@ function inOrder(records: readonly HistoryRecord[]): HistoryRecord[] {
       const sameBoot = next.up >= record.up;
       const passed = sameBoot ? next.up - record.up : 0;
       const setBack = record.at + passed - next.at;
-      if (setBack > JUMP) shift += setBack;
+      // Between two lives of the daemon, time that seems to be missing may have been a reboot.
+      const sameLife = sameBoot && next.kind !== 'start' && next.kind !== 'node';
+      if (setBack > JUMP || (sameLife && setBack < -JUMP)) shift += setBack;
     }
     ordered.push(shift === 0 ? record : { ...record, at: record.at - shift });
   }

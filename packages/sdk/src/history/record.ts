@@ -87,10 +87,14 @@ type Fields<K extends RecordKind> = {
 /** Something that a node has recorded in its history. */
 export type Noted<K extends RecordKind = RecordKind> = { [E in K]: { readonly kind: E } & Fields<E> }[K];
 
-/** `at`: milliseconds since the Unix epoch. `up`: of the machine's monotonic clock. */
+/**
+ * `at`: milliseconds since the Unix epoch. `up`: of the machine's monotonic clock. `pings`: by peer, how the pings of the last
+ * seconds fared, if not well. It is not checked.
+ */
 export type HistoryRecord<K extends RecordKind = RecordKind> = {
   readonly at: number;
   readonly up: number;
+  readonly pings?: unknown;
 } & Noted<K>;
 
 /** A line of the file, without its end. */

@@ -83,6 +83,8 @@ export interface PeerStatus {
   readonly latency?: number;
   /** Bytes of messages that fit into a packet on this connection. Absent: unknown. */
   readonly mtu?: number;
+  /** Running totals: pings to the peer, those that it answered in time, and pings from it. Absent: the transport has none. */
+  readonly pings?: { readonly sent: number; readonly answered: number; readonly received: number };
 }
 
 /** The present state of this node's links. */

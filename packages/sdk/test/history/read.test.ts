@@ -45,7 +45,15 @@ describe('a history', () => {
     );
   });
 
-  it('keeps the times when the clock was set forward, or the machine slept', () => {
+  it('has the times of the new clock for what came before it was set forward', () => {
+    const lines = text({ at: 1000, up: 1, ...node }, { at: 9e9, up: 2, kind: 'stall', time: 9 });
+    assert.deepEqual(
+      readHistory(lines)?.records.map(({ at }) => at),
+      [9e9 - 1, 9e9],
+    );
+  });
+
+  it('keeps the times before a start, which may have followed a reboot', () => {
     const history = readHistory(text({ at: 1000, up: 1, ...node }, { at: 9e9, up: 2, kind: 'start' }));
     assert.deepEqual(
       history?.records.map(({ at }) => at),

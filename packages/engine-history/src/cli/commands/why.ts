@@ -40,10 +40,12 @@ export default class Why extends DaemonCommand {
       throw new CoterieError('COTERIE_E_USAGE', `the history of node ${own.node} has ${what}`);
     }
     this.log(`${paint.quiet(localTime(verdict.change.at))}  ${paint.title(printable(verdict.title))}`);
-    this.log(printable(verdict.summary));
-    for (const { at, text } of verdict.evidence)
-      this.log(`  ${at === undefined ? '' : `${paint.quiet(localTime(at))}  `}${printable(text)}`);
-    this.log(printable(verdict.advice));
+    for (const [i, { summary, evidence, advice }] of [verdict, ...verdict.also].entries()) {
+      this.log(`${i === 0 ? '' : '\nAlso: '}${printable(summary)}`);
+      for (const { at, text } of evidence)
+        this.log(`  ${at === undefined ? '' : `${paint.quiet(localTime(at))}  `}${printable(text)}`);
+      this.log(printable(advice));
+    }
     if (verdict.changes >= MANY) {
       const { at, ring } = verdict.first;
       this.log(
