@@ -10,9 +10,15 @@ const repaired = (kind: Fault['kind'], node: number, duration: number, after = 0
   repaired: true,
 });
 
+/** The clocks differ by hours, and step during the faults. */
+const clocks: Plan['clocks'] = [
+  { node: 1, offset: 0, step: 3_600_000, after: 20_000 },
+  { node: 2, offset: 7_200_000, step: -20_000, after: 15_000 },
+];
+
 /** verdicts/main.ts draws many more runs. */
 function run(title: string, asked: number, ...faults: readonly Fault[]): Scenario {
-  const plan: Plan = { nodes: 3, corosyncOn: [], faults, asked };
+  const plan: Plan = { nodes: 3, corosyncOn: [], faults, asked, clocks };
   return {
     title,
     corosync: 'cannot',

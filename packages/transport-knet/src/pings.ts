@@ -36,7 +36,7 @@ export class Pings {
   /** True if the link is up but an answer is late. */
   doubtful = false;
   readonly latency = new Latency();
-  /** Pings that left, those of them that were answered in time, and pings of the member that arrived. Never reset. */
+  /** Pings that left, those of them that were answered, however late, and pings of the member that arrived. Never reset. */
   readonly counts = { sent: 0, answered: 0, received: 0 };
   ups = 0;
   downs = 0;
@@ -85,9 +85,9 @@ export class Pings {
   pongReceived(now: number, sentAt: number): boolean {
     const { pingTimeout, pingPrecision, pongCount } = this.settings;
     const took = now - sentAt;
+    this.counts.answered++;
     if (!(took >= 0 && took <= pingTimeout)) return false;
     this.latency.add(took, pingPrecision);
-    this.counts.answered++;
     this.lastPong = now;
     if (sentAt > this.answered) this.answered = sentAt;
     if (this.lastPing <= sentAt) this.waitingSince = undefined;

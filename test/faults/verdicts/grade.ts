@@ -23,7 +23,7 @@ export interface Facts {
 export type Grade = 'right' | 'unknown' | 'wrong';
 
 const causes: Readonly<Record<FaultKind, string>> = {
-  ...{ kill: 'crash', stop: 'goodbye', pause: 'pause', key: 'key' },
+  ...{ kill: 'crash', power: 'crash', stop: 'goodbye', pause: 'pause', key: 'key' },
   ...{ cable: 'cut', firewall: 'cut', 'one-way': 'one-way', loss: 'loss' },
 };
 
@@ -69,7 +69,7 @@ function isRestartFor({ kind, node }: Fault, { cause, nodes }: Finding): boolean
 }
 
 function mustBeNamed({ kind, peer }: Fault, lasted: number, plan: Plan): boolean {
-  if (kind === 'kill' || kind === 'stop') return true;
+  if (kind === 'kill' || kind === 'power' || kind === 'stop') return true;
   // Retransmissions can hide any loss, and a path to a node that is out carries nothing.
   if (kind === 'loss' || (kind === 'one-way' && plan.faults.some(({ node }) => node === peer))) return false;
   return lasted >= NOTICED;

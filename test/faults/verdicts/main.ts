@@ -4,6 +4,7 @@
  * usage: node test/dist-test/faults/verdicts/main.js [--from 1] [--count 40] [--jobs 8] FOLDER
  */
 import { writeFileSync } from 'node:fs';
+import { setPriority } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { delay } from '../../interop/until.js';
@@ -23,6 +24,8 @@ const { values, positionals } = parseArgs({
     jobs: { type: 'string', default: '8' },
   },
 });
+// Daemons that boot must not starve those of other runs, which get the normal priority once they have a ring.
+setPriority(10);
 const seeds = Array.from({ length: Number(values.count) }, (_, i) => Number(values.from) + i).values();
 const results: { readonly first: Grade; readonly last: Grade }[] = [];
 
@@ -35,7 +38,7 @@ async function run(seed: number): Promise<string> {
     const grades = { first: grade(plan, outcome, outcome.first), last: grade(plan, outcome, outcome.last) };
     results.push(grades);
     writeFileSync(join(folder, 'run.json'), JSON.stringify({ plan, ...outcome, grades }));
-    return `${grades.first}, then ${grades.last}: ${plan.faults.map(({ kind }) => kind).join(' and ')}`;
+    return `${grades.first}, then ${grades.last}: ${plan.faults.map(({ kind }) => kind).join(' and ')}${outcome.changed ? '' : ' (no new ring)'}`;
   } finally {
     await site.dispose(false);
   }

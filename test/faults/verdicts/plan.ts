@@ -1,7 +1,20 @@
 import { Prng } from '@coterie/testkit';
 
-/** `cable`: the interface loses its carrier. `firewall`: all packets are dropped. `loss`: a share of those that arrive is. */
-export const kinds = ['kill', 'stop', 'pause', 'cable', 'firewall', 'one-way', 'loss', 'key'] as const;
+/**
+ * `power`: the daemon dies with its companion, so no leave message is sent. `cable`: the interface loses its carrier.
+ * `firewall`: all packets are dropped. `loss`: a share of those that arrive is.
+ */
+export const kinds = [
+  'kill',
+  'power',
+  'stop',
+  'pause',
+  'cable',
+  'firewall',
+  'one-way',
+  'loss',
+  'key',
+] as const;
 export type FaultKind = (typeof kinds)[number];
 
 /** Times are in milliseconds. */
@@ -19,17 +32,28 @@ export interface Fault {
   readonly repaired: boolean;
 }
 
+/** The wall clock of a daemon, in milliseconds: how far it is off, and how far it steps how long after the boot. */
+export interface Skew {
+  readonly node: number;
+  readonly offset: number;
+  readonly step: number;
+  readonly after: number;
+}
+
 /** One run: a cluster, its faults, and the node on which `coterie why` runs. */
 export interface Plan {
   readonly nodes: number;
   readonly corosyncOn: readonly number[];
   readonly faults: readonly Fault[];
   readonly asked: number;
+  readonly clocks: readonly Skew[];
 }
 
 const SHORTEST = 1000;
 const LONGEST = 120_000;
 const SECOND_WITHIN = 20_000;
+const STEP_WITHIN = 45_000;
+const SKEWS = [0, 20_000, -20_000, 3_600_000, -3_600_000];
 
 export function drawPlan(seed: number): Plan {
   const random = new Prng(seed).fork();
@@ -40,9 +64,17 @@ export function drawPlan(seed: number): Plan {
     const other = random.pick(ids.filter((id) => id !== first.node));
     const second = drawFault(random, ids, other, random.below(SECOND_WITHIN));
     const faults = random.chance(0.35) ? [first, second] : [first];
-    const down = faults.filter(({ kind, repaired }) => !repaired && ['kill', 'stop', 'pause'].includes(kind));
+    const down = faults.filter(
+      ({ kind, repaired }) => !repaired && ['kill', 'power', 'stop', 'pause'].includes(kind),
+    );
     const able = ids.filter((id) => !corosyncOn.includes(id) && !down.some(({ node }) => node === id));
-    if (able.length > 0) return { nodes: ids.length, corosyncOn, faults, asked: random.pick(able) };
+    if (able.length === 0) continue;
+    const asked = random.pick(able);
+    const clocks = (random.chance(0.5) ? ids : []).map((node) => ({
+      ...{ node, offset: random.pick(SKEWS) },
+      ...{ step: random.pick(SKEWS), after: random.below(STEP_WITHIN) },
+    }));
+    return { nodes: ids.length, corosyncOn, faults, asked, clocks };
   }
 }
 

@@ -1,4 +1,5 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { setPriority } from 'node:os';
 import { join } from 'node:path';
 import { newKey } from '../../interop/keys.js';
 import { delay, now } from '../../interop/until.js';
@@ -26,13 +27,16 @@ export async function play(
   folder: string,
   settle: () => Promise<void> = () => delay(SETTLE),
 ): Promise<Outcome> {
-  await site.boot();
+  const boot = Math.round(performance.timeOrigin + performance.now());
+  const launch = (node: Node): void => node.start({ env: clockOf(plan, node, boot) });
+  await Promise.all(site.nodes.map((node) => start(site, node, launch)));
+  await site.formed();
   await delay(CALM);
   const asked = site.node(plan.asked);
   const state = () =>
     site.nodes.map(({ clients, client }) => `${clients.length} ${client.quorum?.ring}`).join();
   const before = state();
-  const spans = await Promise.all(plan.faults.map((fault) => suffer(site, fault)));
+  const spans = await Promise.all(plan.faults.map((fault) => suffer(site, fault, launch)));
   await settle();
   const lasted = spans.map(({ from, to = now() }) => to - from);
   const changed = state() !== before;
@@ -43,9 +47,19 @@ export async function play(
   return { changed, lasted, first, last };
 }
 
-async function suffer(site: Site, fault: Fault): Promise<{ from: number; to?: number }> {
+type Launch = (node: Node) => void;
+
+/** The environment that skews the wall clock of a daemon. Namespaces cannot: they all share it. */
+function clockOf({ clocks }: Plan, { id }: Node, boot: number): Record<string, string> {
+  const skew = clocks.find(({ node }) => node === id);
+  if (skew === undefined) return {};
+  const code = `const { now } = Date; Date.now = () => now() + ${skew.offset} + (now() > ${boot + skew.after} ? ${skew.step} : 0);`;
+  return { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(code)}` };
+}
+
+async function suffer(site: Site, fault: Fault, launch: Launch): Promise<{ from: number; to?: number }> {
   await delay(fault.after);
-  const repair = await strike(site, fault);
+  const repair = await strike(site, fault, launch);
   const from = now();
   await delay(fault.repaired ? fault.duration : Math.max(0, fault.duration - SETTLE));
   if (!fault.repaired) return { from };
@@ -55,13 +69,22 @@ async function suffer(site: Site, fault: Fault): Promise<{ from: number; to?: nu
 }
 
 /** Returns the repair. */
-async function strike(site: Site, { kind, node: id, peer, share }: Fault): Promise<() => Promise<unknown>> {
+async function strike(
+  site: Site,
+  { kind, node: id, peer, share }: Fault,
+  launch: Launch,
+): Promise<() => Promise<unknown>> {
   const node = site.node(id);
   switch (kind) {
     case 'kill':
     case 'stop':
       await node[kind]();
-      return () => start(site, node);
+      return () => start(site, node, launch);
+    case 'power':
+      node.signal('SIGSTOP');
+      for (const child of childrenOf(node.pid)) process.kill(child, 'SIGKILL');
+      await node.kill();
+      return () => start(site, node, launch);
     case 'pause':
       node.signal('SIGSTOP');
       return async () => node.signal('SIGCONT');
@@ -78,18 +101,28 @@ async function strike(site: Site, { kind, node: id, peer, share }: Fault): Promi
       await node.machine.must('cp', KEY, `${KEY}.right`);
       await node.stop();
       node.machine.write(KEY, newKey(), 0o400);
-      await start(site, node);
+      await start(site, node, launch);
       return async () => {
         await node.stop();
         await node.machine.must('cp', `${KEY}.right`, KEY);
-        await start(site, node);
+        await start(site, node, launch);
       };
   }
 }
 
-async function start(site: Site, node: Node): Promise<void> {
-  node.start();
-  await site.until(`the start of node ${node.id}`, () => (node.client.quorum ? undefined : 'it has no ring'));
+function childrenOf(pid: number): number[] {
+  const listed = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
+  return listed.split(' ').filter(Boolean).map(Number);
+}
+
+async function start(site: Site, node: Node, launch: Launch): Promise<void> {
+  launch(node);
+  await site.until(`the start of node ${node.id}`, () => {
+    // On a busy machine, the program may give up before the daemon is ready.
+    if (node.client.over !== undefined) node.startClient();
+    return node.client.quorum && node.client.view ? undefined : 'it has no ring';
+  });
+  setPriority(node.pid, 0);
 }
 
 async function drop(

@@ -2,14 +2,24 @@ import type { NodeId } from '@coterie/sdk';
 import { isGrowth } from './changes.js';
 import { keyMismatch, settingMismatch } from './mismatches.js';
 import { mtuTooSmall, packetLoss, partition, retransmissions, tokenTimeout } from './network-faults.js';
-import { asked, crashed, ended, grown, saidGoodbye, slowDisk, stalled, withdrew } from './node-faults.js';
+import {
+  asked,
+  crashed,
+  ended,
+  grown,
+  reportedDead,
+  saidGoodbye,
+  slowDisk,
+  stalled,
+  withdrew,
+} from './node-faults.js';
 import { pathFaults } from './path-faults.js';
 import { troubledPaths } from './paths.js';
 import type { Finding } from './verdict.js';
 import type { Rule, Witness } from './witness.js';
 
 /** In this order: what a node says about itself counts more than what others conclude from its silence. */
-const nodeRules = [ended, withdrew, saidGoodbye, crashed, stalled, slowDisk];
+const nodeRules = [ended, withdrew, reportedDead, saidGoodbye, crashed, stalled, slowDisk];
 
 /** For changes that neither a node nor the pings explain. Without pings, the joins have to tell about the network. */
 const otherRules = (byJoins: boolean, isSound: boolean): readonly Rule[] => [
@@ -43,7 +53,7 @@ export function diagnose(own: NodeId, { whole: witness, near, since }: Witnesses
     );
     const rules = otherRules(
       byJoins,
-      paths.every(({ troubled }) => troubled < 2),
+      paths.every(({ trail }) => trail.troubled < 2),
     );
     const subject = isGrowth(near.incident.change) ? witness : near;
     for (const rule of rules) {
@@ -54,7 +64,10 @@ export function diagnose(own: NodeId, { whole: witness, near, since }: Witnesses
     return [unknown(witness, [...left.filter((node) => !witness.knows(node)), ...ofPaths.unexplained])];
   }
   const named = nodesOf(findings);
-  const open = [...ofPaths.unexplained, ...unaccounted(own, witness, named)];
+  // Where joins get lost, the ring also drops sound nodes. Their histories show that nothing else was wrong.
+  const dropsOthers = ofPaths.findings.some(({ cause }) => cause !== 'cut');
+  const gone = unaccounted(own, witness, named).filter((node) => !dropsOthers || !witness.knows(node));
+  const open = [...ofPaths.unexplained, ...gone];
   const rest = open.filter((node) => !nodesOf(ofNodes).includes(node));
   return rest.length === 0 ? findings : [...findings, unknown(witness, rest)];
 }

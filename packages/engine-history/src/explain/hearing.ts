@@ -30,6 +30,19 @@ export function hearings(witness: Witness): Hearing[] {
   });
 }
 
+/** Has `node` received joins of `sender` that must have been sent between these times? */
+export function heardWithin(
+  witness: Witness,
+  node: NodeId,
+  sender: NodeId,
+  from: number,
+  to: number,
+): boolean {
+  return joinsOf(witness, node).some(
+    ({ since, until, heard }) => since > from && until < to && (heard[sender] ?? 0) > 0,
+  );
+}
+
 interface Span {
   readonly since: number;
   readonly until: number;

@@ -1,28 +1,12 @@
 import type { NodeId } from '@coterie/sdk';
-import type { Rule } from './witness.js';
+import type { Rule, Testimony, Witness } from './witness.js';
 
 /* Causes that lie in what the nodes should have alike. */
 
 export const keyMismatch: Rule = (witness) => {
   const found = witness.all('link').filter(({ down, code }) => down && code === 'keyMismatch');
   if (found.length === 0) return undefined;
-  // The node with the wrong key cannot read any of the others.
-  const pairs = found.map(({ by, peer }) => [by, peer]);
-  const all = [...new Set(pairs.flat())].sort((a, b) => a - b);
-  const counts = all.map((node) => new Set(pairs.filter((pair) => pair.includes(node)).flat()).size);
-  const most = Math.max(...counts);
-  const odd = all.filter((_, i) => counts[i] === most);
-  // Nor does it share a ring with any.
-  const hasCompany = (node: NodeId) =>
-    found.some(
-      ({ by, peer }) =>
-        by === node &&
-        witness
-          .of(by, 'ring')
-          .some(({ members, left }) => members.length > 1 && left.includes(peer) && !members.includes(peer)),
-    );
-  const lonely = all.filter((node) => !hasCompany(node));
-  const nodes = odd.length === 1 ? odd : lonely.length > 0 ? lonely : all;
+  const nodes = oddOnes(witness, found);
   return {
     cause: 'key',
     nodes,
@@ -32,6 +16,31 @@ export const keyMismatch: Rule = (witness) => {
       .map(({ at, who, peer, why }) => ({ at, text: `${who} about ${witness.name(peer)}: ${why}` })),
   };
 };
+
+/** The nodes whose keys explain these failures to decrypt. */
+function oddOnes(witness: Witness, found: readonly Testimony<'link'>[]): NodeId[] {
+  // A node with a wrong key cannot read any of the others.
+  const pairs = found.map(({ by, peer }) => [by, peer]);
+  const all = [...new Set(pairs.flat())].sort((a, b) => a - b);
+  const counts = all.map((node) => new Set(pairs.filter((pair) => pair.includes(node)).flat()).size);
+  const most = Math.max(...counts);
+  const odd = all.filter((_, i) => counts[i] === most);
+  if (odd.length < all.length) {
+    const rest = found.filter(({ by, peer }) => !odd.includes(by) && !odd.includes(peer));
+    return rest.length === 0 ? odd : [...odd, ...oddOnes(witness, rest)].sort((a, b) => a - b);
+  }
+  // Nor does it share a ring with any.
+  const hasCompany = (node: NodeId): boolean =>
+    found.some(
+      ({ by, peer }) =>
+        by === node &&
+        witness
+          .of(by, 'ring')
+          .some(({ members, left }) => members.length > 1 && left.includes(peer) && !members.includes(peer)),
+    );
+  const lonely = all.filter((node) => !hasCompany(node));
+  return lonely.length > 0 ? lonely : all;
+}
 
 /** Finds the first of these settings about which the nodes disagree, and blames the minority. */
 export function settingMismatch(...names: readonly string[]): Rule {

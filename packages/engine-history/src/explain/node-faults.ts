@@ -37,6 +37,21 @@ export const withdrew: NodeRule = (witness, node) => {
   return blame(cause, found, `${found.who} withdrew, because it stalled the ring.`, found.why);
 };
 
+/** The companion of a daemon sends the leave message when the daemon dies, and marks it. */
+export const reportedDead: NodeRule = (witness, by) => {
+  const found = witness.all('goodbye').find((record) => record.from === by && record.crashed === true);
+  if (found === undefined) return undefined;
+  const who = witness.name(by);
+  const restart = witness.of(by, 'start').find(({ at }) => at >= found.at);
+  return blame(
+    'crash',
+    { at: found.at, by },
+    `The daemon of ${who} crashed or was killed. Its machine kept running.`,
+    `${found.who} received the leave message that is sent for a dead daemon`,
+    ...(restart ? [{ at: restart.at, text: 'it started again' }] : []),
+  );
+};
+
 export const saidGoodbye: NodeRule = (witness, node) => {
   const found = witness.all('goodbye').find(({ from }) => from === node);
   if (found === undefined) return undefined;
@@ -73,8 +88,14 @@ function lastToken(witness: Witness, to: NodeId): Evidence[] {
   return [{ at: found.at - found.age, text }];
 }
 
+/** A daemon that stalls while it starts, and has met nobody yet, breaks no ring. */
+function hadCompany(witness: Witness, { by, at }: Testimony<'stall'>): boolean {
+  return witness.nodes.some((other) => other !== by && witness.firstMet(by, other) <= at);
+}
+
 export const stalled: NodeRule = (witness, node) => {
-  const [longest] = own(witness, node, 'stall').sort((a, b) => b.time - a.time);
+  const stalls = own(witness, node, 'stall').filter((stall) => hadCompany(witness, stall));
+  const [longest] = stalls.sort((a, b) => b.time - a.time);
   if (longest === undefined) return undefined;
   const { at, by, who, time } = longest;
   const summary = `The daemon of ${who} stalled for ${(time / 1000).toFixed(1)} s, so the others formed a ring without it.`;

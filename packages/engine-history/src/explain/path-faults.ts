@@ -1,23 +1,33 @@
 import type { NodeId } from '@coterie/sdk';
+import { heardWithin } from './hearing.js';
 import type { Path } from './paths.js';
+import { overlapping, type Span } from './trail.js';
 import type { Evidence, Finding } from './verdict.js';
 import type { Witness } from './witness.js';
 
-/* Causes that lie between the nodes, from the pings of the transport. Counts are seconds. */
+/*
+ * Causes that lie between the nodes, from the pings of the transport. Each step takes the losses that it explains out of the
+ * trails, so that a second fault shows in the rest. Durations are in seconds.
+ */
 
 /** A shorter interruption cannot be told from a busy machine. */
 const INTERRUPTED = 3;
-/** An interruption has two seconds in which only some pings are lost: its first and its last. */
-const LOSSY = 3;
-/** Heavy loss can look like a one-way path for less than this. */
-const DEAF = 8;
+/** An interruption that is so long, and has no explanation, is reported as unknown. */
+const GRAVE = 5;
+/** Heavy loss can look like an interruption for less than this. */
+const LONG = 8;
+/** So many relapses on the paths of a node, or on one path, are packet loss. */
+const LOSSY = 4;
 
-/** Both directions between two nodes, as far as they are known. */
+/** Both directions between two nodes, as far as they have lost pings. */
 interface Pair {
   readonly ends: readonly [NodeId, NodeId];
   readonly paths: readonly Path[];
-  /** `silent`: the other end has no history, so its daemon may have been down. */
-  readonly kind: 'loss' | 'one-way' | 'cut' | 'silent' | 'unclear';
+}
+
+interface Step {
+  readonly findings: readonly Finding[];
+  readonly rest: readonly Pair[];
 }
 
 export interface PathFaults {
@@ -28,107 +38,213 @@ export interface PathFaults {
 
 /** @param faulty the nodes that have a fault of their own */
 export function pathFaults(witness: Witness, paths: readonly Path[], faulty: readonly NodeId[]): PathFaults {
-  let pairs = pairsOf(witness, paths);
-  const findings: Finding[] = [];
-  const take = (taken: readonly Pair[], finding: Omit<Finding, 'evidence'>): void => {
-    findings.push({ ...finding, evidence: evidenceOf(witness, taken) });
-    pairs = pairs.filter((pair) => !taken.includes(pair));
+  const cut = cuts(witness, pairsOf(paths), faulty);
+  const deaf = oneWays(witness, cut.rest);
+  const named = [...cut.findings, ...deaf.findings].flatMap(({ nodes }) => nodes);
+  const lossy = losses(witness, deaf.rest, [...faulty, ...named]);
+  const open = lossy.rest
+    .flatMap((pair) => pair.paths)
+    .filter(({ trail }) => trail.unanswered(GRAVE).length > 0);
+  return {
+    findings: [...cut.findings, ...lossy.findings, ...deaf.findings],
+    unexplained: [...new Set(open.map(({ to }) => to))],
   };
-  const around = (node: NodeId): Pair[] => pairs.filter(({ ends }) => ends.includes(node));
-  const ofKind = (wanted: Pair['kind']): Pair[] => pairs.filter(({ kind }) => kind === wanted);
-  /** The nodes all of whose paths have this trouble, if that sets them apart from others. */
-  const centres = (is: (pair: Pair) => boolean, proof: (pair: Pair) => boolean): NodeId[] => {
-    const found = witness.nodes.filter((node) => {
-      const its = around(node).filter(is);
-      const reached = new Set([...its.flatMap(({ ends }) => ends), ...faulty]);
-      return its.length > 1 && its.some(proof) && witness.nodes.every((other) => reached.has(other));
-    });
-    return found.length < witness.nodes.length - 1 ? found : [];
-  };
+}
 
-  const isCut = ({ kind }: Pair): boolean => kind === 'cut';
-  for (const node of centres((pair) => isCut(pair) || pair.kind === 'silent', isCut)) {
+function cuts(witness: Witness, pairs: readonly Pair[], faulty: readonly NodeId[]): Step {
+  const silences = new Map(pairs.map((pair) => [pair, silenceOf(witness, pair)]));
+  const silent = pairs.filter((pair) => silences.get(pair)!.length > 0);
+  // With the history of one end only, the daemon at the other end may have been down.
+  const proven = silent.filter(
+    (pair) =>
+      pair.paths.length === 2 &&
+      (relapses([without(pair, silences.get(pair)!)]) < LOSSY ||
+        pair.paths.every(({ trail }) => trail.silent(LONG).length > 0)),
+  );
+  const during = (node: NodeId): Pair[] => {
+    const spans = around(proven, node).flatMap((pair) => silences.get(pair)!);
+    return around(silent, node).filter((pair) => overlapping(silences.get(pair)!, spans).length > 0);
+  };
+  const nodes = apart(
+    witness,
+    witness.nodes.filter((node) => reachesAll(witness, during(node), faulty)),
+  );
+  const received = (taken: readonly Pair[]): Evidence[] =>
+    evidenceOf(taken, ({ from, to, trail }) => ({
+      at: trail.silent(INTERRUPTED)[0]![0],
+      text: `${witness.name(from)} received nothing from ${witness.name(to)}`,
+    }));
+  const findings = nodes.map((node): Finding => {
     const summary = `${witness.name(node)} was partitioned from the other nodes. Its daemon kept running.`;
-    const its = around(node).filter((pair) => isCut(pair) || pair.kind === 'silent');
-    take(its, { cause: 'cut', nodes: [node], summary });
-  }
-  if (ofKind('cut').length > 0) {
-    const named = ofKind('cut').map(({ ends }) => ends.map((node) => witness.name(node)).join(' and '));
-    const summary = `The network was partitioned between ${named.join(', ')}.`;
-    take(ofKind('cut'), { cause: 'cut', nodes: endsOf(ofKind('cut')), summary });
-  }
-
-  const isLeaky = (pair: Pair): boolean =>
-    pair.kind !== 'silent' && !isDeaf(pair) && most(pair, 'troubled') > 1;
-  const isLoss = ({ kind }: Pair): boolean => kind === 'loss';
-  for (const node of centres(isLeaky, isLoss)) {
-    const summary = `Packet loss on the paths of ${witness.name(node)}: the network drops packets, among them the token.`;
-    take(around(node).filter(isLeaky), { cause: 'loss', nodes: [node], summary });
-  }
-  if (ofKind('loss').length > 0) {
-    const summary = 'Packet loss: the network drops packets, among them the token.';
-    take(ofKind('loss'), { cause: 'loss', nodes: endsOf(ofKind('loss')), summary });
-  }
-
-  for (const pair of ofKind('one-way')) {
-    const { from, to } = pair.paths.find(({ unheard }) => unheard >= INTERRUPTED)!;
-    const hasMore = around(to).some((other) => other !== pair && most(other, 'unheard') > 1);
-    // Heavy loss at the receiver can silence one of its paths for long.
-    const loses = findings.some(({ cause, nodes }) => cause === 'loss' && nodes.includes(to));
-    if (loses || (hasMore && !isDeaf(pair))) continue;
-    const summary = `Packets from ${witness.name(from)} do not reach ${witness.name(to)}, but the other direction works.`;
-    take([pair], { cause: 'one-way', nodes: [from, to], summary });
-  }
-  const open = pairs.filter(({ kind }) => kind !== 'unclear').flatMap((pair) => pair.paths);
-  return { findings, unexplained: [...new Set(open.map(({ to }) => to))] };
-}
-
-function pairsOf(witness: Witness, paths: readonly Path[]): Pair[] {
-  const grouped = new Map<string, Path[]>();
-  for (const path of paths) {
-    const key = `${Math.min(path.from, path.to)}/${Math.max(path.from, path.to)}`;
-    grouped.set(key, [...(grouped.get(key) ?? []), path]);
-  }
-  return [...grouped.values()].map((both) => {
-    const { from, to } = both[0]!;
-    return { ends: from < to ? [from, to] : [to, from], paths: both, kind: kindOf(both, witness.knows(to)) };
+    return { cause: 'cut', nodes: [node], summary, evidence: received(during(node)) };
   });
+  const isolated = new Set(nodes.flatMap(during));
+  const others = proven.filter((pair) => !isolated.has(pair));
+  if (others.length > 0) {
+    const summary = `The network was partitioned between ${between(witness, others)}.`;
+    findings.push({ cause: 'cut', nodes: endsOf(others), summary, evidence: received(others) });
+  }
+  // A node that is alone records nothing more, so one end may know of a longer silence than the other.
+  const explained = new Set([...nodes.flatMap((node) => around(pairs, node)), ...others]);
+  const rest = (pair: Pair): Pair =>
+    without(
+      pair,
+      pair.paths.flatMap(({ trail }) => trail.silent(INTERRUPTED)),
+    );
+  return { findings, rest: pairs.map((pair) => (explained.has(pair) ? rest(pair) : pair)) };
 }
 
-function kindOf(paths: readonly Path[], bothKnown: boolean): Pair['kind'] {
-  const isLossy = ({ lossy, troubled, silent, unheard }: Path): boolean =>
-    lossy >= LOSSY && troubled > LOSSY && (lossy >= 2 * LOSSY || (unheard > 0 && silent < DEAF));
-  const silent = paths.filter((path) => path.silent >= INTERRUPTED);
-  const unheard = paths.filter((path) => path.unheard >= INTERRUPTED);
-  if (silent.length === 2 && unheard.length === 0) return 'cut';
-  if (paths.some(isLossy)) return 'loss';
-  const [mute, ...more] = unheard;
-  if (mute && more.length === 0 && (bothKnown ? silent.some((path) => path !== mute) : mute.unheard >= DEAF))
-    return 'one-way';
-  return silent.length + unheard.length > 0 ? 'silent' : 'unclear';
+/** When neither end received anything, as far as there are histories. */
+function silenceOf(witness: Witness, { ends, paths }: Pair): Span[] {
+  const [one = [], other = []] = paths.map(({ trail }) => trail.silent(INTERRUPTED));
+  if (!ends.every((node) => witness.knows(node))) return one;
+  return [...overlapping(one, other), ...overlapping(other, one)];
 }
 
-function isDeaf(pair: Pair): boolean {
-  return pair.kind === 'one-way' && most(pair, 'unheard') >= DEAF;
+function oneWays(witness: Witness, pairs: readonly Pair[]): Step {
+  const findings: Finding[] = [];
+  const rest = pairs.map((pair) => {
+    for (const path of pair.paths) {
+      const spans = deafness(witness, pair, path, pairs);
+      if (spans.length === 0) continue;
+      const [sender, receiver] = [witness.name(path.from), witness.name(path.to)];
+      findings.push({
+        cause: 'one-way',
+        nodes: [path.from, path.to],
+        summary: `Packets from ${sender} do not reach ${receiver}, but the other direction works.`,
+        evidence: [
+          { at: spans[0]![0], text: `${sender} received pings from ${receiver}, but no answers to its own` },
+        ],
+      });
+      return without(pair, spans);
+    }
+    const { from, to } = pair.paths[0]!;
+    const spans = muteness(witness, pair, pairs);
+    if (spans.length === 0) return pair;
+    const [sender, receiver] = [witness.name(to), witness.name(from)];
+    findings.push({
+      ...{ cause: 'one-way', or: 'cut', nodes: [to, from] },
+      summary: `Packets from ${sender} do not reach ${receiver}, but they reach other nodes. Without a history of ${sender}, the other direction is unknown.`,
+      evidence: [{ at: spans[0]![0], text: `${receiver} received nothing from ${sender}` }],
+    });
+    return without(pair, spans);
+  });
+  return { findings, rest };
 }
 
-function most({ paths }: Pair, field: keyof Path): number {
-  return Math.max(...paths.map((path) => path[field]));
+/** When the packets on this path did not arrive, although those in the other direction did. */
+function deafness(witness: Witness, pair: Pair, { from, to, trail }: Path, pairs: readonly Pair[]): Span[] {
+  const others = around(pairs, to).filter((other) => other !== pair);
+  const back = pair.paths.find((path) => path.to === from)?.trail;
+  const spans = (seconds: number): Span[] => {
+    if (!witness.knows(to)) return trail.unheard(LONG);
+    const unanswered = overlapping(trail.unanswered(seconds), trail.unheard(INTERRUPTED - 1));
+    const silent = overlapping(back?.silent(seconds) ?? [], unanswered);
+    return [...overlapping(unanswered, silent), ...silent];
+  };
+  const short = spans(INTERRUPTED);
+  const found = relapses([without(pair, short)]) < LOSSY && !others.some(isLeaky) ? short : spans(LONG);
+  // Heavy loss at the receiver can silence one of its paths for long. Then it shows on the others at the same time.
+  const missed = (path: Path): Span[] => {
+    if (!witness.knows(to)) return path.trail.unanswered(1);
+    return path.from === to ? path.trail.silent(1) : [];
+  };
+  const loses = ({ paths }: Pair): boolean => overlapping(paths.flatMap(missed), found).length > 0;
+  return relapses(others) > 0 && others.every(loses) ? [] : found;
+}
+
+/** When one node received nothing from a node without a history, and a third one shows that it was running. */
+function muteness(witness: Witness, pair: Pair, pairs: readonly Pair[]): Span[] {
+  const { from, to, trail } = pair.paths[0]!;
+  if (witness.knows(to)) return [];
+  const nearby = [...around(pairs, from), ...around(pairs, to)].filter((other) => other !== pair);
+  const troubles = nearby.flatMap(({ paths }) => paths.flatMap((path) => path.trail.unanswered(INTERRUPTED)));
+  const isHeard = ([begin, end]: Span): boolean =>
+    witness.nodes.some(
+      (third) => third !== from && heardWithin(witness, third, to, begin + 1000, end + 1000),
+    );
+  return trail.silent(LONG).filter((span) => isHeard(span) && overlapping([span], troubles).length === 0);
+}
+
+function losses(witness: Witness, pairs: readonly Pair[], faulty: readonly NodeId[]): Step {
+  const leaky = pairs.filter(isLeaky);
+  const isLossy = (some: readonly Pair[]): boolean =>
+    relapses(some) >= LOSSY && some.some(({ paths }) => paths.some(({ trail }) => trail.relapses > 1));
+  const isCentre = (node: NodeId): boolean => {
+    const its = around(leaky, node);
+    const isAll = its.length > 1 && its.length === leaky.length;
+    return isLossy(its) && (isAll || reachesAll(witness, its, faulty));
+  };
+  const candidates = witness.nodes.filter(isCentre);
+  // The peers of a lossy node seem lossy too, if the paths between them have lost a ping or two.
+  const beyond = (node: NodeId): number => relapses(leaky.filter(({ ends }) => !ends.includes(node)));
+  const sole = candidates.filter(
+    (node) => beyond(node) < LOSSY && 2 * beyond(node) < relapses(leaky) - beyond(node),
+  );
+  const nodes = sole.length === 1 ? sole : apart(witness, candidates);
+  const lost = (taken: readonly Pair[]): Evidence[] =>
+    evidenceOf(taken, ({ from, to, trail }) => ({
+      at: trail.begin,
+      text: `${witness.name(from)} lost some of its pings to ${witness.name(to)}`,
+    }));
+  const findings = nodes.map((node): Finding => {
+    const summary = `Packet loss on the paths of ${witness.name(node)}: the network drops packets, among them the token.`;
+    return { cause: 'loss', nodes: [node], summary, evidence: lost(around(leaky, node)) };
+  });
+  const rest = pairs.filter(({ ends }) => !ends.some((node) => nodes.includes(node)));
+  const others = rest.filter((pair) => isLossy([pair]));
+  if (others.length > 0) {
+    const summary = `Packet loss between ${between(witness, others)}: the network drops packets, among them the token.`;
+    findings.push({ cause: 'loss', nodes: endsOf(others), summary, evidence: lost(others) });
+  }
+  return { findings, rest: rest.filter((pair) => !others.includes(pair)) };
+}
+
+/** Do these pairs of one node lead to all nodes that could have answered? One pair does not tell which end is at fault. */
+function reachesAll(witness: Witness, pairs: readonly Pair[], faulty: readonly NodeId[]): boolean {
+  const reached = new Set([...endsOf(pairs), ...faulty]);
+  return pairs.length > 1 && witness.nodes.every((node) => reached.has(node));
+}
+
+/** Nodes are only to blame if two others do without the trouble. */
+function apart(witness: Witness, nodes: readonly NodeId[]): readonly NodeId[] {
+  return nodes.length < witness.nodes.length - 1 ? nodes : [];
+}
+
+function pairsOf(paths: readonly Path[]): Pair[] {
+  const pairs = new Map<string, Pair>();
+  for (const path of paths) {
+    const ends = [Math.min(path.from, path.to), Math.max(path.from, path.to)] as const;
+    pairs.set(ends.join(), { ends, paths: [...(pairs.get(ends.join())?.paths ?? []), path] });
+  }
+  return [...pairs.values()];
+}
+
+function around(pairs: readonly Pair[], node: NodeId): Pair[] {
+  return pairs.filter(({ ends }) => ends.includes(node));
+}
+
+function without({ ends, paths }: Pair, spans: readonly Span[]): Pair {
+  return { ends, paths: paths.map((path) => ({ ...path, trail: path.trail.without(spans) })) };
+}
+
+function isLeaky({ paths }: Pair): boolean {
+  return paths.some(({ trail }) => trail.troubled > 1);
+}
+
+function relapses(pairs: readonly Pair[]): number {
+  return pairs.flatMap(({ paths }) => paths).reduce((sum, { trail }) => sum + trail.relapses, 0);
 }
 
 function endsOf(pairs: readonly Pair[]): NodeId[] {
   return [...new Set(pairs.flatMap(({ ends }) => ends))].sort((a, b) => a - b);
 }
 
-function evidenceOf(witness: Witness, pairs: readonly Pair[]): Evidence[] {
-  const told = pairs.flatMap(({ kind, paths }) =>
-    paths.map(({ at, from, to, unheard }) => {
-      const [one, other] = [witness.name(from), witness.name(to)];
-      if (kind === 'loss' || kind === 'unclear')
-        return { at, text: `${one} lost some of its pings to ${other}` };
-      if (unheard < INTERRUPTED) return { at, text: `${one} received nothing from ${other}` };
-      return { at, text: `${one} received pings from ${other}, but no answers to its own` };
-    }),
-  );
+function between(witness: Witness, pairs: readonly Pair[]): string {
+  return pairs.map(({ ends }) => ends.map((node) => witness.name(node)).join(' and ')).join(', ');
+}
+
+function evidenceOf(pairs: readonly Pair[], tell: (path: Path) => Required<Evidence>): Evidence[] {
+  const told = pairs.flatMap(({ paths }) => paths.filter(({ trail }) => trail.troubled > 0).map(tell));
   return told.sort((a, b) => a.at - b.at).slice(0, 8);
 }

@@ -1,72 +1,37 @@
 import type { NodeId } from '@coterie/sdk';
+import { Trail, type Span } from './trail.js';
 import type { Witness } from './witness.js';
 
-/** How the pings of one node to another fared, while both daemons ran. Counts are seconds, within one record. */
+/** How the pings of one node to another fared, while both daemons ran. */
 export interface Path {
   readonly from: NodeId;
   readonly to: NodeId;
-  /** When the trouble began. */
-  readonly at: number;
-  /** With lost pings. */
-  readonly troubled: number;
-  /** With lost pings and answered ones. */
-  readonly lossy: number;
-  /** In a row, without an answer, although the pings of `to` arrived. */
-  readonly unheard: number;
-  /** In a row, without any packet. */
-  readonly silent: number;
+  readonly trail: Trail;
 }
 
 const SECOND = 1000;
-/** Milliseconds around an outage in which lost pings belong to it: a trail is sampled, and a link takes time to come up. */
-const MARGIN = 2500;
-/** A trail is not read beyond this length. */
+/** The marks of a record are not read beyond this length. */
 const LONGEST = 60;
-
-type Span = readonly [from: number, to: number];
 
 /** The paths that have lost pings for another reason than a daemon that was down, stalled or had another key. */
 export function troubledPaths(witness: Witness): Path[] {
-  const paths = new Map<string, Path>();
   const outages = new Map(witness.nodes.map((node) => [node, outagesOf(witness, node)]));
-  for (const from of witness.nodes) {
-    const apart = new Map(witness.nodes.map((to) => [to, strangeness(witness, from, to)]));
-    for (const { at, pings } of witness.noted(from))
-      for (const [peer, trail] of Object.entries(pings ?? {})) {
-        const to = Number(peer);
-        if (typeof trail !== 'string' || to === from || !outages.has(to)) continue;
+  return witness.nodes.flatMap((from) => {
+    const stalls = witness.of(from, 'stall');
+    const noted = witness.noted(from).filter(({ pings }) => typeof pings === 'object' && pings !== null);
+    return witness.nodes.flatMap((to) => {
+      const pieces = noted.flatMap(({ at, pings }) => {
+        const marks = (pings as Readonly<Record<string, unknown>>)[to];
+        if (typeof marks !== 'string' || to === from) return [];
         // A daemon takes no samples while it is stalled, so the older ones are older than they seem.
-        const resumed =
-          witness.of(from, 'stall').findLast((stall) => stall.at <= at + SECOND)?.at ?? -Infinity;
-        const excused = [...outages.get(to)!, ...apart.get(to)!, [-Infinity, resumed] as const];
-        const key = `${from}/${to}`;
-        const path = pathOf(from, to, at, trail.slice(-LONGEST), excused);
-        if (path.troubled > 0) paths.set(key, worst(paths.get(key) ?? path, path));
-      }
-  }
-  return [...paths.values()];
-}
-
-function pathOf(from: NodeId, to: NodeId, end: number, trail: string, excused: readonly Span[]): Path {
-  const timeOf = (i: number): number => end - (trail.length - i) * SECOND;
-  const isExcused = (time: number): boolean =>
-    excused.some(([a, b]) => time > a - MARGIN && time < b + MARGIN);
-  const seconds = trail.replace(/./gs, (second, i: number) => (isExcused(timeOf(i)) ? '+' : second));
-  const count = (pattern: RegExp): number => seconds.match(pattern)?.length ?? 0;
-  const run = (pattern: RegExp): number =>
-    Math.max(0, ...(seconds.replaceAll('.', '').match(pattern) ?? []).map(({ length }) => length));
-  return {
-    ...{ from, to, at: timeOf(seconds.search(/[~<-]{2}|[~<-]$|$/)) },
-    ...{ troubled: count(/[~<-]/g), lossy: count(/~/g), unheard: run(/<+/g), silent: run(/-+/g) },
-  };
-}
-
-function worst(a: Path, b: Path): Path {
-  const most = (field: keyof Path): number => Math.max(a[field], b[field]);
-  return {
-    ...{ ...a, at: Math.min(a.at, b.at), troubled: most('troubled') },
-    ...{ lossy: most('lossy'), unheard: most('unheard'), silent: most('silent') },
-  };
+        const resumed = stalls.findLast((stall) => stall.at <= at + SECOND)?.at ?? -Infinity;
+        return new Trail([{ end: at, marks: marks.slice(-LONGEST) }]).without([[-Infinity, resumed]]).pieces;
+      });
+      if (pieces.length === 0) return [];
+      const trail = new Trail(pieces).without([...outages.get(to)!, ...strangeness(witness, from, to)]);
+      return trail.troubled > 0 ? [{ from, to, trail }] : [];
+    });
+  });
 }
 
 /** When the daemon of a node did not run. */
@@ -76,9 +41,10 @@ function outagesOf(witness: Witness, node: NodeId): Span[] {
       ? witness.of(node, 'start').find(({ at }) => at > time)
       : witness.all('ring').find(({ at, joined }) => at > time && joined.includes(node))
     )?.at ?? Infinity;
-  const goodbyes = witness.knows(node)
-    ? witness.of(node, 'end')
-    : witness.all('goodbye').filter(({ from }) => from === node);
+  const goodbyes = [
+    ...witness.of(node, 'end'),
+    ...witness.all('goodbye').filter(({ from }) => from === node),
+  ];
   return [
     ...goodbyes.map(({ at }): Span => [at, backAfter(at)]),
     ...witness.of(node, 'stall').map(({ at, time }): Span => [at - time - SECOND, at]),
@@ -93,5 +59,5 @@ function strangeness(witness: Witness, from: NodeId, to: NodeId): Span[] {
   const keys = witness.of(from, 'link').filter(({ peer, code }) => peer === to && code === 'keyMismatch');
   const before = (time: number): number => rings.findLast(({ at }) => at < time)?.at ?? -Infinity;
   const first = witness.firstMet(from, to);
-  return [...keys.map(({ at }): Span => [before(at), met(at)]), [-Infinity, first - MARGIN]];
+  return [...keys.map(({ at }): Span => [before(at), met(at)]), [-Infinity, first - 2 * SECOND]];
 }

@@ -33,10 +33,16 @@ export function recordText(
       return linkText(record, name(record.peer));
     case 'stall':
       return `the daemon stalled for ${record.time} ms`;
+    case 'pings':
+      return `pings to ${record.peers.map(name).join(', ')} are still lost`;
+    case 'clock':
+      return `the clock stepped ${record.step < 0 ? 'back' : 'forward'} by ${(Math.abs(record.step) / 1000).toFixed(1)} s`;
     case 'disk':
       return `the ring waited ${record.time} ms for the disk`;
     case 'goodbye':
-      return `${name(record.from)} sent a leave message`;
+      return record.crashed === true
+        ? `the daemon of ${name(record.from)} died`
+        : `${name(record.from)} sent a leave message`;
     case 'asked':
       return `asked for a new ring: ${record.why}`;
     case 'gap':

@@ -35,7 +35,7 @@ export interface Finding {
   readonly cause: Cause;
   /** The nodes at fault; with `one-way`, the sender and the node that does not hear it. */
   readonly nodes: readonly NodeId[];
-  /** What it may be instead: a history that ends looks the same whether the daemon is dead or still hangs. */
+  /** What it may be instead. For example, a history that ends looks the same whether the daemon is dead or still hangs. */
   readonly or?: Cause;
   readonly summary: string;
   readonly evidence: readonly Evidence[];

@@ -22,39 +22,53 @@ type Counts = NonNullable<PeerStatus['pings']>;
 
 /** Tells a dead path from a one-way path and from packet loss. Joins cannot: nothing but pings is sent while a link is down. */
 export class PingTrails {
-  private counts = new Map<string, readonly Counts[]>();
-  private trails = new Map<NodeId, string>();
+  /** The last samples of each link to each peer, the oldest first. */
+  private samples = new Map<NodeId, Map<number, readonly Counts[]>>();
 
-  /** To be called once a second. The best link to a peer counts. */
+  /** To be called once a second. */
   sample(links: readonly LinkStatus[]): void {
-    const counts = new Map<string, readonly Counts[]>();
-    const best = new Map<NodeId, number>();
+    const samples = new Map<NodeId, Map<number, readonly Counts[]>>();
     for (const { link, peers = [] } of links)
       for (const { nodeId, pings } of peers) {
         if (pings === undefined) continue;
-        const key = `${link}/${nodeId}`;
-        const before = this.counts.get(key) ?? [pings];
-        counts.set(key, [pings, before[0]!]);
-        best.set(nodeId, Math.min(best.get(nodeId) ?? Infinity, ranks.indexOf(secondOf(pings, before))));
+        const before = this.samples.get(nodeId)?.get(link) ?? [];
+        // The totals begin anew when a reload replaces the path.
+        const kept = pings.sent < (before.at(-1)?.sent ?? 0) ? [] : before.slice(-SECONDS);
+        samples.set(nodeId, (samples.get(nodeId) ?? new Map<number, Counts[]>()).set(link, [...kept, pings]));
       }
-    this.counts = counts;
-    this.trails = new Map(
-      [...best].map(([peer, rank]) => [peer, `${this.trails.get(peer) ?? ''}${ranks[rank]}`.slice(-SECONDS)]),
-    );
+    this.samples = samples;
   }
 
   /** The trails with lost pings, by peer, the newest second last. Undefined: there are none. */
   troubled(): Record<string, string> | undefined {
-    const found = [...this.trails].filter(([, trail]) => /[~<-]/.test(trail));
+    const trails = [...this.samples].map(
+      ([peer, links]) => [peer, best([...links.values()].map(marksOf))] as const,
+    );
+    const found = trails.filter(([, trail]) => hasLosses(trail));
     return found.length === 0 ? undefined : Object.fromEntries(found.slice(0, PEERS));
   }
 }
 
-/** @param before the last samples, the newest first. Pings in flight make the number of open ones swing, and loss makes it grow. */
-function secondOf(now: Counts, before: readonly Counts[]): string {
-  const open = ({ sent, answered }: Counts): number => sent - answered;
-  const lost = open(now) > Math.max(...before.map(open));
-  if (now.answered > before[0]!.answered) return lost ? Second.lossy : Second.answered;
-  if (!lost) return Second.idle;
-  return now.received > before[0]!.received ? Second.unheard : Second.silent;
+export function hasLosses(trail: string): boolean {
+  return /[~<-]/.test(trail);
+}
+
+/** In each second, the best link to a peer counts. */
+function best(links: readonly (readonly string[])[]): string {
+  const length = Math.max(...links.map((marks) => marks.length));
+  const markAt = (i: number) => ranks.find((rank) => links.some((marks) => marks.at(i - length) === rank));
+  return Array.from({ length }, (_, i) => markAt(i)).join('');
+}
+
+function marksOf(samples: readonly Counts[]): string[] {
+  // A ping that is open in one sample and answered in a later one was late, not lost.
+  const open = samples.map(({ sent, answered }) => sent - answered);
+  const lost = open.map((_, i) => Math.min(...open.slice(i)));
+  return samples.slice(1).map((now, i) => {
+    const before = samples[i]!;
+    const hasLost = lost[i + 1]! > lost[i]!;
+    if (now.answered > before.answered) return hasLost ? Second.lossy : Second.answered;
+    if (!hasLost) return Second.idle;
+    return now.received > before.received ? Second.unheard : Second.silent;
+  });
 }

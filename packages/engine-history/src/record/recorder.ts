@@ -9,7 +9,7 @@ import {
   type PeerStatus,
 } from '@coterie/sdk';
 import { FORMAT, recordLine, type Noted, type RecordKind, type HistoryStore } from '@coterie/sdk/history';
-import { PingTrails } from './ping-trails.js';
+import { PingTrails, hasLosses } from './ping-trails.js';
 import { TokenBucket } from './token-bucket.js';
 
 type Event<Kind extends NodeEvent['kind']> = NodeEvent & { readonly kind: Kind };
@@ -22,12 +22,20 @@ const OFTEN = 16;
 /** A ring that stands for so many milliseconds is noted, however many there were before. */
 const SETTLED = 5000;
 
+/** A ring can form although pings between its members are lost. So many milliseconds later there are enough to tell how. */
+const AFTERMATH = 9000;
+/** Losses in so many seconds before that count. Earlier ones may belong to the change. */
+const LATELY = 7;
+
+/** The smallest step of the wall clock that is noted, in milliseconds. */
+const STEP = 1000;
+
 /** These may come again and again without a change of the ring. */
-const LIMITED: readonly RecordKind[] = ['stall', 'disk', 'goodbye', 'asked'];
+const LIMITED: readonly RecordKind[] = ['stall', 'disk', 'goodbye', 'asked', 'clock'];
 
-const WITH_PINGS: readonly RecordKind[] = ['left', 'search', 'ring', 'link'];
+const WITH_PINGS: readonly RecordKind[] = ['left', 'search', 'ring', 'link', 'pings'];
 
-/** Writes down why the membership of this node changes. A ring that stands causes no record. */
+/** Writes down why the membership of this node changes. A ring that has settled causes no record. */
 export class HistoryRecorder {
   private running = false;
   private present: Event<'state'>['state'] = 'operational';
@@ -52,6 +60,9 @@ export class HistoryRecorder {
   private untold: Omit<Noted<'ring'>, 'sent' | 'heard'> | undefined;
   private omitted = 0;
   private readonly links = new Map<string, string>();
+  /** How far the wall clock was ahead of the monotonic one at the last look. */
+  private offset: number | undefined;
+  private aftermathAt = Infinity;
   private readonly trails = new PingTrails();
   private described = '';
 
@@ -67,6 +78,7 @@ export class HistoryRecorder {
         return this.configured(event);
       case 'start':
         this.running = true;
+        this.tellStep();
         return this.note(event);
       case 'state':
         return this.state(event);
@@ -129,19 +141,20 @@ export class HistoryRecorder {
     if (rounds >= FIRST_SEARCH && isDue) this.note({ kind: 'search', rounds, ...this.joins() });
   }
 
-  private joinHeard({ from, goodbye }: Event<'join'>): void {
+  private joinHeard({ from, goodbye, crashed }: Event<'join'>): void {
     // Others can forge any number of senders.
     if (this.heard.size < MAX_NODES || this.heard.has(from))
       this.heard.set(from, (this.heard.get(from) ?? 0) + 1);
     if (!goodbye || !this.members.includes(from) || this.farewells.has(from)) return;
     this.farewells.add(from);
-    this.note({ kind: 'goodbye', from });
+    this.note({ kind: 'goodbye', from, ...(crashed && { crashed }) });
   }
 
   private installed({ ring, members, joined }: Event<'transitional' | 'regular'>): void {
     this.ring = formatRing(ring);
     this.members = members;
     this.installedAt = this.clock.now();
+    this.aftermathAt = this.installedAt + AFTERMATH;
     this.untold = {
       kind: 'ring',
       ring: this.ring,
@@ -189,10 +202,12 @@ export class HistoryRecorder {
   /** Notes what has changed since the last call, once a second. */
   private linksSeen(links: readonly LinkStatus[]): void {
     this.trails.sample(links);
+    this.tellStep();
     if (this.present === 'operational' && this.clock.now() - this.installedAt > SETTLED) {
       this.tellRing();
       this.tellQuorum();
     }
+    this.tellAftermath();
     for (const own of links) {
       this.linkSeen(own.link, 0, own);
       for (const peer of own.peers ?? []) this.linkSeen(own.link, peer.nodeId, peer);
@@ -211,6 +226,24 @@ export class HistoryRecorder {
     this.links.set(key, seen);
     if (!isNews) return;
     this.note({ kind: 'link', link, peer, down: !up, why: up ? '' : reason, code });
+  }
+
+  /** Readers move the records before a step to the new clock. Without a record after it, they would not know of it. */
+  private tellStep(): void {
+    const { at, up } = this.times();
+    const step = at - up - (this.offset ?? at - up);
+    this.offset = at - up;
+    if (Math.abs(step) > STEP) this.note({ kind: 'clock', step });
+  }
+
+  /** At most once for each ring. */
+  private tellAftermath(): void {
+    if (this.present !== 'operational' || this.clock.now() < this.aftermathAt) return;
+    this.aftermathAt = Infinity;
+    const trails = this.trails.troubled() ?? {};
+    // The newest ping may still be on its way.
+    const peers = this.members.filter((peer) => hasLosses(trails[peer]?.slice(-LATELY, -1) ?? ''));
+    if (peers.length > 0) this.note({ kind: 'pings', peers });
   }
 
   private note(noted: Noted): void {

@@ -55,6 +55,30 @@ const stories: readonly (readonly [title: string, faults: string[], Story, trans
     'knet',
   ],
   [
+    'packet loss at one node, and a cable',
+    ['cut 3', 'loss 2'],
+    async (world) => {
+      world.network.losses.push({ rate: 0.4, to: 2 });
+      await world.run(20 * SECOND);
+      await unplugged(15 * SECOND)(world);
+    },
+    'knet',
+  ],
+  [
+    'two wrong keys',
+    ['goodbye 2', 'goodbye 4', 'key 2,4'],
+    async (world) => {
+      for (const node of [4, 2]) {
+        world.leave(node);
+        await world.run(2 * SECOND);
+        world.write({ totem: { key: `another key ${node}`.repeat(13) } }, node);
+        world.start(node);
+        await world.run(10 * SECOND);
+      }
+    },
+    'knet',
+  ],
+  [
     'a pause and a kill',
     ['crash 3', 'pause 2'],
     async (world) => {
@@ -121,6 +145,47 @@ describe('The verdict on an incident', function () {
       world.crash(3);
     }, 'knet');
     assert.deepEqual(faultsBy([histories[0]!, histories[3]!], 1), ['goodbye 2', 'unknown 3']);
+  });
+
+  it('is a crash, without the history of the node, if its leave message was sent for a dead daemon', async () => {
+    const [own] = await historiesAfter(async (world) => world.leave(2));
+    const records = own!.records.map((each) => (each.kind === 'goodbye' ? { ...each, crashed: true } : each));
+    assert.deepEqual(faultsBy([own!], 1), ['goodbye 2']);
+    assert.deepEqual(faultsBy([{ ...own!, records }], 1), ['crash 2']);
+  });
+
+  it('has the times of the new clock, although nothing has happened since it was set', async () => {
+    const year = 365 * 24 * HOUR;
+    const [stepped, other] = await historiesAfter(async (world) => {
+      world.node(1).process.wallOffset += year;
+    });
+    assert.ok(Math.abs(explain(stepped!)!.change.at - explain(other!)!.change.at - year) < SECOND);
+  });
+
+  it('tells a broken path from a dead node without the history of that node', async () => {
+    const after = async (strike: (world: SimulatedCluster) => void): Promise<string[]> => {
+      const histories = await historiesAfter(async (world) => {
+        strike(world);
+        await world.run(5 * SECOND);
+        world.leave(4);
+      }, 'knet');
+      return faultsBy(
+        histories.filter(({ node }) => node !== 2),
+        1,
+      );
+    };
+    assert.deepEqual(await after((world) => world.network.cutOneWay(2, 3)), ['goodbye 4', 'one-way 2,3']);
+    assert.deepEqual(await after((world) => world.crash(2)), ['goodbye 4', 'unknown 2']);
+  });
+
+  it('does not blame a daemon that stalled before it met the others', async () => {
+    const [own, ...others] = await historiesAfter(async (world) => world.leave(2));
+    const start = own!.records.findIndex(({ kind }) => kind === 'start');
+    const { at, up } = own!.records[start]!;
+    const records = own!.records.toSpliced(start + 1, 0, { at: at - 1, up, kind: 'stall', time: 4000 });
+    const boot = own!.records.findLast((record) => record.kind === 'ring' && record.members.length === 4);
+    assert.ok(boot?.kind === 'ring');
+    assert.equal(explain({ ...own!, records }, others, boot.ring)!.cause, 'start');
   });
 
   it('needs the histories back to where a node went that has returned', async () => {

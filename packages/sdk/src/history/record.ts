@@ -42,6 +42,10 @@ const kinds = {
   quorum: { quorate: 'flag', why: 'text' },
   /** `peer` 0: this node's own end of the link. */
   link: { link: 'number', peer: 'number', down: 'flag', why: 'text' },
+  /** The ring stands, but pings to these members are still lost. */
+  pings: { peers: 'numbers' },
+  /** The wall clock has stepped by so many milliseconds. */
+  clock: { step: 'number' },
   /** The process did not run for so many milliseconds, which end now. */
   stall: { time: 'number' },
   /** The ring has waited so many milliseconds for the disk. */
@@ -72,6 +76,8 @@ interface Codes {
     readonly code?: GatherReason | undefined;
     readonly stall?: StallCause | undefined;
   };
+  /** `crashed`: the daemon of that node has died, and its companion has sent the leave message. */
+  readonly goodbye: { readonly crashed?: boolean | undefined };
   readonly link: { readonly code?: LinkDownReason | undefined };
   readonly end: { readonly code?: ShutdownReason | undefined };
 }

@@ -83,7 +83,7 @@ export interface PeerStatus {
   readonly latency?: number;
   /** Bytes of messages that fit into a packet on this connection. Absent: unknown. */
   readonly mtu?: number;
-  /** Running totals: pings to the peer, those that it answered in time, and pings from it. Absent: the transport has none. */
+  /** Running totals: pings to the peer, those that it answered, however late, and pings from it. Absent: the transport has none. */
   readonly pings?: { readonly sent: number; readonly answered: number; readonly received: number };
 }
 
