@@ -8,7 +8,6 @@
  * the process until it is in its group, those of processor time, and its memory in MB.
  */
 import { CpgClient } from '@coterie/engine-cpg/client';
-import { join } from '@coterie/member';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const [mode, size, amount] = process.argv.slice(2);
@@ -19,6 +18,7 @@ let arrived = (): void => undefined;
 
 async function connect(): Promise<CpgClient> {
   if (port !== undefined) {
+    const { join } = await import('@coterie/member');
     const place = { ring0_addr: '127.0.0.1', ring0_port: Number(port) };
     return CpgClient.connect(await join({ cluster: 'bench', members: { 1: place }, node: 1 }));
   }

@@ -161,7 +161,7 @@ export class CpgEngine implements Engine {
     client.respond(ClientResponse.LEAVE, error);
   }
 
-  @Request(ClientRequest.MCAST, McastRequest, { flowControl: true, oneWay: true })
+  @Request(ClientRequest.MCAST, McastRequest, { flowControl: true, oneWay: true, zeroCopy: true })
   mcast(request: Infer<typeof McastRequest>, client: Client): void {
     const connection = connectionOf(client);
     const { data, guarantee } = request;
@@ -187,6 +187,7 @@ export class CpgEngine implements Engine {
   /** The client reads nothing until its last fragment was accepted. So it can only be made to wait before the first one. */
   @Request(ClientRequest.PARTIAL_MCAST, PartialMcastRequest, {
     flowControl: true,
+    zeroCopy: true,
     paced: ({ type }) => type === Fragment.FIRST,
   })
   partialMcast(request: Infer<typeof PartialMcastRequest>, client: Client): void {

@@ -1,12 +1,15 @@
 import { chmodSync, existsSync, lstatSync, rmSync } from 'node:fs';
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { connect, createServer, type Server, Socket, type SocketConstructorOpts } from 'node:net';
 import { dirname } from 'node:path';
 import { CoterieError, type Peer, type PeerCredentials } from '@coterie/sdk';
 import { SYSTEM_RUN_DIR, type StreamSocket } from '@coterie/sdk/client';
 import {
   type ByteStream,
   type ByteStreamEvents,
+  type Inflow,
   makeFolderSync,
+  SocketInflow,
+  streamInflow,
   type StreamListener,
 } from '@coterie/sdk/internal';
 
@@ -44,9 +47,10 @@ export class UnixListener implements StreamListener {
       // Whatever the umask, the users of `readers` and `uidgid` must reach the system's daemon.
       if (isNew && folder === SYSTEM_RUN_DIR) chmodSync(folder, 0o755);
       await makeWay(this.path);
-      this.server = await listen(this.path, (socket) =>
-        serve(socket, credentials?.available ? peerOf(socket, credentials) : UNKNOWN_PEER, accepted),
-      );
+      this.server = await listen(this.path, (socket) => {
+        const peer = credentials?.available ? peerOf(socket, credentials) : UNKNOWN_PEER;
+        attach(inflowOf(socket), peer, accepted);
+      });
       chmodSync(this.path, credentials?.available ? MODE.checked : MODE.unchecked);
     } catch (cause) {
       await this.close();
@@ -99,7 +103,7 @@ function answers(path: string): Promise<boolean> {
 
 function listen(path: string, serve: (socket: Socket) => void): Promise<Server> {
   return new Promise((resolve, reject) => {
-    const server = createServer(serve);
+    const server = createServer({ pauseOnConnect: true }, serve);
     server.maxConnections = MAX_SOCKETS;
     server.once('error', reject);
     server.listen(path, () => {
@@ -110,29 +114,53 @@ function listen(path: string, serve: (socket: Socket) => void): Promise<Server> 
   });
 }
 
-/** Node has this descriptor in every version, but does not document it. */
+/** Node has this handle in every version, but does not document it. */
+interface WithHandle {
+  _handle?: { fd?: number } | null;
+}
+
 function peerOf(socket: Socket, credentials: PeerCredentials): Peer | undefined {
-  const descriptor = (socket as unknown as { _handle?: { fd?: number } })._handle?.fd ?? -1;
+  const descriptor = (socket as WithHandle)._handle?.fd ?? -1;
   return descriptor >= 0 ? credentials.of(descriptor) : undefined;
 }
 
-/** @param peer undefined: the system does not tell which user it is, so the stream is refused */
+/** A server has no option `onread`, so a second socket takes over the handle. The first keeps the server's count. */
+function inflowOf(counted: Socket): Inflow {
+  const { _handle: handle } = counted as WithHandle;
+  (counted as WithHandle)._handle = null;
+  return new SocketInflow((onread) => {
+    const options = { handle, onread } as SocketConstructorOpts;
+    return new Socket(options).on('close', () => counted.destroy());
+  });
+}
+
+/** Serves a stream that is no socket. */
 export function serve(
-  socket: StreamSocket,
+  stream: StreamSocket,
   peer: Peer | undefined,
   accepted: (stream: ByteStream) => ByteStreamEvents,
 ): void {
+  attach(streamInflow(stream), peer, accepted);
+}
+
+/** @param peer undefined: the system does not tell which user it is, so the stream is refused */
+function attach(
+  inflow: Inflow,
+  peer: Peer | undefined,
+  accepted: (stream: ByteStream) => ByteStreamEvents,
+): void {
+  const { socket } = inflow;
   if (peer === undefined) return void socket.destroy();
   const events = accepted({
     peer,
     write: (bytes, written) => void socket.write(bytes, written),
-    flow: (on) => void (on ? socket.resume() : socket.pause()),
+    flow: (on) => inflow.flow(on),
     close: (now) => {
       if (now) socket.destroy();
       else socket.destroySoon();
     },
   });
-  socket.on('data', (chunk: Buffer) => events.data(chunk));
+  inflow.data = (chunk) => events.data(chunk);
   // The close event follows and is enough.
   socket.on('error', () => undefined);
   socket.on('close', () => events.closed());

@@ -8,5 +8,7 @@ export { defaultStateDir } from './state-dir.js';
 export type { ByteStream, ByteStreamEvents, StreamListener } from './ports/stream.js';
 export type { Audit, AuditedAgreement } from './ports/audit.js';
 export { LOOP, type Enclose, type Handler, type Supervised, type Supervisor } from './ports/supervisor.js';
-export { CATCHING_UP, ConfigurationEditor } from './ports/config-editor.js';
 export { listedNodes, settingDifferences } from './setting-differences.js';
+export { BlockPool } from './client/block-pool.js';
+export { type Inflow, SocketInflow, streamInflow } from './client/inflow.js';
+export { WriteBuffer } from './client/write-buffer.js';

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Duplex } from 'node:stream';
 import { CsError, empty, raw } from '@coterie/sdk';
 import {
   type Connection,
@@ -350,7 +352,7 @@ describe('client connection', () => {
       for (let i = 0; i < 50; i++)
         daemon.socket.write(frame(EVENT, 1, CsError.OK, raw, Buffer.alloc(100_000)));
       const { socket } = daemon;
-      await until(() => it['socket'].isPaused());
+      await until(() => it['inflow']['held' as never] !== undefined);
       assert.notEqual(socket.writableLength, 0);
       socket.pause().once('drain', () => socket.resume());
       const tail = new Uint8Array(100_000);
@@ -381,6 +383,64 @@ describe('client connection', () => {
       aborter.abort(new Error('enough'));
       await assert.rejects(next, /enough/);
       assert.throws(() => it.events(1, N, { signal: aborter.signal }), /enough/);
+    });
+  });
+
+  describe('reused memory', () => {
+    /** About 6 MB, in sizes below and above those of the buffers. */
+    const bodies = Array.from({ length: 40 }, (_, i) =>
+      randomBytes([10, 3000, 20_000, 70_000, 600_000][i % 5]! + i),
+    );
+    const differences = (got: readonly Uint8Array[]) =>
+      bodies.filter((body, i) => !body.equals(got[i]!)).length;
+
+    it('never overwrites an event, also while a slow reader stops the flow', async () => {
+      const events = (await open()).events(1, raw, { limit: 2048 });
+      const stopping = connection!.events(2, N, { limit: 64 });
+      const kept: Uint8Array[] = [];
+      for (const body of bodies) daemon.socket.write(frame(EVENT, 1, CsError.OK, raw, body));
+      for (let i = 0; i < 32; i++) daemon.socket.write(event(i, 2));
+      for (const body of bodies) daemon.socket.write(frame(EVENT, 1, CsError.OK, raw, body));
+      while (kept.length < bodies.length) kept.push((await events.next()).value!);
+      await until(() => connection!['inflow']['held' as never] !== undefined, 'a chunk that waits');
+      await stopping.return!();
+      while (kept.length < 2 * bodies.length) kept.push((await events.next()).value!);
+      assert.equal(differences(kept) + differences(kept.slice(bodies.length)), 0);
+    });
+
+    it('sends each request as it was, although the daemon reads late', async () => {
+      const opened = await open();
+      for (let round = 1; round <= 3; round++) {
+        daemon.requests.length = 0;
+        for (const body of bodies) void opened.send(1, empty, undefined, body);
+        await until(() => daemon.requests.length === bodies.length, 'all requests');
+        assert.equal(differences(daemon.requests.map(({ body }) => body)), 0);
+      }
+    });
+
+    it('never overwrites what it has written to a stream that is no socket', async () => {
+      const chunks: Buffer[] = [];
+      const stream = new Duplex({
+        read: () => undefined,
+        write: (chunk: Buffer, _, done) => {
+          if (chunks.push(chunk) === 1) stream.push(welcome());
+          done();
+        },
+      });
+      const destroySoon = () => void stream.destroy();
+      connection = await connect({ service: SERVICE, open: () => Object.assign(stream, { destroySoon }) });
+      for (const body of bodies) {
+        void connection.send(1, empty, undefined, body);
+        await connection.drained();
+        await new Promise(setImmediate);
+      }
+      assert.equal(differences(chunks.slice(1).map((chunk) => chunk.subarray(REQUEST_HEADER))), 0);
+    });
+
+    it('notices that the daemon has gone while a slow reader stops the flow', async () => {
+      (await open()).events(1, N, { limit: 2 });
+      daemon.socket.end(event(1));
+      assert.equal((await connection!.closed)?.code, 'COTERIE_E_CLIENT_LOST');
     });
   });
 

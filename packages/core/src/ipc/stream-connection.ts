@@ -23,7 +23,7 @@ import {
   STREAM_VERSION,
   Welcome,
 } from '@coterie/sdk/client';
-import type { ByteStream, ByteStreamEvents } from '@coterie/sdk/internal';
+import type { BlockPool, ByteStream, ByteStreamEvents } from '@coterie/sdk/internal';
 import { Output } from './output.js';
 
 /** Characters of the reason for a refusal. */
@@ -38,6 +38,7 @@ export interface ConnectionHost {
   readonly router: ClientRouter;
   readonly nodeId: NodeId;
   readonly log: Logger;
+  readonly pool: BlockPool;
   /** The connection has frames to flush. */
   dirty(connection: StreamConnection): void;
   /** The handshake is over, whether it has succeeded or not. */
@@ -48,7 +49,7 @@ export interface ConnectionHost {
 /** One client on the stream socket (docs/protocol.md, "The client stream"). */
 export class StreamConnection implements Connection, ByteStreamEvents {
   readonly peer: Peer;
-  private readonly reader = new FrameReader(REQUEST_HEADER, HELLO_SIZE);
+  private readonly reader: FrameReader;
   private readonly output: Output;
   private handle: number | undefined;
   private open = true;
@@ -63,7 +64,8 @@ export class StreamConnection implements Connection, ByteStreamEvents {
     private readonly host: ConnectionHost,
   ) {
     this.peer = stream.peer;
-    this.output = new Output(stream, () => {
+    this.reader = new FrameReader(REQUEST_HEADER, HELLO_SIZE, host.pool);
+    this.output = new Output(stream, host.pool, () => {
       if (this.open && this.handle !== undefined) host.router.caughtUp(this.handle);
     });
   }
@@ -191,6 +193,7 @@ export class StreamConnection implements Connection, ByteStreamEvents {
     const place = this.reserve(kind, size);
     if (place === undefined) return;
     const { view, offset } = place;
+    new Uint8Array(view.buffer, view.byteOffset + offset, RESPONSE_HEADER).fill(0);
     view.setInt32(offset + ID_AT, HELLO_ID, true);
     view.setInt32(offset + SIZE_AT, size, true);
     view.setInt32(offset + ERROR_AT, error, true);

@@ -8,7 +8,7 @@ import type {
   Timer,
   Timers,
 } from '@coterie/sdk';
-import type { ByteStream, StreamListener } from '@coterie/sdk/internal';
+import { BlockPool, type ByteStream, type StreamListener } from '@coterie/sdk/internal';
 import { StreamConnection, type ConnectionHost } from './stream-connection.js';
 
 /** Milliseconds that a program has for its handshake. */
@@ -34,6 +34,7 @@ export class StreamServer implements FrontEnd, ConnectionHost {
   readonly router: ClientRouter;
   readonly nodeId: NodeId;
   readonly log: Logger;
+  readonly pool = new BlockPool();
   private readonly connections = new Set<StreamConnection>();
   /** Connections without a handshake, oldest first, with the time at which each is ended. */
   private readonly unsettled = new Map<StreamConnection, number>();

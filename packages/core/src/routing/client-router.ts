@@ -7,6 +7,7 @@ import {
   type Clock,
   type Connection,
   type Database,
+  type Decoded,
   type EngineIdentity,
   type Logger,
   type Observations,
@@ -186,7 +187,7 @@ export class LocalClientRouter implements ClientRouter {
     if (service.running.participation.backlog !== undefined) return this.busy(client);
     const { flowControl, oneWay, paced = () => oneWay } = route.handler;
     if (flowControl && (!this.admits(length) || this.isUndecided(service.running))) return this.busy(client);
-    const decoded = route.handler.codec.decode(bytes, offset + HEADER, length - HEADER);
+    const decoded = decode(route.handler, bytes, offset + HEADER, length - HEADER);
     if (!decoded.ok) return this.invalid(client, decoded.reason, oneWay);
     if (flowControl) {
       if (this.mustWait(client) && paced(decoded.value)) {
@@ -401,4 +402,16 @@ export class LocalClientRouter implements ClientRouter {
   private logRefusal(uid: number, reason: string): void {
     this.refusals.warn(`a program of user ${uid} was refused: ${reason}`, `${uid}`);
   }
+}
+
+/** Front-ends overwrite their memory, but an engine may keep the views in a request. */
+function decode(
+  { codec, zeroCopy }: RequestHandler,
+  bytes: DataView,
+  offset: number,
+  length: number,
+): Decoded<unknown> {
+  if (zeroCopy) return codec.decode(bytes, offset, length);
+  const copy = Buffer.from(new Uint8Array(bytes.buffer, bytes.byteOffset + offset, length));
+  return codec.decode(new DataView(copy.buffer, copy.byteOffset, length), 0, length);
 }

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { linkSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -339,6 +341,52 @@ describe('stream server', () => {
     );
   });
 
+  it('overwrites neither a request that waits nor an answer that waits', async () => {
+    const programs = [await greeted(), await greeted()];
+    const bodies = Array.from({ length: 30 }, (_, i) =>
+      randomBytes([10, 3000, 20_000, 70_000, 300_000][i % 5]! + i),
+    );
+    const take = router.request.bind(router);
+    let offers = 0;
+    router.request = (handle, ...frame) => {
+      router.busy = ++offers % 3 === 0;
+      if (router.busy) setTimeout(() => router.connections.get(handle)?.pause(false), 1);
+      return take(handle, ...frame);
+    };
+    for (const program of programs) program.send(...bodies.map((body, id) => request(id, body)));
+    for (const program of programs) {
+      await until(() => program.frames().length > bodies.length, 'all answers');
+      const answers = program.frames().slice(1);
+      assert.equal(bodies.filter((body, id) => !body.equals(answers[id]!.body)).length, 0);
+    }
+  });
+
+  it('shows a new client nothing of what another has sent', async () => {
+    const used = server.pool.take(1);
+    used.bytes.fill(0xee);
+    server.pool.give(used);
+    const { received } = await greeted();
+    assert.deepEqual(received, used.bytes.subarray(0, received.length));
+    assert.equal(received.includes(0xee), false);
+  });
+
+  it('tells the router when a client goes whose request waits', async () => {
+    const program = await greeted();
+    router.busy = true;
+    program.socket.end(request(1));
+    await until(() => router.gone.length === 1, 'the end');
+  });
+
+  it('does not count connections that have ended towards its limit', async () => {
+    for (let i = 0; i < 1200; i++) {
+      const { socket } = client();
+      socket.write(hello(SERVICE));
+      const [welcome] = (await Promise.race([once(socket, 'data'), once(socket, 'close')])) as unknown[];
+      assert.ok(Buffer.isBuffer(welcome), `connection ${i}`);
+      socket.destroy();
+    }
+  }).timeout(60_000);
+
   it('offers the same request again and again while there is no room', async () => {
     const program = await greeted();
     router.busy = true;
@@ -387,10 +435,7 @@ describe('stream server', () => {
       for (let i = 0; i < 8000; i++) assert.ok(send(connection, 'event', i, Buffer.alloc(40)), `event ${i}`);
       const bytes = 40 + round * 8000 * 64;
       await until(() => program.received.length === bytes, 'all events');
-      await until(
-        () => server['connections'].values().next().value?.['output']['waitingBytes'] === 0,
-        'acknowledged',
-      );
+      await until(() => connection.unread === 0, 'acknowledged');
     }
   });
 

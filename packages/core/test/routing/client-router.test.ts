@@ -98,6 +98,17 @@ describe('client router', () => {
     );
   });
 
+  it('gives an engine bytes that it may keep, unless the request is for zero copy', () => {
+    const setup = new Setup();
+    const { handle } = setup.connect();
+    for (const id of [40, 41]) {
+      const memory = frame(id, 0x04030201);
+      setup.router.request(handle, new DataView(memory.buffer, memory.byteOffset, 20), 0, 20);
+      memory.fill(0);
+    }
+    assert.deepEqual(setup.engine.kept, [Uint8Array.of(1, 2, 3, 4), Uint8Array.of(0, 0, 0, 0)]);
+  });
+
   it('dispatches events with value and tail to one client or all', () => {
     const setup = new Setup();
     const one = setup.connect().connection;

@@ -22,6 +22,7 @@ export class CounterEngine implements Engine {
   readonly connected: Client[] = [];
   readonly gone: Client[] = [];
   readonly asked: number[] = [];
+  readonly kept: Uint8Array[] = [];
   /** Bytes that it has multicast. */
   sent = 0;
 
@@ -57,6 +58,16 @@ export class CounterEngine implements Engine {
   send({ value }: Infer<typeof Number32>, client: Client): void {
     this.sent += value;
     client.respond(30, CsError.OK);
+  }
+
+  @Request(40, Text, { oneWay: true })
+  keep({ bytes }: Infer<typeof Text>): void {
+    this.kept.push(bytes);
+  }
+
+  @Request(41, Text, { oneWay: true, zeroCopy: true })
+  borrow({ bytes }: Infer<typeof Text>): void {
+    this.kept.push(bytes);
   }
 
   @Request(3, Number32)

@@ -60,11 +60,11 @@ export async function connect(options: ConnectOptions): Promise<Connection> {
     const sockets = named === undefined ? localSockets() : [named];
     let at = '';
     try {
-      const { socket, reader, welcome } = await firstListening(sockets, (next) =>
+      const { inflow, reader, welcome } = await firstListening(sockets, (next) =>
         shakeHands((at = next), service, signal, open),
       );
       if (named === undefined) rememberSocket(at);
-      return new Connection(socket, reader, welcome.nodeId, welcome.maxMessageSize, at, requests);
+      return new Connection(inflow, reader, welcome.nodeId, welcome.maxMessageSize, at, requests);
     } catch (error) {
       // The system's daemon does not want this user, whose own daemon may be starting.
       const ownIsDue = wait !== undefined && at !== sockets[0] && isForbidden(error);

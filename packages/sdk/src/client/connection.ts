@@ -8,6 +8,7 @@ import { Fifo } from './fifo.js';
 import { EventQueue, type EventQueueOwner } from './event-queue.js';
 import type { FrameReader } from './frame-reader.js';
 import { EVENT, ID_AT, KIND_AT, RESPONSE, RESPONSE_HEADER } from './frames.js';
+import type { Inflow } from './inflow.js';
 import { Outbox, encodeFrame } from './outbox.js';
 import { type RequestNames, requestName } from './request-name.js';
 import { copyError } from './copy-error.js';
@@ -54,6 +55,7 @@ export class Connection implements AsyncDisposable {
    */
   readonly closed: Promise<CoterieError | undefined>;
 
+  private readonly socket: StreamSocket;
   private readonly outbox: Outbox;
   /** Requests that wait for their turn, and those that wait for their answers: one, or several that are pipelined. */
   private readonly calls = new Fifo<Call<unknown>>();
@@ -67,9 +69,9 @@ export class Connection implements AsyncDisposable {
   private over: CoterieError | undefined;
   private settleClosed!: (reason: CoterieError | undefined) => void;
 
-  /** Use `connect`: it has finished the handshake, and has paused the socket. */
+  /** Use `connect`: it has finished the handshake, and has stopped the flow. */
   constructor(
-    private readonly socket: StreamSocket,
+    private readonly inflow: Inflow,
     private readonly reader: FrameReader,
     /** The node of the daemon. */
     readonly nodeId: NodeId,
@@ -79,12 +81,13 @@ export class Connection implements AsyncDisposable {
     /** The names of the service's requests, for error messages. */
     private readonly names?: RequestNames | undefined,
   ) {
+    const socket = (this.socket = inflow.socket);
     this.closed = new Promise((resolve) => (this.settleClosed = resolve));
     this.outbox = new Outbox(socket, maxMessageSize, names, () => this.adjustFlow());
-    socket.on('data', (chunk: Buffer) => {
-      this.reader.push(chunk);
+    inflow.data = (chunk) => {
+      this.reader.push(chunk, inflow.lends);
       this.readFrames();
-    });
+    };
     socket.on('error', (error) => this.lose(`the connection to ${path} failed: ${error.message}`, error));
     socket.on('close', () => {
       this.lose(`the daemon closed the connection to ${path}`);
@@ -310,8 +313,7 @@ export class Connection implements AsyncDisposable {
    */
   private adjustFlow(): void {
     if (!this.reading || this.over !== undefined) return;
-    if (this.fullQueues.size > 0 && this.sent.length === 0 && !this.outbox.stuck) this.socket.pause();
-    else this.socket.resume();
+    this.inflow.flow(this.fullQueues.size === 0 || this.sent.length > 0 || this.outbox.stuck);
   }
 
   /** The daemon has sent something invalid, so all that follows may be invalid too. */

@@ -1,8 +1,12 @@
+import { type Block, type BlockPool, blockOf } from './block-pool.js';
 import { REQUEST_HEADER, SIZE_AT } from './frames.js';
+
+/** Bytes of the largest copy that several frames share: a frame that is kept keeps all of it in memory. */
+const SHARED = 64 * 1024;
 
 /**
  * Cuts a stream of bytes into frames. It reads a frame where it is if a chunk has all of it. It copies a frame that
- * spans several chunks once. It never writes again to memory that it has returned.
+ * spans several chunks once. It never writes again to memory that it has returned, unless it has a pool.
  *
  *     reader.push(chunk);
  *     while (reader.next()) use(reader.view, reader.offset, reader.length);
@@ -23,20 +27,36 @@ export class FrameReader {
   private readonly header = new Uint8Array(REQUEST_HEADER);
   private headerBytes = 0;
   /** A frame that spans several chunks. */
-  private spanning: Uint8Array | undefined;
+  private spanning: Block | undefined;
+  private spanningSize = 0;
   private spanned = 0;
+  /** The block of the pool that has the current frame. */
+  private taken: Block | undefined;
+  /** A copy of some frames of a lent chunk, and their positions in the chunk. */
+  private copy: DataView = this.view;
+  private copiedFrom = 0;
+  private copiedTo = 0;
+  private lent = false;
 
   /**
    * @param smallest smallest size of a frame in bytes, with its header
    * @param largest largest size
+   * @param pool has the memory for frames that span chunks; such a frame is then valid only until {@link next} is called again
    */
   constructor(
     public smallest: number,
     public largest: number,
+    private readonly pool?: BlockPool,
   ) {}
 
-  /** Adds the next chunk. Call it only after {@link next} has returned false. */
-  push(chunk: Uint8Array): void {
+  /**
+   * Adds the next chunk. Call it only after {@link next} has returned false.
+   *
+   * @param lent true: the chunk will be overwritten after that, so the reader returns copies of its frames
+   */
+  push(chunk: Uint8Array, lent = false): void {
+    this.lent = lent;
+    this.copiedTo = 0;
     this.chunk = chunk;
     this.chunkView = new DataView(chunk.buffer, chunk.byteOffset, chunk.byteLength);
     this.at = 0;
@@ -45,10 +65,13 @@ export class FrameReader {
   /** Moves to the next complete frame. False: there is none yet, or never will be because of a {@link fault}. */
   next(): boolean {
     if (this.fault !== undefined) return false;
+    if (this.taken !== undefined) this.pool?.give(this.taken);
+    this.taken = undefined;
     if (this.spanning === undefined && this.headerBytes > 0 && !this.completeHeader()) return false;
     if (this.spanning !== undefined) return this.completeSpanning(this.spanning);
 
     const left = this.chunk.length - this.at;
+    if (left === 0) return false;
     if (left < REQUEST_HEADER) {
       this.header.set(this.chunk.subarray(this.at));
       this.headerBytes = left;
@@ -57,13 +80,10 @@ export class FrameReader {
     }
     const size = this.chunkView.getInt32(this.at + SIZE_AT, true);
     if (!this.sizeFits(size)) return false;
-    if (left < size) {
-      this.spanning = Buffer.allocUnsafeSlow(size);
-      this.spanned = 0;
-      return this.completeSpanning(this.spanning);
-    }
-    this.view = this.chunkView;
-    this.offset = this.at;
+    if (left < size) return this.completeSpanning(this.beginSpanning(size));
+    if (this.lent && this.at >= this.copiedTo) this.copyFrames(size);
+    this.view = this.lent ? this.copy : this.chunkView;
+    this.offset = this.lent ? this.at - this.copiedFrom : this.at;
     this.length = size;
     this.at += size;
     return true;
@@ -71,30 +91,52 @@ export class FrameReader {
 
   /** Completes the header from the chunk. When it is complete, makes room for its frame. */
   private completeHeader(): boolean {
-    this.headerBytes += this.take(this.header, this.headerBytes);
+    this.headerBytes += this.take(this.header, this.headerBytes, REQUEST_HEADER);
     if (this.headerBytes < REQUEST_HEADER) return false;
     const size = new DataView(this.header.buffer).getInt32(SIZE_AT, true);
     if (!this.sizeFits(size)) return false;
-    this.spanning = Buffer.allocUnsafeSlow(size);
-    this.spanning.set(this.header);
+    this.beginSpanning(size).bytes.set(this.header);
     this.spanned = REQUEST_HEADER;
     this.headerBytes = 0;
     return true;
   }
 
-  private completeSpanning(frame: Uint8Array): boolean {
-    this.spanned += this.take(frame, this.spanned);
-    if (this.spanned < frame.length) return false;
-    this.view = new DataView(frame.buffer, frame.byteOffset, frame.byteLength);
+  private beginSpanning(size: number): Block {
+    this.spanningSize = size;
+    this.spanned = 0;
+    return (this.spanning = this.pool?.take(size) ?? blockOf(size));
+  }
+
+  private completeSpanning(block: Block): boolean {
+    this.spanned += this.take(block.bytes, this.spanned, this.spanningSize);
+    if (this.spanned < this.spanningSize) return false;
+    this.view = block.view;
     this.offset = 0;
-    this.length = frame.length;
+    this.length = this.spanningSize;
+    this.taken = block;
     this.spanning = undefined;
     return true;
   }
 
-  /** Copies bytes from the chunk into `into`, from position `from` on. Returns their number. */
-  private take(into: Uint8Array, from: number): number {
-    const n = Math.min(into.length - from, this.chunk.length - this.at);
+  /** Copies the next frame, which has `first` bytes, and whole ones that follow it. */
+  private copyFrames(first: number): void {
+    const limit = Math.min(this.chunk.length, this.at + SHARED);
+    let end = this.at + first;
+    while (limit - end >= REQUEST_HEADER) {
+      const size = this.chunkView.getInt32(end + SIZE_AT, true);
+      if (size <= 0 || size > limit - end) break;
+      end += size;
+    }
+    const { bytes, view } = blockOf(end - this.at);
+    bytes.set(this.chunk.subarray(this.at, end));
+    this.copy = view;
+    this.copiedFrom = this.at;
+    this.copiedTo = end;
+  }
+
+  /** Copies bytes from the chunk into `into`, between the positions `from` and `to`. Returns their number. */
+  private take(into: Uint8Array, from: number, to: number): number {
+    const n = Math.min(to - from, this.chunk.length - this.at);
     into.set(this.chunk.subarray(this.at, this.at + n), from);
     this.at += n;
     return n;

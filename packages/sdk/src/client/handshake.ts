@@ -4,6 +4,7 @@ import { CoterieError } from '../coterie-error.js';
 import type { Infer } from '../codec/codec.js';
 import { FrameReader } from './frame-reader.js';
 import { ERROR_AT, HELLO_ID, Hello, ID_AT, RESPONSE_HEADER, STREAM_VERSION, Welcome } from './frames.js';
+import { type Inflow, SocketInflow, streamInflow } from './inflow.js';
 import { encodeFrame } from './outbox.js';
 import { ServiceError } from './service-error.js';
 import type { StreamSocket } from './stream-socket.js';
@@ -30,9 +31,9 @@ export class Refusal extends ServiceError {
   }
 }
 
-/** A connection after the handshake. The socket is paused. */
+/** A connection after the handshake. The flow is off. */
 export interface Greeted {
-  readonly socket: StreamSocket;
+  readonly inflow: Inflow;
   readonly reader: FrameReader;
   readonly welcome: Infer<typeof Welcome>;
 }
@@ -50,12 +51,14 @@ export async function shakeHands(
   path: string,
   service: number,
   signal: AbortSignal | undefined,
-  open: () => StreamSocket = () => createConnection({ path }),
+  open?: () => StreamSocket,
 ): Promise<Greeted> {
-  const socket = open();
+  const inflow = open
+    ? streamInflow(open())
+    : new SocketInflow((onread) => createConnection({ path, onread }));
   const reader = new FrameReader(WELCOME_FRAME, WELCOME_FRAME);
   try {
-    const answer = await greet(socket, reader, service, signal);
+    const answer = await greet(inflow, reader, service, signal);
     if (answer === 'closed') {
       const message = `the daemon at ${path} closed the connection during the handshake`;
       throw new CoterieError('COTERIE_E_CLIENT_LOST', message);
@@ -64,30 +67,30 @@ export async function shakeHands(
     const welcome = readWelcome(reader, path, service);
     reader.smallest = RESPONSE_HEADER;
     reader.largest = welcome.maxMessageSize;
-    return { socket, reader, welcome };
+    return { inflow, reader, welcome };
   } catch (error) {
-    socket.on('error', () => {}).destroy();
+    inflow.socket.on('error', () => {}).destroy();
     throw error;
   }
 }
 
 function greet(
-  socket: StreamSocket,
+  inflow: Inflow,
   reader: FrameReader,
   service: number,
   signal: AbortSignal | undefined,
 ): Promise<Answer> {
+  const { socket } = inflow;
   return new Promise((resolve, reject) => {
     const settle = (answer: Answer) => {
-      socket.off('data', onData).off('error', onError).off('close', onClose);
+      inflow.flow(false);
+      socket.off('error', onError).off('close', onClose);
       signal?.removeEventListener('abort', onAbort);
       resolve(answer);
     };
-    const onData = (chunk: Buffer) => {
-      reader.push(chunk);
-      if (!reader.next() && reader.fault === undefined) return;
-      socket.pause();
-      settle('came');
+    inflow.data = (chunk) => {
+      reader.push(chunk, inflow.lends);
+      if (reader.next() || reader.fault !== undefined) settle('came');
     };
     const onError = (failure: NodeJS.ErrnoException) => settle({ failure });
     const onClose = () => settle('closed');
@@ -95,7 +98,7 @@ function greet(
       reject(signal?.reason as Error);
       settle('closed');
     };
-    socket.on('data', onData).on('error', onError).on('close', onClose);
+    socket.on('error', onError).on('close', onClose);
     signal?.addEventListener('abort', onAbort, { once: true });
     socket.write(encodeFrame(HELLO_ID, Hello, { version: STREAM_VERSION, service }, undefined));
   });

@@ -1,16 +1,22 @@
+import { Socket } from 'node:net';
 import type { Codec } from '../codec/codec.js';
 import { CoterieError } from '../coterie-error.js';
+import { BlockPool } from './block-pool.js';
 import { ID_AT, KIND_AT, REQUEST_HEADER, SIZE_AT } from './frames.js';
 import { type RequestNames, requestName } from './request-name.js';
 import type { StreamSocket } from './stream-socket.js';
+import { WriteBuffer } from './write-buffer.js';
 
-const BLOCK = 64 * 1024;
 /** If the daemon has yet to read more bytes than these, senders are asked to wait. */
 const BACKED_UP = 1024 * 1024;
 /** If it has yet to read more than these, further requests are refused. */
 const FULL = 64 * 1024 * 1024;
 /** After so many milliseconds with unread requests, the daemon is probably holding them back. */
 const STUCK_TIMEOUT_MS = 100;
+
+const pool = new BlockPool();
+/** A stream that is no socket may pass a chunk on as it is, so its blocks are never used again. */
+const noReuse = { take: (size: number) => pool.take(size), give: () => undefined };
 
 /** The frame of request `id`: header, `value`, then `tail`. */
 export function encodeFrame<T>(
@@ -51,11 +57,7 @@ function writeFrame<T>(
  * sent in the same turn of the event loop leave in one write.
  */
 export class Outbox {
-  private block = Buffer.allocUnsafeSlow(BLOCK);
-  private view = new DataView(this.block.buffer);
-  /** Bytes of the block that the socket has taken, and bytes that are filled. */
-  private flushed = 0;
-  private filled = 0;
+  private readonly buffer: WriteBuffer;
   private flushing = false;
   /** True: senders have been waiting for long. */
   stuck = false;
@@ -78,7 +80,9 @@ export class Outbox {
     private readonly largest: number,
     private readonly names: RequestNames | undefined,
     private readonly stuckChanged: () => void,
-  ) {}
+  ) {
+    this.buffer = new WriteBuffer(socket, socket instanceof Socket ? pool : noReuse, this.written);
+  }
 
   get backedUp(): boolean {
     return this.waiting > BACKED_UP;
@@ -88,17 +92,19 @@ export class Outbox {
   append<T>(id: number, codec: Codec<T>, value: T, tail: Uint8Array | undefined): void {
     const size = frameSize(codec, value, tail);
     this.check(id, size);
-    this.makeRoom(size);
-    writeFrame(this.block, this.view, this.filled, size, id, codec, value, tail);
-    this.filled += size;
+    const { buffer } = this;
+    buffer.makeRoom(size);
+    writeFrame(buffer.block.bytes, buffer.block.view, buffer.filled, size, id, codec, value, tail);
+    buffer.commit(size);
     this.flushSoon();
   }
 
   /** Appends a frame of {@link encodeFrame} that has passed {@link check}. */
   appendFrame(frame: Uint8Array): void {
-    this.makeRoom(frame.length);
-    this.block.set(frame, this.filled);
-    this.filled += frame.length;
+    const { buffer } = this;
+    buffer.makeRoom(frame.length);
+    buffer.block.bytes.set(frame, buffer.filled);
+    buffer.commit(frame.length);
     this.flushSoon();
   }
 
@@ -132,9 +138,7 @@ export class Outbox {
   }
 
   flush(): void {
-    if (this.filled === this.flushed) return;
-    this.socket.write(this.block.subarray(this.flushed, this.filled), this.written);
-    this.flushed = this.filled;
+    this.buffer.flush();
   }
 
   end(reason: CoterieError): void {
@@ -154,16 +158,7 @@ export class Outbox {
   }
 
   private get waiting(): number {
-    return this.socket.writableLength + this.filled - this.flushed;
-  }
-
-  /** Takes a new block when this one is full: the socket may still be reading the old one. */
-  private makeRoom(size: number): void {
-    if (this.block.length - this.filled >= size) return;
-    this.flush();
-    this.block = Buffer.allocUnsafeSlow(Math.max(BLOCK, size));
-    this.view = new DataView(this.block.buffer);
-    this.flushed = this.filled = 0;
+    return this.socket.writableLength + this.buffer.unflushed;
   }
 
   private flushSoon(): void {

@@ -107,11 +107,17 @@ export interface RequestOptions<T = never> {
    * Users who may only read can send it. They get ACCESS for all other requests. Default false.
    */
   readonly readOnly?: boolean;
+  /**
+   * The method keeps no bytes of the request after it has returned. The executive then saves a copy, and passes views of
+   * memory that it will overwrite. Default false.
+   */
+  readonly zeroCopy?: boolean;
 }
 
-export interface RequestHandler extends Required<Omit<RequestOptions, 'paced' | 'readOnly'>> {
+export interface RequestHandler extends Required<Omit<RequestOptions, 'paced' | 'readOnly' | 'zeroCopy'>> {
   readonly paced?: ((request: unknown) => boolean) | undefined;
   readonly readOnly?: boolean;
+  readonly zeroCopy?: boolean;
   readonly id: number;
   readonly codec: Codec<unknown>;
   readonly method: string | symbol;
@@ -180,6 +186,7 @@ export function Request<T>(id: number, codec: Codec<T>, options: RequestOptions<
       flowControl: options.flowControl ?? false,
       oneWay: options.oneWay ?? false,
       ...(options.readOnly === undefined ? {} : { readOnly: options.readOnly }),
+      ...(options.zeroCopy === undefined ? {} : { zeroCopy: options.zeroCopy }),
       ...(options.paced === undefined ? {} : { paced: options.paced as RequestHandler['paced'] }),
     });
   };

@@ -3,7 +3,7 @@ import type { Peer, PeerCredentials } from './front-end.js';
 /** An accepted stream, as the stream server uses it. */
 export interface ByteStream {
   readonly peer: Peer;
-  /** Sends `bytes`, which then belong to the stream. It calls `written` when the peer's socket has taken them. */
+  /** Sends `bytes`, and calls `written` when the peer's socket has taken them. After that they are overwritten. */
   write(bytes: Uint8Array, written: () => void): void;
   /** False: stops calling `data`. True: goes on. */
   flow(on: boolean): void;
@@ -12,6 +12,7 @@ export interface ByteStream {
 }
 
 export interface ByteStreamEvents {
+  /** The chunk may be overwritten once this call has returned and the flow is on. */
   data(chunk: Uint8Array): void;
   /** Called once, as the last event. */
   closed(): void;

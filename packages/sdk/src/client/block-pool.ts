@@ -1,0 +1,41 @@
+const SMALLEST = 64 * 1024;
+/** Bytes of the free blocks that a pool keeps. */
+const KEPT = 8 * 1024 * 1024;
+
+export interface Block {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+}
+
+/**
+ * Memory for frames that is used again. V8 counts each new buffer towards its next major GC, and at hundreds of MB a
+ * second those cost more than all other work.
+ */
+export class BlockPool {
+  /** Oldest first. */
+  private readonly free: Block[] = [];
+  private freeBytes = 0;
+
+  /** Returns a block of at least `size` bytes, with any content. */
+  take(size: number): Block {
+    let length = SMALLEST;
+    while (length < size) length *= 2;
+    const at = this.free.findLastIndex((block) => block.bytes.length === length);
+    if (at < 0) return blockOf(length);
+    this.freeBytes -= length;
+    return this.free.splice(at, 1)[0]!;
+  }
+
+  /** Takes back a block that nothing reads any more. */
+  give(block: Block): void {
+    this.free.push(block);
+    this.freeBytes += block.bytes.length;
+    while (this.freeBytes > KEPT) this.freeBytes -= this.free.shift()!.bytes.length;
+  }
+}
+
+/** New memory, with any content. */
+export function blockOf(length: number): Block {
+  const bytes = Buffer.allocUnsafeSlow(length);
+  return { bytes, view: new DataView(bytes.buffer) };
+}

@@ -1,0 +1,73 @@
+import type { OnReadOpts } from 'node:net';
+import type { StreamSocket } from './stream-socket.js';
+
+/** Bytes of a read. Only a peer that fills the small buffer gets a large one, which takes all that its socket can hold. */
+const SMALL = 16 * 1024;
+const LARGE = 256 * 1024;
+
+/** The reading side of a stream. */
+export interface Inflow {
+  readonly socket: StreamSocket;
+  /** True: a chunk is overwritten once `data` has returned and the flow is on. */
+  readonly lends: boolean;
+  /** Gets each chunk. */
+  data: (chunk: Uint8Array) => void;
+  /** False: stops calling `data`. True: goes on, but not before this call has returned. */
+  flow(on: boolean): void;
+}
+
+/** Reads any stream. */
+export function streamInflow(socket: StreamSocket): Inflow {
+  const inflow: Inflow = {
+    socket,
+    lends: false,
+    data: () => undefined,
+    flow: (on) => void (on ? socket.resume() : socket.pause()),
+  };
+  socket.on('data', (chunk: Buffer) => inflow.data(chunk));
+  return inflow;
+}
+
+/** Reads a socket into the same memory each time. Otherwise Node.js allocates a buffer for each read. */
+export class SocketInflow implements Inflow {
+  readonly socket: StreamSocket;
+  readonly lends = true;
+  data: (chunk: Uint8Array) => void = () => undefined;
+
+  private flowing = true;
+  private room: Uint8Array = Buffer.allocUnsafeSlow(SMALL);
+  /** Has the chunk that the reader may still need. */
+  private spare: Uint8Array | undefined;
+  /** Without flow, the socket still reads until a chunk arrives, and so notices if the peer closes it. */
+  private held: Uint8Array | undefined;
+
+  constructor(open: (onread: OnReadOpts) => StreamSocket) {
+    this.socket = open({ buffer: () => this.room, callback: (length) => this.arrived(length) });
+  }
+
+  flow(on: boolean): void {
+    if (on && !this.flowing && this.held !== undefined) process.nextTick(this.release);
+    this.flowing = on;
+  }
+
+  /** False: the socket must stop reading. */
+  private arrived(length: number): boolean {
+    const { room } = this;
+    if (this.flowing) this.data(room.subarray(0, length));
+    else this.held = room.subarray(0, length);
+    if (length === SMALL && room.length === SMALL) this.room = Buffer.allocUnsafeSlow(LARGE);
+    else if (!this.flowing) {
+      this.room = this.spare ?? Buffer.allocUnsafeSlow(SMALL);
+      this.spare = room;
+    }
+    return this.held === undefined;
+  }
+
+  private readonly release = (): void => {
+    const { held } = this;
+    if (held === undefined || !this.flowing || this.socket.destroyed) return;
+    this.held = undefined;
+    this.socket.resume();
+    this.data(held);
+  };
+}

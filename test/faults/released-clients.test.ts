@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type * as Cpg from '@coterie/engine-cpg/client';
+import { freeUdpPort } from '@coterie/test-support';
+import { project } from '../interop/nodes.js';
+import { releasedProject } from './replicas/released.js';
+
+/** About 26 MB, in sizes below and above those of the buffers on the way. The last size is sent in fragments. */
+const SIZES = [1, 3000, 16_200, 40_000, 40_000, 200_000, 1_000_000, 1_300_000];
+const ROUNDS = 10;
+
+/** Runs a daemon of the checkout `root` as the only node of its cluster. */
+async function withDaemon(root: string, test: (runDir: string) => Promise<void>): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'coterie-clients-'));
+  const [configuration, runDir] = [join(folder, 'corosync.conf'), join(folder, 'run')];
+  const totem = `version: 2\ncluster_name: clients\ntransport: udpu\ninterface {\nmcastport: ${await freeUdpPort()}\n}`;
+  writeFileSync(
+    configuration,
+    `totem {\n${totem}\n}\nnodelist {\nnode {\nring0_addr: 127.0.0.1\nnodeid: 1\n}\n}\n`,
+  );
+  const options = ['-f', '-c', configuration, '--run-dir', runDir, '--state-dir', folder, '--node', '1'];
+  const daemon = spawn(process.execPath, ['packages/core/bin/coteried.js', ...options], {
+    cwd: root,
+    stdio: 'ignore',
+  });
+  const ended = once(daemon, 'exit');
+  try {
+    await test(runDir);
+  } finally {
+    daemon.kill();
+    await ended;
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/** Both clients send at once, and keep all that they get until the end. */
+async function exchange(roots: readonly string[], runDir: string): Promise<void> {
+  const sent = roots.map(() =>
+    Array.from({ length: ROUNDS }, () => SIZES.map((size) => randomBytes(size))).flat(),
+  );
+  const clients: Cpg.CpgClient[] = [];
+  try {
+    const groups: Cpg.Group[] = [];
+    for (const [pid, root] of roots.entries()) {
+      const module = pathToFileURL(join(root, 'packages/engine-cpg/dist/client/index.js'));
+      const { CpgClient } = (await import(module.href)) as typeof Cpg;
+      clients.push(await CpgClient.connect({ runDir, wait: 60_000 }));
+      groups.push(await clients[pid]!.join('mixed', { pid }));
+    }
+    const sending = groups.map(async (group, pid) => {
+      for (const data of sent[pid]!) await group.send(data);
+    });
+    const receiving = groups.map(async (group) => {
+      const kept = roots.map((): Uint8Array[] => []);
+      for await (const event of group) {
+        if (event.type === 'deliver') kept[event.from.pid]!.push(event.data);
+        if (kept.flat().length === sent.flat().length) break;
+      }
+      return kept.flat();
+    });
+    const [received] = await Promise.all([Promise.all(receiving), ...sending]);
+    for (const kept of received)
+      assert.equal(sent.flat().filter((data, i) => !data.equals(kept[i]!)).length, 0);
+  } finally {
+    await Promise.all(clients.map((client) => client.close()));
+  }
+}
+
+describe("clients of release 8205474 and today's in one group", function () {
+  // The first test that needs the release builds it.
+  this.timeout(900_000);
+
+  for (const daemon of ['released', 'current']) {
+    it(`get all messages intact from the ${daemon} daemon`, async () => {
+      const released = await releasedProject('8205474');
+      await withDaemon(daemon === 'released' ? released : project, (runDir) =>
+        exchange([released, project], runDir),
+      );
+    });
+  }
+});
