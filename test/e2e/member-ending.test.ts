@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith, program, root } from '@coterie/test-support';
 import { freePorts } from './loopback.js';
-import { LEAD, MemberProject, joining, onPorts, type MemberProgram } from './member-program.js';
+import { LEAD, MemberProject, RINGS, joining, onPorts, type MemberProgram } from './member-program.js';
 
 describe('A program with a member ends as it would without one', function () {
   this.timeout(120_000);
@@ -29,6 +29,20 @@ describe('A program with a member ends as it would without one', function () {
     assert.equal(await running.ended(), 'SIGINT');
     assert.doesNotMatch(running.said, /still runs/);
     assertGoodbye();
+  });
+
+  it('by SIGKILL, and the other members need no timeout to notice', async () => {
+    const members = onPorts(await freePorts(2));
+    // The token and consensus timeouts would take longer than this test waits.
+    const settings = { totem: { token: 40_000, failure_timeout: 0 } };
+    const [first, second] = [1, 2].map((node) =>
+      app.start(`${joining({ members, node, settings })}${RINGS} setInterval(() => {}, 1000);`),
+    );
+    await first!.says(/^ring 1 2$/m);
+    second!.child.kill('SIGKILL');
+    // This also waits for the end of the program's pipes, which the companion must not hold.
+    assert.equal(await second!.ended(), 'SIGKILL');
+    await first!.says(/^ring 1 2$[^]*^ring 1$/m);
   });
 
   const SIGNAL_EXIT =

@@ -112,6 +112,24 @@ describeScenarios('The goodbye for a killed daemon', [
     },
   },
   {
+    title: 'without the native part there is no companion, and the timeouts apply',
+    nodes: 2,
+    corosync: 'cannot',
+    async run(site) {
+      site.node(1).start();
+      site.node(2).start({ env: { COTERIE_UDP_SOCKETS: 'dgram' } });
+      await site.formed();
+      assert.deepEqual(
+        site.nodes.map(({ pid }) => companionsOf(pid).length),
+        [1, 0],
+      );
+      const killed = now();
+      await site.node(2).kill();
+      await site.formed([1]);
+      assert.ok(site.node(1).client.quorum!.at - killed > site.token);
+    },
+  },
+  {
     title: 'the goodbye leaves a container before that ends with its first process',
     nodes: 2,
     // The delay makes sure that the companion would lose the race against the end of the container.

@@ -64,7 +64,7 @@ export async function saysGoodbye(system: System): Promise<void> {
     await whole();
     system.run('systemctl', 'kill', '--kill-whom=main', '--signal=KILL', 'coterie');
     const history = (): string => system.attempt('coterie', 'history', '--json', ...second);
-    await until(() => /"crashed": ?true/.test(history()), history, 60_000);
+    await until(() => /"kind": ?"goodbye"/.test(history()), history, 60_000);
     await whole();
   } finally {
     system.attempt('systemctl', 'stop', 'second');
