@@ -126,12 +126,13 @@ describeScenarios('Diagnoses of real faults', [
         'top --once',
         'quorum status',
         'db tree',
+        'dashboard',
         'logs',
       ];
       const why = node.coterie('why');
       const outcomes = await Promise.all(commands.map((command) => node.coterie(...command.split(' '))));
       for (const [i, { code, output }] of outcomes.entries()) {
-        assert.match(output, /has not responded for 7 s/, commands[i]);
+        assert.match(output, /has not responded for 7 s/, `${commands[i]}: ${output}`);
         assert.equal(code, 1, commands[i]);
       }
       assert.match((await why).output, /cannot ask the other nodes: .* has not responded/);

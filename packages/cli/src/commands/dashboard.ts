@@ -1,6 +1,6 @@
 import { once } from 'node:events';
-import { DaemonCommand, interruption } from '@coterie/cli-kit';
-import { readRing } from '@coterie/engine-quorum/internal';
+import { DaemonCommand, interruption, unlessHung } from '@coterie/cli-kit';
+import { QuorumClient } from '@coterie/engine-quorum/client';
 import { Flags } from '@oclif/core';
 import { Access } from '../dashboard/access.js';
 import { DatabaseReader } from '../dashboard/database.js';
@@ -32,7 +32,7 @@ export default class Dashboard extends DaemonCommand {
     const { flags } = await this.parse(Dashboard);
     const runDir = this.runDir(flags);
     // Later the page waits for the daemon, but at first a wrong folder is more likely.
-    await readRing(runDir);
+    await unlessHung(runDir, async (signal) => (await QuorumClient.connect({ runDir, signal })).close());
     const ended = once(interruption(), 'abort');
     let fail: (error: unknown) => void = () => undefined;
     const failed = new Promise<never>((_, reject) => (fail = reject));
