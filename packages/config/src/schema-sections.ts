@@ -170,7 +170,7 @@ const system = section({
   ),
   sched_rr: choice(
     ['yes', 'no'],
-    'Whether the daemon runs before other programs, with the nice value -10. Default yes. Only root may do so, and a nice value that the daemon was started with counts more.',
+    'Whether the daemon runs before other programs: with the nice value -10, and at light load with SCHED_RR for its main thread. Default yes. It needs CAP_SYS_NICE, and a nice value that the daemon was started with takes precedence.',
   ),
   priority: text(
     'The nice value of the daemon, with sched_rr: no. max stands for the lowest one, and min for the highest.',

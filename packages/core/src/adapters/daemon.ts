@@ -7,6 +7,7 @@ import { SOCKET_NAME } from '@coterie/sdk/client';
 import {
   FileStorage,
   Logging,
+  optimizeEarly,
   processName,
   ReservedRingIds,
   SharedFolders,
@@ -37,6 +38,9 @@ import { runDetached, tellParent } from './detach.js';
 import { ExitCode, exitCodeAfter, exitCodeOf } from './exit-codes.js';
 import { readPlugins } from './installation.js';
 import { rehearse } from './rehearsal.js';
+
+/** Milliseconds on a ring in which V8 has enough to compile as it is. More would make the first messages wait. */
+const FRESH = 5000;
 
 const timers = new SystemTimers(systemClock);
 /** The signals so far that have asked the process to end. */
@@ -182,6 +186,7 @@ class Daemon {
     const supervisor = systemdNotifier(process.env, this.log);
     void executive.ready.then(async () => {
       letHeapGrow(true);
+      setTimeout(optimizeEarly, FRESH).unref();
       if (configuration.section('system').sched_rr !== 'no') this.prioritize(takeRealtime);
       supervisor.ready();
       await tellParent({ ready: true });
