@@ -63,7 +63,8 @@ export async function saysGoodbye(system: System): Promise<void> {
     system.run('systemd-run', '--unit=second', '--property=RuntimeDirectory=second', ...daemon, ...second);
     await whole();
     system.run('systemctl', 'kill', '--kill-whom=main', '--signal=KILL', 'coterie');
-    const history = (): string => system.attempt('coterie', 'history', '--json', ...second);
+    const history = (): string =>
+      system.attempt('coterie', 'history', '--json', '--state-dir', '/run/second');
     await until(() => /"kind": ?"goodbye"/.test(history()), history, 60_000);
     await whole();
   } finally {
