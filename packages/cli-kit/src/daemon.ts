@@ -2,7 +2,8 @@ import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { SOCKET_NAME, SYSTEM_RUN_DIR, defaultRunDir, membersRunDir } from '@coterie/sdk/client';
 import { CoterieError } from '@coterie/sdk';
-import { runningCluster, type RunningCluster } from './running-cluster.js';
+import { attempt } from '@coterie/sdk/internal';
+import { runningCluster, type RunningCluster, isAlive } from './running-cluster.js';
 import { paint } from './paint.js';
 import { machineService } from './service.js';
 
@@ -95,10 +96,6 @@ function firstRunning({ nodes }: RunningCluster, skipped: OnSkipped | undefined)
 
 /** The pid file alone does not tell: a killed daemon leaves it behind, and a starting one has not written it yet. */
 function isRunning(runDir: string): boolean {
-  try {
-    const pid = Number(readFileSync(join(runDir, 'coteried.pid'), 'utf8'));
-    return pid > 0 && process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
+  const pid = Number(attempt(() => readFileSync(join(runDir, 'coteried.pid'), 'utf8')));
+  return pid > 0 && isAlive(pid);
 }

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
-import { makeFolderSync } from '@coterie/sdk/internal';
+import { makeFolderSync, attempt } from '@coterie/sdk/internal';
 
 /** A running development cluster, as its file `cluster.json` describes it to other commands. */
 export interface RunningCluster {
@@ -65,7 +65,11 @@ export function claim(project: string, cluster: RunningCluster): () => void {
 }
 
 function isRunning({ pid, runs }: RunningCluster): boolean {
-  if (!existsSync(runs)) return false;
+  return existsSync(runs) && isAlive(pid);
+}
+
+/** Also true for a process of another user. */
+export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;
@@ -75,9 +79,5 @@ function isRunning({ pid, runs }: RunningCluster): boolean {
 }
 
 function read(path: string): RunningCluster | undefined {
-  try {
-    return JSON.parse(readFileSync(path, 'utf8')) as RunningCluster;
-  } catch {
-    return undefined;
-  }
+  return attempt(() => JSON.parse(readFileSync(path, 'utf8')) as RunningCluster);
 }

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { SYSTEM_RUN_DIR } from '@coterie/sdk/client';
+import { attempt } from '@coterie/sdk/internal';
 
 /** Where the system's daemon has its files. */
 export interface Service {
@@ -85,24 +86,11 @@ function leftInPlace(host: ServiceHost): Declared[] {
 }
 
 const thisHost: ServiceHost = {
-  read(path) {
-    try {
-      return readFileSync(path, 'utf8');
-    } catch {
-      return undefined;
-    }
-  },
+  read: (path) => attempt(() => readFileSync(path, 'utf8')),
   show(unit) {
     if (!existsSync('/run/systemd/system')) return undefined;
     const properties = '--property=ActiveState,Environment,ExecStart,StateDirectory,WorkingDirectory';
-    try {
-      return execFileSync('systemctl', ['show', properties, unit], {
-        encoding: 'utf8',
-        stdio: ['ignore', 'pipe', 'ignore'],
-        timeout: 5000,
-      });
-    } catch {
-      return undefined;
-    }
+    const options = { encoding: 'utf8', stdio: 'pipe', timeout: 5000 } as const;
+    return attempt(() => execFileSync('systemctl', ['show', properties, unit], options));
   },
 };

@@ -1,6 +1,7 @@
 import { realpathSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { isEngineDefinition, type EngineDefinition } from '@coterie/sdk/define';
+import { attempt } from '@coterie/sdk/internal';
 import type { JoinOptions } from './options.js';
 import { refused } from './refused.js';
 
@@ -65,9 +66,5 @@ async function read({ url, only }: EngineModule): Promise<readonly EngineDefinit
 }
 
 function mainModule(): string | undefined {
-  try {
-    return pathToFileURL(realpathSync(process.argv[1] ?? '')).href;
-  } catch {
-    return undefined;
-  }
+  return attempt(() => pathToFileURL(realpathSync(process.argv[1] ?? '')).href);
 }

@@ -1,4 +1,5 @@
 import type { Logger } from '@coterie/sdk';
+import { loggerOf } from '@coterie/sdk/internal';
 
 export type LogLevel = 'error' | 'warn' | 'info';
 
@@ -12,16 +13,8 @@ export const attention: Log = (level, message) => {
 
 /** The loggers of the executive's parts, which write to `log`. */
 export function logsTo(log: Log): (subsystem: string) => Logger {
-  return (subsystem) => {
-    const at = (level: LogLevel) => (message: string, fields?: Record<string, unknown>) =>
-      log(level, `${subsystem}: ${message}${fields === undefined ? '' : ` ${JSON.stringify(fields)}`}`);
-    return {
-      error: at('error'),
-      warn: at('warn'),
-      info: at('info'),
-      debug: () => undefined,
-      trace: () => undefined,
-      enabled: () => false,
-    };
-  };
+  return (subsystem) =>
+    loggerOf((level, message, fields) =>
+      log(level, `${subsystem}: ${message}${fields === undefined ? '' : ` ${JSON.stringify(fields)}`}`),
+    );
 }

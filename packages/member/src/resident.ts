@@ -1,9 +1,11 @@
 import { once } from 'node:events';
+import { rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import type { MessagePort } from 'node:worker_threads';
 import { CoterieError, type NodeId } from '@coterie/sdk';
 import { SOCKET_NAME, connect } from '@coterie/sdk/client';
+import { attempt } from '@coterie/sdk/internal';
 import type { MemberConfiguration } from './configuration.js';
 import type { Discovery } from './discovery/discovery.js';
 import { ended } from './ended.js';
@@ -13,7 +15,7 @@ import { Patience } from './patience.js';
 import { PortStream } from './port-stream.js';
 import { relay } from './relay.js';
 import { folderOf, occupyRunFolder, type Occupied } from './run-folder.js';
-import { removeIfEmpty, type Guest } from './tenancy.js';
+import type { Guest } from './tenancy.js';
 import { SERVICE } from './wire.js';
 
 /** Milliseconds between attempts to reach a node that is starting. */
@@ -95,7 +97,8 @@ export class Resident {
       } finally {
         this.serve = undefined;
         tenant?.release();
-        if (tenant?.role === 'owner' && this.options.runDir === undefined) removeIfEmpty(folder!);
+        // This fails if another process has moved in.
+        if (tenant?.role === 'owner' && this.options.runDir === undefined) attempt(() => rmdirSync(folder!));
         this.events.running(false);
       }
     }

@@ -3,7 +3,7 @@ import { lstatSync, readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { membersRunDir } from '@coterie/sdk/client';
-import { makeFolderSync } from '@coterie/sdk/internal';
+import { makeFolderSync, attempt } from '@coterie/sdk/internal';
 import type { MemberConfiguration } from './configuration.js';
 import type { Log } from './log.js';
 import { refused } from './refused.js';
@@ -65,15 +65,8 @@ function privateFolder(folder: string): string {
 
 function nameOf({ cluster, port, nodes }: MemberConfiguration, node: string | undefined): string {
   const own = nodes.find(({ nodeid }) => `${nodeid}` === node);
-  const identity = [cluster, node, own?.ring0_addr, `${own?.['ring0_port'] ?? port}`, hostname(), network()];
+  // Containers may share their files, but not their ports.
+  const network = attempt(() => readlinkSync('/proc/self/ns/net')) ?? '';
+  const identity = [cluster, node, own?.ring0_addr, `${own?.['ring0_port'] ?? port}`, hostname(), network];
   return createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 12);
-}
-
-/** Containers may share their files, but not their ports. */
-function network(): string {
-  try {
-    return readlinkSync('/proc/self/ns/net');
-  } catch {
-    return '';
-  }
 }

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { linkSync, readdirSync, rmSync, rmdirSync, writeFileSync } from 'node:fs';
+import { linkSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -111,15 +111,6 @@ async function own(folder: string, generation: number): Promise<Owner | undefine
       close();
     },
   };
-}
-
-/** Removes a run folder, unless another process has moved in. */
-export function removeIfEmpty(folder: string): void {
-  try {
-    rmdirSync(folder);
-  } catch {
-    // It is in use.
-  }
 }
 
 function generations(folder: string): number[] {

@@ -10,6 +10,7 @@ import {
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { ClientFile, ClientFiles } from '@coterie/sdk';
+import { attempt } from '@coterie/sdk/internal';
 
 /** libcpg makes its files in these folders. */
 const FOLDERS = ['/dev/shm', '/var/run'];
@@ -18,6 +19,7 @@ const FLAGS = constants.O_RDWR | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
 /**
  * Opens files that clients have made. Every user may write to those folders, so a file may be a trap of another user.
+ * A client may also have done anything to its own file, so no error here is the daemon's.
  */
 export class SharedFolders implements ClientFiles {
   private open = 0;
@@ -80,13 +82,4 @@ function isOf(uid: number, file: number): boolean {
 function remove(path: string): true {
   unlinkSync(path);
   return true;
-}
-
-/** A client may have done anything to its file. An error here is not the daemon's. */
-function attempt<T>(act: () => T): T | undefined {
-  try {
-    return act();
-  } catch {
-    return undefined;
-  }
 }

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { chmodSync, existsSync, lstatSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server, Socket, type SocketConstructorOpts } from 'node:net';
 import { dirname } from 'node:path';
@@ -55,13 +56,8 @@ export class UnixListener implements StreamListener {
     } catch (cause) {
       await this.close();
       if (cause instanceof CoterieError) throw cause;
-      throw new CoterieError(
-        'COTERIE_E_IPC_SOCKET',
-        `cannot listen on ${this.path}: ${(cause as Error).message}`,
-        {
-          cause,
-        },
-      );
+      const message = `cannot listen on ${this.path}: ${(cause as Error).message}`;
+      throw new CoterieError('COTERIE_E_IPC_SOCKET', message, { cause });
     }
   }
 
@@ -69,7 +65,6 @@ export class UnixListener implements StreamListener {
   async close(): Promise<void> {
     this.server?.close();
     this.server = undefined;
-    await Promise.resolve();
   }
 
   defer(run: () => void): void {
@@ -87,31 +82,24 @@ async function makeWay(path: string): Promise<void> {
   rmSync(path, { force: true });
 }
 
-function answers(path: string): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    const probe = connect(path);
-    probe.on('connect', () => {
-      probe.destroy();
-      resolve(true);
-    });
-    probe.on('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT' || error.code === 'ECONNREFUSED') resolve(false);
-      else reject(error);
-    });
-  });
+async function answers(path: string): Promise<boolean> {
+  const probe = connect(path);
+  try {
+    await once(probe, 'connect');
+    probe.destroy();
+    return true;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT' || code === 'ECONNREFUSED') return false;
+    throw error;
+  }
 }
 
-function listen(path: string, serve: (socket: Socket) => void): Promise<Server> {
-  return new Promise((resolve, reject) => {
-    const server = createServer({ pauseOnConnect: true }, serve);
-    server.maxConnections = MAX_SOCKETS;
-    server.once('error', reject);
-    server.listen(path, () => {
-      server.off('error', reject);
-      server.on('error', () => undefined);
-      resolve(server);
-    });
-  });
+async function listen(path: string, serve: (socket: Socket) => void): Promise<Server> {
+  const server = createServer({ pauseOnConnect: true }, serve);
+  server.maxConnections = MAX_SOCKETS;
+  await once(server.listen(path), 'listening');
+  return server.on('error', () => undefined);
 }
 
 /** Node has this handle in every version, but does not document it. */

@@ -1,4 +1,6 @@
 /** For the other packages of this project, and for its build. These exports are not public. */
+export { attempt } from './attempt.js';
+export { loggerOf } from './ports/runtime.js';
 export { makeFolder, makeFolderSync } from './make-folder.js';
 export { createAjv, notPrecompiled, precompiled, schemaKey, validatorOf } from './schema-validators.js';
 export type { Durability, DurableAgreement, Keeper } from './ports/durability.js';

@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import { makeFolderSync } from '@coterie/sdk/internal';
+import { makeFolderSync, attempt } from '@coterie/sdk/internal';
 
 const END_WITH_PARENT = new URL('./end-with-parent.js', import.meta.url).href;
 
@@ -88,11 +88,8 @@ export class NodeProcess {
 
   /** The end of the daemon's log. */
   lastLogLines(lines: number): string[] {
-    try {
-      return readFileSync(this.place.log, 'utf8').trimEnd().split('\n').slice(-lines);
-    } catch {
-      return [];
-    }
+    const log = attempt(() => readFileSync(this.place.log, 'utf8'));
+    return log?.trimEnd().split('\n').slice(-lines) ?? [];
   }
 
   /** Sends a signal that ends the daemon, so that `onDeath` is not called. */

@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { findPackage, packageFiles } from '@coterie/core';
-import { makeFolderSync } from '@coterie/sdk/internal';
+import { makeFolderSync, attempt } from '@coterie/sdk/internal';
 
 /** What a daemon has around a plugin under development, as far as it is installed. */
 const AROUND = [
@@ -26,11 +26,8 @@ export interface PackageJson {
 
 /** Empty if the folder has none that can be read: npm or the daemon says what is wrong with it. */
 export function packageJsonIn(folder: string): PackageJson {
-  try {
-    return (JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as PackageJson | null) ?? {};
-  } catch {
-    return {};
-  }
+  const file = join(folder, 'package.json');
+  return attempt(() => JSON.parse(readFileSync(file, 'utf8')) as PackageJson | null) ?? {};
 }
 
 export function isPlugin(folder: string): boolean {

@@ -3,6 +3,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
+import { attempt } from '@coterie/sdk/internal';
 
 /** What the checks read from this machine. Undefined means unknown. */
 export interface Machine {
@@ -27,13 +28,7 @@ const GROUP = '233.252.0.77';
 
 export const thisMachine: Machine = {
   platform: `${process.platform}-${process.arch}`,
-  read(path) {
-    try {
-      return readFileSync(path, 'utf8').trim();
-    } catch {
-      return undefined;
-    }
-  },
+  read: (path) => attempt(() => readFileSync(path, 'utf8').trim()),
   exists: existsSync,
   ask(program, ...args) {
     const { status, stdout } = spawnSync(program, args, { encoding: 'utf8', timeout: PROGRAM_TIMEOUT });

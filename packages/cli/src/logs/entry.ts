@@ -1,4 +1,5 @@
 import type { NodeId } from '@coterie/sdk';
+import { attempt } from '@coterie/sdk/internal';
 
 /** From the most severe on. */
 export const severities = ['error', 'warning', 'info', 'debug', 'trace'] as const;
@@ -15,12 +16,7 @@ export interface LogEntry {
 
 /** Undefined: the line makes no sense. @param ahead milliseconds that the clock of the node is ahead */
 export function entryOf(line: string, node: NodeId, ahead: number): LogEntry | undefined {
-  let said: unknown;
-  try {
-    said = JSON.parse(line);
-  } catch {
-    return undefined;
-  }
+  const said = attempt((): unknown => JSON.parse(line));
   if (typeof said !== 'object' || said === null) return undefined;
   const { at, severity, text } = said as Record<string, unknown>;
   const known = severities.find((each) => each === severity);

@@ -1,4 +1,5 @@
 import { readFileSync, realpathSync } from 'node:fs';
+import { attempt } from '@coterie/sdk/internal';
 import type { PackageFiles } from '../plugins/plugin-package.js';
 
 /** Reads the installed packages. A file that cannot be read counts as missing. */
@@ -6,11 +7,3 @@ export const packageFiles: PackageFiles = {
   readFile: (path) => attempt(() => readFileSync(path, 'utf8')),
   realpath: (path) => attempt(() => realpathSync(path)),
 };
-
-function attempt<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
-}

@@ -1,5 +1,4 @@
 import type { Configuration, Problem } from '@coterie/config';
-import type { Logger } from '@coterie/sdk';
 import {
   SharedFolders,
   systemClock,
@@ -8,20 +7,13 @@ import {
   systemRandom,
   SystemTimers,
 } from '@coterie/platform';
+import { loggerOf } from '@coterie/sdk/internal';
 import { Executive } from '../executive.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import { placeProblems, type Places } from './places.js';
 
-const silence = (): void => undefined;
-const silent: Logger = {
-  error: silence,
-  warn: silence,
-  info: silence,
-  debug: silence,
-  trace: silence,
-  enabled: () => false,
-};
+const silent = loggerOf(() => undefined);
 
 /**
  * Builds everything that the daemon would run, and starts nothing. This finds the problems that only the code of

@@ -1,5 +1,5 @@
 import { CoterieError, type Counter, type Logger } from '@coterie/sdk';
-import { LOOP, type Enclose } from '@coterie/sdk/internal';
+import { LOOP, type Enclose, attempt } from '@coterie/sdk/internal';
 
 /**
  * Calls the code of one engine and catches what it throws. The failure is logged under the engine's name and counted,
@@ -79,9 +79,5 @@ function isLoop(error: unknown): error is CoterieError {
 
 /** Anything can be thrown, also an object that has no string form. */
 function textOf(error: unknown): string {
-  try {
-    return String(error);
-  } catch {
-    return 'an object';
-  }
+  return attempt(() => String(error)) ?? 'an object';
 }

@@ -1,4 +1,5 @@
 import { dirname, join, resolve } from 'node:path';
+import { attempt } from '@coterie/sdk/internal';
 import { objectOrEmpty, parseJson } from './json.js';
 import type { PackageFiles, PluginProblem } from './plugin-package.js';
 
@@ -144,10 +145,6 @@ function* upwards(start: string): Generator<string> {
 }
 
 function parse(text: string): PackageJson | undefined {
-  try {
-    const json = parseJson(text);
-    return typeof json === 'object' && json !== null && !Array.isArray(json) ? json : undefined;
-  } catch {
-    return undefined;
-  }
+  const json = attempt(() => parseJson(text));
+  return typeof json === 'object' && json !== null && !Array.isArray(json) ? json : undefined;
 }

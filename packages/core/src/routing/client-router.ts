@@ -236,7 +236,7 @@ export class LocalClientRouter implements ClientRouter {
     const { client, service } = found;
     this.connected.delete(handle);
     this.waiting.delete(client);
-    const known = service.clients.remove(client);
+    const known = service.clients.delete(client);
     const others = (this.ofUser.get(client.uid) ?? 1) - 1;
     if (others === 0) this.ofUser.delete(client.uid);
     else this.ofUser.set(client.uid, others);

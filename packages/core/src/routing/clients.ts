@@ -3,7 +3,6 @@ import {
   CsError,
   EVENT_QUEUE_LIMIT,
   raw,
-  type Client,
   type Clients,
   type Codec,
   type Connection,
@@ -242,27 +241,8 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
 }
 
 /** The connections of one engine. */
-export class EngineClients implements Clients {
-  private readonly clients = new Set<LocalClient>();
-
-  get size(): number {
-    return this.clients.size;
-  }
-
+export class EngineClients extends Set<LocalClient> implements Clients {
   dispatch<T>(id: number, codec: Codec<T>, value: T, tail?: Uint8Array): void {
-    for (const client of this.clients) client.dispatch(id, codec, value, tail);
-  }
-
-  [Symbol.iterator](): Iterator<Client> {
-    return this.clients.values();
-  }
-
-  add(client: LocalClient): void {
-    this.clients.add(client);
-  }
-
-  /** False: the engine has never had this client. */
-  remove(client: LocalClient): boolean {
-    return this.clients.delete(client);
+    for (const client of this) client.dispatch(id, codec, value, tail);
   }
 }

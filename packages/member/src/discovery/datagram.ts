@@ -1,5 +1,6 @@
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
 import { isIP } from 'node:net';
+import { attempt } from '@coterie/sdk/internal';
 import { FIRST_SPARE, LARGEST_SIZE, MOST_SPARES, type Claim, type Report } from './roster.js';
 
 const VERSION = 1;
@@ -32,12 +33,7 @@ export class Datagrams {
     const body = bytes.subarray(MAC_SIZE);
     if (body.length === 0 || !timingSafeEqual(bytes.subarray(0, MAC_SIZE), this.macOf(body)))
       return undefined;
-    let fields: unknown;
-    try {
-      fields = JSON.parse(body.toString());
-    } catch {
-      return undefined;
-    }
+    const fields = attempt((): unknown => JSON.parse(body.toString()));
     if (!Array.isArray(fields)) return undefined;
     const [version, to, sequence, replica, address, quorate, rows] = fields as unknown[];
     if (version !== VERSION || !isName(to) || !isCount(sequence) || !isName(replica) || !isAddress(address))

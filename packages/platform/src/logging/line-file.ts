@@ -1,4 +1,5 @@
 import { closeSync, constants, open, openSync, write, writeSync } from 'node:fs';
+import { attempt } from '@coterie/sdk/internal';
 
 /** The largest number of characters that wait. Further lines are left out. */
 const ROOM = 4 * 1024 * 1024;
@@ -151,11 +152,8 @@ export class LineFile {
 function standardError(): number {
   // Node.js makes it so when the stream is first used. It opens terminals a second time.
   if (!process.stderr.isTTY) return STDERR;
-  try {
-    return openSync('/dev/stderr', constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY);
-  } catch {
-    return STDERR;
-  }
+  const flags = constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY;
+  return attempt(() => openSync('/dev/stderr', flags)) ?? STDERR;
 }
 
 /** True: the disk is at fault. False: the path is. */

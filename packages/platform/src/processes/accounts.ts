@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { attempt } from '@coterie/sdk/internal';
 
 /**
  * The daemon blocks while it looks for an account: at most for so many milliseconds, which is well below the
@@ -9,11 +10,7 @@ const LOOKUP_TIMEOUT_MS = 1000;
 
 /** The name of the program that a process runs. Empty: the system does not tell, or the process has ended. */
 export function processName(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/comm`, 'utf8').replace(/\n$/, '');
-  } catch {
-    return '';
-  }
+  return attempt(() => readFileSync(`/proc/${pid}/comm`, 'utf8'))?.replace(/\n$/, '') ?? '';
 }
 
 type Account = { readonly uid: number; readonly gid: number };

@@ -3,7 +3,14 @@ import { readlinkSync } from 'node:fs';
 import { sep } from 'node:path';
 import { Worker, threadId } from 'node:worker_threads';
 import { CoterieError, type Logger } from '@coterie/sdk';
-import { LOOP, type Enclose, type Handler, type Supervised, type Supervisor } from '@coterie/sdk/internal';
+import {
+  LOOP,
+  type Enclose,
+  type Handler,
+  type Supervised,
+  type Supervisor,
+  attempt,
+} from '@coterie/sdk/internal';
 import type { Manifest } from '@coterie/sdk/manifest';
 import '../errors.js';
 import { below, currentFrames, framesOf, isExecutiveAlone, originOf } from './frames.js';
@@ -119,19 +126,12 @@ function startWatchdog(log: Logger): void {
   const failed = (error: unknown) => log.warn(`no watchdog stops endless loops of engines: ${String(error)}`);
   Object.defineProperty(process, Symbol.for(HOOK), { value: interrupted, configurable: true });
   try {
-    const workerData: WatchdogData = { shared, threadId, stat: statFile() };
+    const stat = attempt(() => `/proc/${readlinkSync('/proc/thread-self')}/stat`);
+    const workerData: WatchdogData = { shared, threadId, stat };
     const options = { workerData, name: 'coterie watchdog', execArgv: [], env: {} };
     new Worker(new URL('./watchdog.js', import.meta.url), options).on('error', failed).unref();
   } catch (error) {
     failed(error);
-  }
-}
-
-function statFile(): string | undefined {
-  try {
-    return `/proc/${readlinkSync('/proc/thread-self')}/stat`;
-  } catch {
-    return undefined;
   }
 }
 

@@ -51,3 +51,11 @@ export interface Counters {
   counter(name: string): Counter;
 }
 export const Counters = token<Counters>('Counters');
+
+/** A logger that passes errors, warnings and information to `write`, and has no debug or trace level. */
+export function loggerOf(
+  write: (level: 'error' | 'warn' | 'info', message: string, fields?: Record<string, unknown>) => void,
+): Logger {
+  const [error, warn, info] = [write.bind(null, 'error'), write.bind(null, 'warn'), write.bind(null, 'info')];
+  return { error, warn, info, debug: () => undefined, trace: () => undefined, enabled: () => false };
+}

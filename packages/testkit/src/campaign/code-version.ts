@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { attempt } from '@coterie/sdk/internal';
 
 /** Which code a campaign ran on. */
 export interface CodeVersion {
@@ -50,14 +51,7 @@ function builtFiles(folder: string): string[] {
 }
 
 function version(): string {
-  try {
-    const describe = ['describe', '--always', '--dirty'];
-    return execFileSync('git', describe, {
-      cwd: import.meta.dirname,
-      encoding: 'utf8',
-      stdio: 'pipe',
-    }).trim();
-  } catch {
-    return packageJson().version;
-  }
+  const options = { cwd: import.meta.dirname, encoding: 'utf8', stdio: 'pipe' } as const;
+  const described = attempt(() => execFileSync('git', ['describe', '--always', '--dirty'], options));
+  return described?.trim() ?? packageJson().version;
 }

@@ -11,6 +11,7 @@ import {
   type Plugin,
   type View,
 } from '@coterie/sdk';
+import { loggerOf } from '@coterie/sdk/internal';
 import type { RingIdStore, RingState, RingTimer } from '@coterie/totem';
 import type { Coverage } from '../trace/coverage.js';
 import type { Happening } from '../trace/event.js';
@@ -255,20 +256,11 @@ export class SimulatedNode {
   }
 
   private logger(): Logger {
-    const line = (level: string) => (message: string) => {
+    return loggerOf((level, message) => {
       this.recent.add(level === 'warn' ? 'warning' : level, message);
       this.log.push(`${this.process.schedule.now.toFixed(3)} ${level} ${message}`);
       if (this.log.length > LOGGED) this.log.shift();
-    };
-    const nothing = () => undefined;
-    return {
-      error: line('error'),
-      warn: line('warn'),
-      info: line('info'),
-      debug: nothing,
-      trace: nothing,
-      enabled: () => false,
-    };
+    });
   }
 
   private ended(ending: Ending): void {

@@ -1,9 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { CoterieError } from '@coterie/sdk';
 import { Command } from '@coterie/cli-kit';
 import { projectAt } from '@coterie/cli-kit/internal';
+import { attempt } from '@coterie/sdk/internal';
+import { usage } from '../../usage.js';
 
 const SCHEMA = './config.schema.json';
 
@@ -33,19 +34,11 @@ export default class GenerateManifest extends Command {
 }
 
 function read(file: string): unknown {
-  try {
-    return JSON.parse(readFileSync(file, 'utf8'));
-  } catch {
-    return undefined;
-  }
+  return attempt((): unknown => JSON.parse(readFileSync(file, 'utf8')));
 }
 
 /** Leaves a file alone that has this value, because `coterie dev --watch` would build again. */
 function update(file: string, value: unknown): void {
   if (JSON.stringify(read(file)) !== JSON.stringify(value))
     writeFileSync(file, `${JSON.stringify(value, undefined, 2)}\n`);
-}
-
-function usage(message: string): CoterieError {
-  return new CoterieError('COTERIE_E_USAGE', message);
 }
