@@ -13,6 +13,7 @@ import { McastHeader } from '../wire/mcast.js';
 import { MergeDetect } from '../wire/merge-detect.js';
 import { OrfToken } from '../wire/orf-token.js';
 import { seqAdd } from '../wire/sequence.js';
+import { Congestion } from './congestion.js';
 import { RingCounters } from './counters.js';
 import { Disturbances } from './disturbances.js';
 import { Hearing } from './hearing.js';
@@ -145,6 +146,7 @@ export class FlowState {
   /** Packets that waited here at the last visit (my_pbl), and at the current one (my_cbl). */
   previousBacklog = 0;
   currentBacklog = 0;
+  readonly congestion = new Congestion();
 }
 
 /**

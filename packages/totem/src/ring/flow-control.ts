@@ -15,10 +15,10 @@ export function sendQueueOf(r: RingContext): PacketQueue {
 export function transmitsAllowed(r: RingContext, token: OrfToken): number {
   const { maxMessages, maxMessagesAlone = maxMessages } = r.settings;
   const { flow, groups, membership } = r;
-  // Each member has a packet or two for every step of a synchronisation.
+  // Each member has a packet or two for every step of a synchronisation, and its own gaps in recovery. Programs wait for both.
   const windowSize = Math.max(
     r.settings.windowSize,
-    groups.synchronising ? 2 * membership.members.length : 0,
+    groups.synchronising || r.recovery !== undefined ? 2 * membership.newMembers.length : 0,
   );
   const alone = token.fcc === flow.transmitCount && token.backlog === flow.previousBacklog;
   // Unsigned like totemsrp: a count above the window does not stop the ring.
@@ -52,4 +52,5 @@ export function accountSent(r: RingContext, token: OrfToken, sent: number): void
   token.backlog = (token.backlog + flow.currentBacklog - flow.previousBacklog) >>> 0;
   flow.transmitCount = sent;
   flow.previousBacklog = flow.currentBacklog;
+  flow.congestion.visited(token.seq);
 }

@@ -23,7 +23,7 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
   if (ignoresTokens(r)) return;
 
   r.counters.orf_token_rx++;
-  noteRotation(r);
+  noteRotation(r, token);
   noteIdle(r, token);
   r.token.held = tokenIsHeld(r);
   r.token.holdCancelDue = true;
@@ -34,6 +34,7 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
   const { lastAru } = r.token;
   r.token.lastAru = token.aru;
   let allowed = transmitsAllowed(r, token);
+  if (r.state === 'operational') allowed = r.flow.congestion.limit(allowed, token.aru);
   const retransmitted = retransmit(r, token, allowed);
   allowed -= retransmitted;
   requestMissing(r, token);
@@ -74,13 +75,16 @@ function refusal(r: RingContext, token: OrfToken): string | undefined {
   return undefined;
 }
 
-function noteRotation(r: RingContext): void {
+function noteRotation(r: RingContext, token: OrfToken): void {
   const now = r.ports.clock.now();
   const state = r.token;
   if (state.lastAt >= 0) {
     const rotation = now - state.lastAt;
     state.meanRotation += (rotation - state.meanRotation) / 16;
-    if (!state.held && !state.wanted) r.resend.rotated(rotation);
+    if (!state.held && !state.wanted) {
+      r.resend.rotated(rotation);
+      r.flow.congestion.rotated(rotation, token.fcc);
+    }
   }
   r.lease.renew(state.lastAt);
   state.lastAt = now;
