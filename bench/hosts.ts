@@ -19,6 +19,13 @@ export class Hosts {
     return ['ip', 'netns', 'exec', this.hostOf(node), ...command];
   }
 
+  /** Limits both directions of a node's cable to 10 Mbit/s, with a queue of so many milliseconds. */
+  throttle(node: number, queue: number): void {
+    const tbf = ['root', 'tbf', 'rate', '10mbit', 'burst', '16kb', 'latency', `${queue}ms`];
+    run('tc', '-n', `${this.name}b`, 'qdisc', 'add', 'dev', `p${node}`, ...tbf);
+    run('tc', '-n', this.hostOf(node), 'qdisc', 'add', 'dev', 'eth0', ...tbf);
+  }
+
   remove(): void {
     for (let node = 1; node <= this.nodes; node++) run('ip', 'netns', 'del', this.hostOf(node));
     run('ip', 'netns', 'del', `${this.name}b`);

@@ -1,10 +1,11 @@
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { Hosts } from './hosts.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -38,7 +39,7 @@ const PATIENCE = 60;
 
 /** A ring of daemons of one kind. Each has a host of its own, which is a network namespace and a mount namespace. */
 export class Ring {
-  private readonly hosts: Hosts;
+  readonly hosts: Hosts;
   private readonly daemons: ChildProcess[] = [];
   private readonly folder = mkdtempSync(join(tmpdir(), 'coterie-bench-'));
   private readonly key = join(this.folder, 'authkey');
@@ -142,6 +143,13 @@ system {
   stall(): number {
     const output = this.beside(this.programs.client, 'stall', '64', `${this.daemons.at(-1)!.pid}`);
     return (JSON.parse(output) as Pick<Measured, 'seconds'>).seconds * 1000;
+  }
+
+  /** Runs the C client on a node, while other clients run. */
+  async client(node: number, ...args: string[]): Promise<Pick<Measured, 'messages' | 'seconds'>> {
+    const enter = ['-m', '-n', '-t', `${this.daemons[node - 1]!.pid}`, '--', this.programs.client];
+    const { stdout } = await promisify(execFile)('nsenter', [...enter, ...args], { timeout: 90_000 });
+    return JSON.parse(stdout) as Measured;
   }
 
   async close(): Promise<void> {
