@@ -129,11 +129,12 @@ for (const transport of ['udpu', 'knet'] as const) {
 describe('a ring of 128 nodes', function () {
   this.timeout(600_000);
 
-  it('forms within a second, gives a dead machine up, and takes it back', async () => {
+  it('forms within a second, gives a dead machine up, takes it back, and loses a killed daemon', async () => {
     const meter = new Meter(128, 'udpu', FAILURE);
     await meter.within(1000, 400_000, (world) => world.start());
     await meter.world.run(1000);
     await meter.within(4400, Infinity, (world) => world.crash(2));
     await meter.within(1000, Infinity, (world) => world.start(2));
+    await meter.within(800, Infinity, (world) => world.kill(3));
   });
 });
