@@ -22,6 +22,7 @@ function run(title: string, asked: number, ...faults: readonly Fault[]): Scenari
   return {
     title,
     corosync: 'cannot',
+    byAddress: true,
     async run(site) {
       const outcome = await play(site, plan, join(site.folder, 'histories'), () => site.formed());
       const { last } = outcome;

@@ -4,7 +4,6 @@
  * usage: node test/dist-test/faults/verdicts/main.js [--from 1] [--count 40] [--jobs 8] FOLDER
  */
 import { writeFileSync } from 'node:fs';
-import { setPriority } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { delay } from '../../interop/until.js';
@@ -21,18 +20,16 @@ const { values, positionals } = parseArgs({
   options: {
     from: { type: 'string', default: '1' },
     count: { type: 'string', default: '40' },
-    jobs: { type: 'string', default: '8' },
+    jobs: { type: 'string', default: '4' },
   },
 });
-// Daemons that boot must not starve those of other runs, which get the normal priority once they have a ring.
-setPriority(10);
 const seeds = Array.from({ length: Number(values.count) }, (_, i) => Number(values.from) + i).values();
 const results: { readonly first: Grade; readonly last: Grade }[] = [];
 
 async function run(seed: number): Promise<string> {
   const plan = drawPlan(seed);
   const folder = resolve(positionals[0] ?? 'verdicts', `${seed}`);
-  const site = await Site.create('coteried', plan);
+  const site = await Site.create('coteried', { ...plan, byAddress: true });
   try {
     const outcome = await play(site, plan, folder);
     const grades = { first: grade(plan, outcome, outcome.first), last: grade(plan, outcome, outcome.last) };

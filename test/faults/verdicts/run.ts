@@ -1,5 +1,4 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { setPriority } from 'node:os';
 import { join } from 'node:path';
 import { newKey } from '../../interop/keys.js';
 import { delay, now } from '../../interop/until.js';
@@ -122,7 +121,6 @@ async function start(site: Site, node: Node, launch: Launch): Promise<void> {
     if (node.client.over !== undefined) node.startClient();
     return node.client.quorum && node.client.view ? undefined : 'it has no ring';
   });
-  setPriority(node.pid, 0);
 }
 
 async function drop(
