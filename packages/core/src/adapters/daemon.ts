@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { formatProblem, readConfiguration, type Configuration, type Problem } from '@coterie/config';
@@ -28,8 +28,10 @@ import { LOOP, defaultStateDir } from '@coterie/sdk/internal';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
+import { packageVersion } from '../plugins/installed.js';
 import { loadPlugins, type LoadResult } from '../plugins/load.js';
 import type { PluginPlan } from '../plugins/plan.js';
+import type { PluginProblem } from '../plugins/plugin-package.js';
 import { reportKeys, reportPlugins } from '../plugins/report.js';
 import { USAGE, parseCommandLine, type CommandLine } from './command-line.js';
 import { DaemonConfigurationFile } from './configuration-file.js';
@@ -37,6 +39,7 @@ import { letHeapGrow } from './heap.js';
 import { runDetached, tellParent } from './detach.js';
 import { ExitCode, exitCodeAfter, exitCodeOf } from './exit-codes.js';
 import { readPlugins } from './installation.js';
+import { packageFiles } from './package-files.js';
 import { rehearse } from './rehearsal.js';
 
 /** Milliseconds on a ring in which V8 has enough to compile as it is. More would make the first messages wait. */
@@ -56,7 +59,8 @@ export async function main(args: readonly string[], program: string): Promise<nu
   try {
     line = parseCommandLine(args, program);
     if (line.action === 'help') return print(USAGE);
-    if (line.action === 'version') return print(version());
+    if (line.action === 'version')
+      return print(packageVersion(join(import.meta.dirname, '../..'), packageFiles) ?? '');
     if (line.action === 'run' && !line.foreground && !line.detached) return await runDetached(program, args);
     const { configuration, plan } = await check(line);
     if (line.action === 'test') {
@@ -289,19 +293,6 @@ function describe(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
-function formatPluginProblem({
-  severity,
-  message,
-  code,
-}: {
-  severity: string;
-  message: string;
-  code: string;
-}): string {
+function formatPluginProblem({ severity, message, code }: PluginProblem): string {
   return `${severity}: ${message} [${code}]`;
-}
-
-function version(): string {
-  const file = new URL('../../package.json', import.meta.url);
-  return (JSON.parse(readFileSync(file, 'utf8')) as { version: string }).version;
 }
