@@ -1,6 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { CoterieError } from '@coterie/sdk';
 import { connect } from '@coterie/sdk/client';
+import './errors.js';
 
 /** Milliseconds before each probe. Most commands have ended before the first. */
 const PAUSE = 1000;

@@ -41,12 +41,6 @@ export const errors = {
     remedy:
       'CS_ERR_TRY_AGAIN: send the request again later. CS_ERR_ACCESS: the service protects what the request would change, or the section readers of corosync.conf names the user of the program, who may then only read. For other reasons, correct the request.',
   },
-  COTERIE_E_CLIENT_TIMEOUT: {
-    meaning:
-      'The daemon listens on its socket, but does not respond to a command: it hangs, or its process is stopped.',
-    remedy:
-      'Run "coterie status" on another node. Check the state of the process with ps: continue it if it is stopped, or else restart it.',
-  },
   COTERIE_E_CLIENT_TOO_BIG: {
     meaning: 'The request is longer than the daemon accepts.',
     remedy: 'Divide the data among several requests.',

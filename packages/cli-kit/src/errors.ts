@@ -1,0 +1,15 @@
+import { declareErrors } from '@coterie/sdk';
+
+export const errors = declareErrors({
+  COTERIE_E_CLIENT_TIMEOUT: {
+    meaning:
+      'The daemon listens on its socket, but does not respond to a command: it hangs, or its process is stopped.',
+    remedy:
+      'Run "coterie status" on another node. Check the state of the process with ps: continue it if it is stopped, or else restart it.',
+  },
+});
+
+type Codes = typeof errors;
+declare module '@coterie/sdk' {
+  interface DeclaredErrors extends Codes {}
+}
