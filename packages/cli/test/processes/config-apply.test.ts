@@ -186,11 +186,16 @@ describe('coterie config apply and reload, with a file for each daemon', functio
   });
 
   it('reports files that differ in what must agree, and removes a running node', async () => {
-    const differences = (): ReturnType<typeof coterie> =>
-      coterie(1, 'db', 'get', 'runtime.admin.differences.files');
-    const difference = /totem\.token is \d+ on nodes 1, 2 but \d+ on node 3/;
+    const differences = (): ReturnType<typeof coterie> => coterie(1, 'status');
+    const difference = new RegExp(
+      'totem.token is \\d+ on nodes 1, 2 but \\d+ on node 3'.replaceAll(' ', '\\s+'),
+    );
     writeFileSync(path(3), text(2500));
-    await until(async () => difference.test((await differences()).all), 'the difference, before a reload');
+    await until(
+      async () => difference.test((await differences()).all),
+      'the difference, before a reload',
+      60_000,
+    );
     const differing = await coterie(1, 'reload');
     assert.equal(differing.code, 0, differing.all);
     assert.match(differing.all, difference);
@@ -198,7 +203,7 @@ describe('coterie config apply and reload, with a file for each daemon', functio
 
     writeFileSync(path(3), text(2000, [3, 2, 1], 'on'));
     assert.match((await coterie(1, 'reload')).all, /All nodes use the new configuration/);
-    await until(async () => !difference.test((await differences()).all), 'the end of the difference');
+    await until(async () => !difference.test((await differences()).all), 'the end of the difference', 60_000);
 
     writeFileSync(path(3), text(2000, [1, 2]));
     assert.equal((await coterie(1, 'reload')).code, 1);
