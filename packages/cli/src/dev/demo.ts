@@ -89,6 +89,11 @@ export class Demo {
       view.onChange((seen) => {
         if (this.watches.slice(0, i).some((before) => before.view.value !== undefined)) return;
         this.print(`  node ${nodeId} ${seen ? `sees ${show(seen)}` : 'is not responding'}`);
+        if (seen) return;
+        // The next node may have reported its new ring before this connection was found closed.
+        const next = this.watches.find((each) => each.view.value !== undefined);
+        if (next?.view.value?.members.includes(nodeId) === false)
+          this.print(`  node ${next.nodeId} sees ${show(next.view.value)}`);
       });
     });
   }
