@@ -63,7 +63,12 @@ function cuts(witness: Witness, pairs: readonly Pair[], faulty: readonly NodeId[
   );
   const during = (node: NodeId): Pair[] => {
     const spans = around(proven, node).flatMap((pair) => silences.get(pair)!);
-    return around(silent, node).filter((pair) => overlapping(silences.get(pair)!, spans).length > 0);
+    // The samples of a short interruption may be one too few on some paths.
+    const brief = (pair: Pair): Span[] =>
+      relapses([pair]) > 1 ? [] : pair.paths.flatMap(({ trail }) => trail.silent(INTERRUPTED - 1));
+    return around(pairs, node).filter(
+      (pair) => overlapping([...silences.get(pair)!, ...brief(pair)], spans).length > 0,
+    );
   };
   const nodes = apart(
     witness,
@@ -71,7 +76,7 @@ function cuts(witness: Witness, pairs: readonly Pair[], faulty: readonly NodeId[
   );
   const received = (taken: readonly Pair[]): Evidence[] =>
     evidenceOf(taken, ({ from, to, trail }) => ({
-      at: trail.silent(INTERRUPTED)[0]![0],
+      at: trail.silent(INTERRUPTED - 1)[0]?.[0] ?? trail.begin,
       text: `${witness.name(from)} received nothing from ${witness.name(to)}`,
     }));
   const findings = nodes.map((node): Finding => {

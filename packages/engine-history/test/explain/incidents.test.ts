@@ -188,6 +188,19 @@ describe('The verdict on an incident', function () {
     assert.equal(explain({ ...own!, records }, others, boot.ring)!.cause, 'start');
   });
 
+  it('blames one node for a short interruption that one of its paths shows less clearly', async () => {
+    const pair = (node: number, peer: number) => [node, peer].sort().join();
+    const marksOf = (node: number, peer: number) => (pair(node, peer) === '1,3' ? '+---' : '++--');
+    const histories = (await historiesAfter(async (world) => world.leave(4))).map((history) => {
+      const { node, records } = history;
+      const peers = node === 3 ? [1, 2] : node === 4 ? [] : [3];
+      const pings = Object.fromEntries(peers.map((peer) => [peer, marksOf(node, peer)]));
+      const last = records.findLast(({ kind }) => kind === 'ring');
+      return { ...history, records: records.map((each) => (each === last ? { ...each, pings } : each)) };
+    });
+    assert.deepEqual(faultsBy(histories, 1), ['cut 3', 'goodbye 4']);
+  });
+
   it('needs the histories back to where a node went that has returned', async () => {
     const [own] = await historiesAfter(killed);
     const went = own!.records.findIndex((record) => record.kind === 'ring' && record.left.includes(3));
