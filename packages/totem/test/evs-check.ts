@@ -58,7 +58,8 @@ export function violations(world: World): string[] {
           );
         }
       }
-      past = `${epoch.ring} -> `;
+      // An unfinished message outlasts a ring that delivers nothing, so the ring before still counts.
+      past = `${all.length === 0 ? past : ''}${epoch.ring} -> `;
     }
     checkFifo(node, name, found);
   }
