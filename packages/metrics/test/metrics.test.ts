@@ -167,12 +167,14 @@ describe('a scrape', () => {
     const scrapes = async (count: number) => {
       for (let i = 0; i < count; i++) await scrape(nodes);
     };
-    // Until then, the compiler still adds to what it knows.
-    await scrapes(1000);
-    const before = heap();
-    await scrapes(2000);
-    const left = (heap() - before) / 2000;
-    assert.ok(left < 200, `${left} bytes of each scrape`);
+    // A leak shows in every batch. The compiler and V8's cache of printed numbers fill up in the first ones.
+    let left = Infinity;
+    for (let batch = 0; batch < 8 && left >= 100; batch++) {
+      const before = heap();
+      await scrapes(1000);
+      left = (heap() - before) / 1000;
+    }
+    assert.ok(left < 100, `${left} bytes of each scrape`);
   });
 });
 

@@ -32,14 +32,14 @@ describe('log lines', () => {
     const logging = new Logging(settings(), false);
     const log = logging.logs('totem');
     log.info('a ring');
-    log.warn('a warning', { node: 3, text: 'words', list: [1, 2] });
+    log.warn('a warning', { node: 3, text: 'words', list: [1, 2, 3, 4, 5, 6, 7] });
     log.error('an error');
     log.debug('too much');
     assert.equal(log.enabled('debug'), false);
     await logging.close();
     assert.deepEqual(lines(), [
       'info    [TOTEM ] a ring',
-      'warning [TOTEM ] a warning node=3 text=words list=[ 1, 2 ]',
+      'warning [TOTEM ] a warning node=3 text=words list=[ 1, 2, 3, 4, 5, 6, 7 ]',
       'error   [TOTEM ] an error',
     ]);
   });

@@ -28,7 +28,7 @@ function describe(fields: Record<string, unknown> = {}): string {
   return Object.entries(fields)
     .map(
       ([key, value]) =>
-        ` ${key}=${typeof value === 'string' ? value : inspect(value, { breakLength: Infinity })}`,
+        ` ${key}=${typeof value === 'string' ? value : inspect(value, { breakLength: Infinity, compact: true })}`,
     )
     .join('');
 }
