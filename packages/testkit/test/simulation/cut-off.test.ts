@@ -126,6 +126,22 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       }
     });
 
+    it('does so if the only member that it reaches changes sides while the ring forms', async () => {
+      for (const [first, both, last] of [
+        [1, 2, 3],
+        [3, 2, 1],
+        [2, 1, 3],
+      ] as const) {
+        for (const timeouts of [1.2, 1.6, 2, 2.1]) {
+          const trial = await new Watched({ nodes: 3, ...wiring }).form();
+          trial.world.partition([first], [both, last]);
+          await trial.world.run(timeouts * trial.token);
+          trial.world.partition([first, both], [last]);
+          await trial.goesOnWithout([last], `node ${last} after ${timeouts} token timeouts`, 4);
+        }
+      }
+    });
+
     it('does so while a member restarts, which knows nothing of its lease', async () => {
       const trial = await new Watched({ nodes: 3, ...wiring }).form();
       trial.world.partition([1], [2, 3]);

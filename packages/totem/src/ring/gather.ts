@@ -130,7 +130,8 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
   else if (membership.members.includes(from)) {
     // A member that has restarted comes from a later ring, and knows nothing of the leases of this one.
     const restarted = join.nodeId !== 0 && join.ringSequence > r.ring.sequence;
-    const isLeased = (id: NodeId): boolean => restarted && id !== from && r.lease.protects([id]) > 0;
+    const isLeased = (id: NodeId): boolean =>
+      id !== from && ((restarted && r.lease.protects([id]) > 0) || r.lease.isExtended(id));
     const believed = failed.filter((id) => !isDoubtful(r, id, from) && !isLeased(id));
     for (const id of without(believed, membership.failed))
       if (id !== from) disturbances.givenUp(id, from, ports.clock.now(), settings.token);

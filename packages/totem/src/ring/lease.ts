@@ -56,6 +56,16 @@ export class Lease {
   }
 
   /**
+   * A member that has exchanged joins with this node, and has given up nobody, keeps its quorum until this node has been silent for
+   * the consensus timeout. So that long it is not given up on the word of another member.
+   */
+  isExtended(id: NodeId): boolean {
+    const { membership, sides, settings, ports } = this.r;
+    if (!this.timer.running || !membership.members.includes(id) || sides.hasGivenUpAny(id)) return false;
+    return this.silence.hasGathered(id, ports.clock.now(), settings.consensus);
+  }
+
+  /**
    * This node has given these up. If it is quorate alone, as with a tie-breaker, it could act before its join has reached them.
    * So it forms its ring only when it repeats the join.
    */

@@ -40,6 +40,10 @@ export class Sides {
     return now - this.since;
   }
 
+  hasGivenUpAny(id: NodeId): boolean {
+    return (this.given.get(id)?.size ?? 0) > 0;
+  }
+
   /** Those who go, so that all others of `alive` reach each other: the fewest, as far as one can see without trying everything. */
   choose(alive: NodeSet, preference: Preference): Choice[] {
     this.since = undefined;

@@ -29,18 +29,22 @@ export class Silence {
     this.agreed = true;
   }
 
+  /** Has a join of this node come in the last milliseconds, and since the token was lost? */
+  hasGathered(id: NodeId, now: number, within: number): boolean {
+    return this.r.disturbances.isHeard(id, now, Math.min(within, now - this.gatheringSince));
+  }
+
   /**
    * Those that are silent, and those that do not answer the transport: joins alone do not show that their sender hears this node.
    * @param patience for how long a node may be silent that waits for a commit token to come round
    */
   unreached(nodes: NodeSet, now: number, patience: number): NodeSet {
-    const { disturbances, ports } = this.r;
+    const { ports } = this.r;
     const peers = ports.transport.links?.().flatMap((link) => link.peers ?? []) ?? [];
     const down = new Set(peers.map(({ nodeId }) => nodeId));
     for (const { nodeId, up } of peers) if (up) down.delete(nodeId);
-    const within = Math.min(patience, now - this.gatheringSince);
     return nodes.filter(
-      (id) => down.has(id) || !disturbances.isHeard(id, now, within) || this.brokeOff(id, now),
+      (id) => down.has(id) || !this.hasGathered(id, now, patience) || this.brokeOff(id, now),
     );
   }
 
