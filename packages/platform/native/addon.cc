@@ -29,7 +29,9 @@ constexpr int kGuardPriority = 2;
 
 /** CPU time of the loop between two checks. So the guard of an idle daemon does not wake up. */
 constexpr Nanoseconds kCheck = 8 * kMillisecond;
-/** The loop may be runnable for half of the time, and for this much more in a burst. */
+/** The loop may be runnable for one part in so many. Three daemons that pass a token without a pause each have a third. */
+constexpr int kShare = 4;
+/** It may exceed that by this much in a burst. */
 constexpr Nanoseconds kBurst = 25 * kMillisecond;
 /** The backoff before a demoted loop is looked at again. It doubles while demotions follow each other within a second. */
 constexpr Nanoseconds kShortestBackoff = 100 * kMillisecond;
@@ -77,7 +79,7 @@ bool AwaitOverload() {
   while (excess <= kBurst) {
     if (!Sleep(loop.cpu_clock, kCheck)) return false;
     const Nanoseconds now = Read(CLOCK_MONOTONIC), total = Runnable();
-    excess = std::max<Nanoseconds>(0, excess + (total - runnable) - (now - time) / 2);
+    excess = std::max<Nanoseconds>(0, excess + (total - runnable) - (now - time) / kShare);
     time = now;
     runnable = total;
   }
@@ -89,7 +91,7 @@ void AwaitCalm(Nanoseconds backoff) {
   for (Nanoseconds period = backoff;; period = std::min(2 * period, kLongestBackoff)) {
     const Nanoseconds before = Read(loop.cpu_clock);
     Sleep(CLOCK_MONOTONIC, period);
-    if (Read(loop.cpu_clock) - before < period / 2) return;
+    if (Read(loop.cpu_clock) - before < period / kShare) return;
   }
 }
 
