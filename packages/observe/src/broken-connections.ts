@@ -1,35 +1,28 @@
-import { value, type Database, type LinkStatus, type NodeEvent, type NodeId } from '@coterie/sdk';
+import {
+  struct,
+  u32,
+  value,
+  type Database,
+  type LinkStatus,
+  type NodeEvent,
+  type NodeId,
+} from '@coterie/sdk';
 import type { BrokenConnection, Totem } from '@coterie/totem';
-import { decodeReport, encodeReport } from './connection-report.js';
+import { MemberReports } from './member-reports.js';
 import { MirroredKeys } from './mirrored-keys.js';
 import type { NodeState } from './observations.js';
 
-/** Nodes of the first release and corosync nodes have not joined this group, and ignore it. */
-const GROUP = 'coterie-links';
-
-/** Looks between two reports of the same. They also let the others hear this node, and so notice that a connection works again. */
-const REPEAT = 10;
-/** After so many looks without a new one, a report has no meaning any more. */
-const EXPIRY = 3 * REPEAT;
-
-interface Report {
-  readonly connections: readonly BrokenConnection[];
-  age: number;
-}
+const Connection = struct({ from: u32, to: u32 });
 
 /**
  * The members tell each other which connections between nodes are broken. Each shows all of them in its database:
  * `runtime.ring.unheard.2` lists the nodes that node 2 does not hear. While nothing is broken, nobody says anything.
  */
 export class BrokenConnections {
-  private readonly reports = new Map<NodeId, Report>();
+  private readonly reports: MemberReports<BrokenConnection>;
   private readonly keys: MirroredKeys;
-  /** Looks since this node has told the others. */
-  private silent = 0;
   /** Members that no link reached at the last look. */
   private lost: readonly NodeId[] = [];
-  /** The progress of the ring at the last look. */
-  private progress = 0;
 
   constructor(
     database: Database,
@@ -37,40 +30,26 @@ export class BrokenConnections {
     private readonly cluster: NodeState,
   ) {
     this.keys = new MirroredKeys(database);
-    totem.join(GROUP, (from, bytes, offset, length) => {
-      const connections = decodeReport(bytes, offset, length);
-      if (connections === undefined) return;
-      this.reports.set(from, { connections, age: 0 });
-      this.show();
-    });
+    this.reports = new MemberReports(totem, cluster, 'coterie-links', Connection, () => this.show());
   }
 
   follow(event: NodeEvent): void {
     if (event.kind === 'links') return this.look(event.links);
     if (event.kind !== 'transitional' && event.kind !== 'regular') return;
-    const { left, joined } = event;
-    // Who comes anew does not know the reports, and may have changed its own.
-    if (joined.length > 0) this.silent = REPEAT;
-    for (const node of [...left, ...joined]) this.reports.delete(node);
-    this.show();
+    // Who comes anew may have changed its report.
+    this.reports.ringChanged(event.joined, [...event.left, ...event.joined]);
   }
 
   /** Once a second. */
   private look(links: readonly LinkStatus[]): void {
-    const { nodeId, open, synchronising } = this.cluster;
-    for (const [node, report] of this.reports) if (++report.age > EXPIRY) this.reports.delete(node);
-    this.show();
+    const { reports } = this;
+    const { nodeId } = this.cluster;
+    const mayReport = reports.look();
     const found = this.find(links);
-    this.silent++;
-    // The links of a dead member are down, too. Only a token that has passed it since shows that it is alive.
-    const moved = this.totem.progress !== this.progress;
-    this.progress = this.totem.progress;
-    if (!open || synchronising || !moved) return;
-    const said = this.reports.get(nodeId)?.connections ?? [];
-    const isNew = JSON.stringify(found) !== JSON.stringify(said);
+    if (!mayReport) return;
+    const isNew = JSON.stringify(found) !== JSON.stringify(reports.latest.get(nodeId)?.items ?? []);
     const concerned = found.length > 0 || this.all().some(({ from }) => from === nodeId);
-    if (!isNew && !(concerned && this.silent >= REPEAT)) return;
-    if (this.totem.multicast(GROUP, encodeReport(found))) this.silent = 0;
+    if (isNew || (concerned && reports.due)) reports.send(found);
   }
 
   /** What this node has noticed, in a fixed order. */
@@ -87,7 +66,7 @@ export class BrokenConnections {
   }
 
   private all(): readonly BrokenConnection[] {
-    return distinct([...this.reports.values()].flatMap(({ connections }) => connections));
+    return distinct([...this.reports.latest.values()].flatMap(({ items }) => items));
   }
 
   private show(): void {

@@ -1,5 +1,4 @@
 import {
-  list,
   struct,
   u32,
   value,
@@ -9,21 +8,14 @@ import {
   type NodeId,
 } from '@coterie/sdk';
 import type { Totem } from '@coterie/totem';
+import { MemberReports } from './member-reports.js';
 import { MirroredKeys } from './mirrored-keys.js';
 import type { NodeState } from './observations.js';
 
-/** Older nodes and corosync have not joined this group, and ignore it. */
-const GROUP = 'coterie-delays';
-const Report = struct({ count: u32, paths: list(struct({ node: u32, milliseconds: u32 }), 'count') });
-/** More than a ring has members. */
-const MOST = 1024;
+const Path = struct({ node: u32, milliseconds: u32 });
 
 /** Milliseconds from which a round trip is reported. */
 const NOTABLE = 25;
-/** Looks between two reports of the same nodes. */
-const REPEAT = 10;
-/** After so many looks without a new one, a report has expired. */
-const EXPIRY = 3 * REPEAT;
 
 interface SlowPath {
   readonly node: NodeId;
@@ -35,62 +27,39 @@ interface SlowPath {
  * all of them in its database: `runtime.ring.slow.2` is `3:201` if node 2 needs 201 ms to node 3. A fast ring sends nothing.
  */
 export class SlowPaths {
-  private readonly reports = new Map<NodeId, { readonly paths: readonly SlowPath[]; age: number }>();
+  private readonly reports: MemberReports<SlowPath>;
   private readonly keys: MirroredKeys;
   /** The nodes in this node's last report. */
   private said = '';
-  /** Looks since that report. */
-  private silent = 0;
-  /** The progress of the ring at the last look. */
-  private progress = 0;
 
   constructor(
     database: Database,
     private readonly totem: Pick<Totem, 'join' | 'multicast' | 'members' | 'progress'>,
-    private readonly cluster: Pick<NodeState, 'open' | 'synchronising'>,
+    cluster: Pick<NodeState, 'open' | 'synchronising'>,
   ) {
     this.keys = new MirroredKeys(database);
-    totem.join(GROUP, (from, bytes, offset, length) => {
-      const report = Report.decode(bytes, offset, length);
-      if (!report.ok || report.value.paths.length > MOST) return;
-      if (report.value.paths.length === 0) this.reports.delete(from);
-      else this.reports.set(from, { paths: report.value.paths, age: 0 });
-      this.show();
-    });
+    this.reports = new MemberReports(totem, cluster, 'coterie-delays', Path, () => this.show());
   }
 
   follow(event: NodeEvent): void {
     if (event.kind === 'links') return this.look(event.links);
     if (event.kind !== 'transitional' && event.kind !== 'regular') return;
-    // A new member does not know the reports.
-    if (event.joined.length > 0) this.silent = REPEAT;
-    for (const node of event.left) this.reports.delete(node);
-    this.show();
+    this.reports.ringChanged(event.joined, event.left);
   }
 
   /** Once a second. */
   private look(links: readonly LinkStatus[]): void {
-    const { totem, cluster } = this;
-    for (const [node, report] of this.reports) if (++report.age > EXPIRY) this.reports.delete(node);
-    this.show();
-    this.silent++;
-    // Reports must not pile up in a stalled ring.
-    const moved = totem.progress !== this.progress;
-    this.progress = totem.progress;
-    if (!cluster.open || cluster.synchronising || !moved) return;
+    const { totem, reports } = this;
+    if (!reports.look()) return;
     const paths = slowPaths(links).filter(({ node }) => totem.members.includes(node));
     const nodes = paths.map(({ node }) => node).join();
-    if (nodes === this.said && (paths.length === 0 || this.silent < REPEAT)) return;
-    const bytes = new Uint8Array(Report.size({ paths }));
-    Report.encode({ paths }, new DataView(bytes.buffer), 0);
-    if (!totem.multicast(GROUP, bytes)) return;
-    this.said = nodes;
-    this.silent = 0;
+    if (nodes === this.said && (paths.length === 0 || !reports.due)) return;
+    if (reports.send(paths)) this.said = nodes;
   }
 
   private show(): void {
-    const keys = [...this.reports].map(([from, { paths }]) => {
-      const text = paths.map(({ node, milliseconds }) => `${node}:${milliseconds}`).join(' ');
+    const keys = [...this.reports.latest].map(([from, { items }]) => {
+      const text = items.map(({ node, milliseconds }) => `${node}:${milliseconds}`).join(' ');
       return [`runtime.ring.slow.${from}`, value.string(text)] as const;
     });
     this.keys.show(new Map(keys));

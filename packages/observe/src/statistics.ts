@@ -66,10 +66,7 @@ export class Statistics {
     timers: Timers,
     private readonly sources: StatisticsSources,
   ) {
-    this.timer = timers.timer(() => {
-      this.refresh();
-      this.timer.start(INTERVAL);
-    });
+    this.timer = timers.timer(() => this.start());
     const { database } = sources;
     this.links = new MirroredKeys(database);
     this.details = new MirroredKeys(database);

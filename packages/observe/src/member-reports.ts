@@ -1,0 +1,76 @@
+import { list, struct, u32, type Codec, type Field, type NodeId } from '@coterie/sdk';
+import type { Totem } from '@coterie/totem';
+import type { NodeState } from './observations.js';
+
+/** Looks between two reports of the same. They also let the others hear this node. */
+const REPEAT = 10;
+/** After so many looks without a new one, a report has expired. */
+const EXPIRY = 3 * REPEAT;
+/** More than a ring has members. */
+const MOST = 1024;
+
+/**
+ * The lists that the members send each other about their links, and the latest of each. Older nodes and corosync have not
+ * joined the group, and ignore it.
+ */
+export class MemberReports<T> {
+  readonly latest = new Map<NodeId, { readonly items: readonly T[]; age: number }>();
+  private readonly codec: Codec<{ readonly items: readonly T[] }>;
+  /** Looks since this node's last report. */
+  private silent = 0;
+  /** The progress of the ring at the last look. */
+  private progress = 0;
+
+  /** @param changed called when {@link latest} may have changed */
+  constructor(
+    private readonly totem: Pick<Totem, 'join' | 'multicast' | 'progress'>,
+    private readonly cluster: Pick<NodeState, 'open' | 'synchronising'>,
+    private readonly group: string,
+    item: Field<T>,
+    private readonly changed: () => void,
+  ) {
+    this.codec = struct({ count: u32, items: list(item, 'count') });
+    totem.join(group, (from, bytes, offset, length) => {
+      const report = this.codec.decode(bytes, offset, length);
+      if (!report.ok || report.value.items.length > MOST) return;
+      if (report.value.items.length === 0) this.latest.delete(from);
+      else this.latest.set(from, { items: report.value.items, age: 0 });
+      changed();
+    });
+  }
+
+  /** True: the others should hear this node's report again. */
+  get due(): boolean {
+    return this.silent >= REPEAT;
+  }
+
+  /** @param outdated the nodes whose reports no longer count */
+  ringChanged(joined: readonly NodeId[], outdated: readonly NodeId[]): void {
+    // A new member does not know the reports.
+    if (joined.length > 0) this.silent = REPEAT;
+    for (const node of outdated) this.latest.delete(node);
+    this.changed();
+  }
+
+  /** Once a second. True: this node may report. */
+  look(): boolean {
+    const { totem, cluster } = this;
+    for (const [node, report] of this.latest) if (++report.age > EXPIRY) this.latest.delete(node);
+    this.changed();
+    this.silent++;
+    // Reports must not pile up in a stalled ring, and only a token that has passed a member shows that it is alive.
+    const moved = totem.progress !== this.progress;
+    this.progress = totem.progress;
+    return cluster.open && !cluster.synchronising && moved;
+  }
+
+  /** False: the ring has no room. */
+  send(items: readonly T[]): boolean {
+    const report = { items: items.slice(0, MOST) };
+    const bytes = new Uint8Array(this.codec.size(report));
+    this.codec.encode(report, new DataView(bytes.buffer), 0);
+    if (!this.totem.multicast(this.group, bytes)) return false;
+    this.silent = 0;
+    return true;
+  }
+}
