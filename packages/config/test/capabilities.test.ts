@@ -3,7 +3,8 @@ import { readFileSync } from 'node:fs';
 import { value } from '@coterie/sdk';
 import type { TransportCapabilities } from '@coterie/sdk/manifest';
 import { undeclared } from '../dist/compatibility.js';
-import { coreSchemas, keyFileOf, planReload, retune, totemSchemaFor } from '../dist/index.js';
+import { coreSchemas, keyFileOf, planReload, totemSchemaFor } from '../dist/index.js';
+import { retune } from '../dist/runtime-keys.js';
 import { keyFile, load, loaded, messagesOf, nodelist, problemsOf } from './files.js';
 
 /** A file for transport `acme`. The lines start at line 6. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { inspect } from 'node:util';
 import { value } from '@coterie/sdk';
-import { transportContext } from '../../core/dist/assembly/transport-context.js';
 import type { LoadInput } from '../dist/configuration.js';
 import { keyFileOf } from '../dist/key.js';
+import { transportContext } from '../dist/transport-context.js';
 import { keyFile, loaded, messagesOf, nodelist, problemsOf } from './files.js';
 
 const installed = { transports: ['knet', 'udp', 'udpu'] };

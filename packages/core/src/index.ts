@@ -1,14 +1,13 @@
 export { defaultStateDir } from '@coterie/sdk/internal';
-export { hostSdk, projectAround, readPlugins, type Place } from './adapters/installation.js';
-export { packageFiles } from './adapters/package-files.js';
+export { hostSdk, readPlugins } from './adapters/installation.js';
+export { packageFiles, projectAround } from './adapters/project.js';
 export { SESSIONS_ENDED } from './engines/engine-sessions.js';
 export { Executive } from './executive.js';
 export type { Ending, ExecutivePorts, Logs, RingObserver } from './executive-ports.js';
 export type { ByteStream, ByteStreamEvents, StreamListener } from '@coterie/sdk/internal';
 export type { HostSdk } from './plugins/compatibility.js';
 export { PluginContainers, PluginContainer, type Ports } from './plugins/container.js';
-export { findPackage, findProject } from './plugins/installed.js';
-export type { ListedPackage } from './plugins/installed.js';
+export { findPackage, findProject, type ListedPackage } from './plugins/installed.js';
 export { LISTED_PROJECT, listedProject } from './plugins/listed-project.js';
 export { loadPlugins, START_TIMEOUT, within, type LoadPorts, type LoadResult } from './plugins/load.js';
 export { planPlugins, type PluginPlan } from './plugins/plan.js';
@@ -35,6 +34,7 @@ export {
   type LoggingSettings,
   type NamesToResolve,
   type NodeSettings,
+  type Place,
   type Problem,
   type Reload,
   type Section,

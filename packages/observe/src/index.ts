@@ -7,6 +7,7 @@ export { watchDisk } from './disk-watch.js';
 export { MirroredKeys } from './mirrored-keys.js';
 export { Monitor } from './monitor.js';
 export { NodeObservations } from './observations.js';
+export { describeBug, describeService } from './service-keys.js';
 export { hashPacket } from './trace/packet-hash.js';
 export type { Origin, RingEvent, RingHappening } from './trace/ring-event.js';
 export { TORN, parseRingLine, ringDetails, traceLine } from './trace/ring-line.js';

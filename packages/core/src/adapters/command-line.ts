@@ -1,8 +1,9 @@
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import type { Place } from '@coterie/config';
 import { CoterieError } from '@coterie/sdk';
 import { defaultRunDir } from '@coterie/sdk/client';
-import { projectOf, type Place } from './installation.js';
+import { projectOf } from './project.js';
 
 export const USAGE = `Usage: coteried [options]
 

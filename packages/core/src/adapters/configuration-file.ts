@@ -1,12 +1,11 @@
 import {
   FileEditor,
-  agreedSettings,
   formatProblem,
-  planReload,
+  protectionOf,
   readConfiguration,
-  sameKey,
+  reviewReload,
   type Configuration,
-  type Reload,
+  type ReviewedReload,
 } from '@coterie/config';
 import type { ConfigurationFile, Logger, ReloadReport } from '@coterie/sdk';
 import type { Logging } from '@coterie/platform';
@@ -14,9 +13,6 @@ import type { Executive } from '../executive.js';
 import type { PluginPlan } from '../plugins/plan.js';
 import type { CommandLine } from './command-line.js';
 import { logFileProblems } from './places.js';
-import { protectionOf } from './protection.js';
-
-const UNLISTED: readonly string[] = ['COTERIE_E_CONFIG_LOCAL_NODE', 'COTERIE_E_CONFIG_RELOAD_LOCAL'];
 
 /** The corosync.conf of a running daemon. */
 export class DaemonConfigurationFile implements ConfigurationFile {
@@ -96,32 +92,12 @@ export class DaemonConfigurationFile implements ConfigurationFile {
     return report;
   }
 
-  /** Reads the file and plans the reload. If the file has errors, there is no plan. */
-  private async load(text?: string): Promise<{ reload: Reload | undefined; report: ReloadReport }> {
-    const { configuration, problems } = await readConfiguration(this.line, this.plan, false, {
+  private async load(text?: string): Promise<ReviewedReload> {
+    const loaded = await readConfiguration(this.line, this.plan, false, {
       purpose: 'reload',
       running: this.configuration.local.nodeId,
       ...(text === undefined ? {} : { text }),
     });
-    const database = this.executive?.database;
-    const reload = configuration && database && planReload(this.configuration, configuration, database);
-    const all = [...problems, ...(reload?.problems ?? [])];
-    const lines = (severity: string) =>
-      all.filter((problem) => problem.severity === severity).map(formatProblem);
-    const errors = lines('error');
-    const changed = reload === undefined ? [] : this.changes(reload);
-    const warnings = lines('warning');
-    if (errors.length === 0 && configuration !== undefined)
-      return { reload, report: { changed, warnings, errors, settings: agreedSettings(configuration) } };
-    configuration?.key?.wipe();
-    const unlisted = all.every(({ severity, code }) => severity !== 'error' || UNLISTED.includes(code));
-    return { reload: undefined, report: { changed: [], warnings, errors, ...(unlisted && { unlisted }) } };
-  }
-
-  /** A new key in the same file is a change too, although no key of the database shows it. */
-  private changes({ configuration, deleted, set }: Reload): string[] {
-    const changed = new Set([...deleted, ...set.keys()]);
-    if (!sameKey(this.configuration.key, configuration.key)) changed.add('totem.keyfile');
-    return [...changed].sort();
+    return reviewReload(this.configuration, loaded, this.executive?.database);
   }
 }

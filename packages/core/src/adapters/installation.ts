@@ -6,9 +6,6 @@ import type { HostSdk } from '../plugins/compatibility.js';
 import { planPlugins, type PluginPlan } from '../plugins/plan.js';
 import { packageFiles } from './package-files.js';
 
-export type { Place };
-export { projectAround, projectOf } from './project.js';
-
 /** Finds the installed plugins. None of their code runs. */
 export function readPlugins({ project }: Pick<Place, 'project'>): PluginPlan {
   return planPlugins(project, hostSdk(), packageFiles);

@@ -1,16 +1,39 @@
-import type { Configuration } from '@coterie/config';
-import { CoterieError, TransportContext, type FrontEnd, type Transport } from '@coterie/sdk';
+import { sealedContext, type Configuration } from '@coterie/config';
+import {
+  ClientFiles,
+  ClientRouter,
+  Clock,
+  Config,
+  ConfigurationFile,
+  CoterieError,
+  Counters,
+  Database,
+  HttpListener,
+  KeyChange,
+  Links,
+  Logger,
+  Nodelist,
+  Observations,
+  Processes,
+  QuorumControl,
+  Random,
+  RecentLog,
+  Storage,
+  Timers,
+  TransportContext,
+  type FrontEnd,
+  type KeptLines,
+  type Transport,
+} from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
 import { EngineTimers } from '../engines/engine-timers.js';
 import { Guard } from '../engines/guard.js';
 import type { RunningEngine } from '../engines/running-engine.js';
-import { PluginContainers, type PluginContainer } from '../plugins/container.js';
+import { PluginContainers, type PluginContainer, type Ports } from '../plugins/container.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import { EngineHost } from './engine-host.js';
 import { LiveNodelist, LiveSection } from './live.js';
 import type { EngineOffer, PluginOffer } from './offer.js';
-import { daemonPorts, pluginPorts, servicePorts } from './plugin-ports.js';
-import { sealedContext } from './transport-context.js';
 
 interface OpenPlugin extends LoadedPlugin {
   readonly container: PluginContainer;
@@ -23,9 +46,8 @@ export class Composition {
   readonly nodelist: LiveNodelist;
   readonly containers: PluginContainers;
   readonly transport: Transport;
-  /** The engines, in the order in which they start. */
-  readonly hosts = new Map<RunningEngine, EngineHost>();
   readonly frontEnds: FrontEnd[] = [];
+  private readonly hosts: EngineHost[] = [];
   private readonly all: readonly OpenPlugin[];
 
   /**
@@ -33,35 +55,68 @@ export class Composition {
    * @throws CoterieError COTERIE_E_INJECT_*, COTERIE_E_CONFIG_TRANSPORT
    */
   constructor(plugins: readonly LoadedPlugin[], offer: PluginOffer) {
-    const { configuration, logs, counters } = offer;
+    const { configuration, logs, counters, recentLog: lines, hostPorts = [] } = offer;
     const log = logs('main');
     const failed = (error: unknown) => log.error(`a listener of a reload threw: ${String(error)}`);
     this.nodelist = new LiveNodelist(configuration, failed);
-    this.containers = new PluginContainers(daemonPorts(offer, this.nodelist));
+    // Plugins may read, and not write.
+    const recentLog: KeptLines | undefined = lines && { read: (wanted, bytes) => lines.read(wanted, bytes) };
+    const shared = given(
+      [Clock, offer.clock],
+      [Random, offer.random],
+      [Storage, offer.storage],
+      [Database, offer.database],
+      [Nodelist, this.nodelist],
+      [QuorumControl, offer.state],
+      [Processes, offer.processes],
+      [ClientFiles, offer.clientFiles],
+      [HttpListener, offer.httpListener],
+      [ConfigurationFile, offer.configurationFile],
+      [RecentLog, recentLog],
+    );
+    this.containers = new PluginContainers(new Map([...shared, ...hostPorts]));
     this.all = plugins.map((plugin) => {
       const { name } = plugin.manifest;
       const section = new LiveSection(configuration, name, failed);
       const counter = (what: string) => counters.at(`stats.${name}.${what}`);
       const guard = new Guard(logs(name), counter('failures'), counter('slow_handlers'), () => undefined);
       const timers = new EngineTimers(offer.timers, guard);
-      const container = this.containers.open(plugin, pluginPorts(offer, name, section, timers));
-      return { ...plugin, container, section, timers };
+      const own = given(
+        [Config, section],
+        [Logger, guard.log],
+        [Counters, counters.of(name)],
+        [Timers, timers],
+      );
+      return { ...plugin, container: this.containers.open(plugin, own), section, timers };
     });
     this.transport = this.constructTransport(configuration);
   }
 
-  /** Constructs the engines and front-ends, once there is a ring. @throws CoterieError COTERIE_E_INJECT_* */
-  constructServices(offer: EngineOffer): void {
-    this.containers.add(servicePorts(offer, this.transport));
+  /**
+   * Constructs the engines and front-ends, once there is a ring. Returns the engines in the order in which they start.
+   * @throws CoterieError COTERIE_E_INJECT_*
+   */
+  constructServices(offer: EngineOffer): readonly RunningEngine[] {
+    const { transport, containers } = this;
+    const links: Links = {
+      status: () => transport.links(),
+      addressOf: (node, link) => transport.addressOf?.(node, link),
+    };
+    containers.add(given([ClientRouter, offer.clientRouter], [Observations, offer.observations]));
+    containers.add(given([Links, links], [KeyChange, transport.keyChange]));
+    const engines: RunningEngine[] = [];
     for (const { plugin, manifest, container } of this.all) {
       for (const type of plugin.engines) {
         const range = manifest.services.find(({ number }) => number === engineIdentity(type)?.service)?.wire;
         const host = new EngineHost(type, container, offer, range);
         const running = host.open();
-        if (running !== undefined) this.hosts.set(running, host);
+        if (running === undefined) continue;
+        this.hosts.push(host);
+        engines.push(running);
       }
       for (const type of plugin.frontEnds) this.frontEnds.push(container.construct(type, new Map()));
     }
+    return engines;
   }
 
   /** Tells plugins about a reload, each what has changed for it. */
@@ -73,7 +128,7 @@ export class Composition {
   /** Stops the timers of all plugins and engines, and removes the engines' listeners. */
   end(): void {
     for (const { timers } of this.all) timers.end();
-    for (const host of this.hosts.values()) host.end();
+    for (const host of this.hosts) host.end();
   }
 
   private constructTransport(configuration: Configuration): Transport {
@@ -87,4 +142,9 @@ export class Composition {
       `${configuration.file}: totem.transport is ${configuration.transport}, which no installed plugin provides`,
     );
   }
+}
+
+/** Leaves out the ports that this daemon does not have: a plugin that needs one is then refused. */
+function given(...ports: readonly (readonly [symbol, unknown])[]): Ports {
+  return new Map(ports.filter(([, port]) => port !== undefined));
 }

@@ -1,3 +1,4 @@
+import { describeBug } from '@coterie/observe';
 import {
   Clients,
   Cluster,
@@ -11,29 +12,42 @@ import {
 } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
 import { FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
-import { describeBug, describeParticipation } from '../engines/services.js';
 import type { EngineOffer } from './offer.js';
 import type { PluginContainer } from '../plugins/container.js';
 import { Callers } from '../engines/callers.js';
 import { EngineCluster } from '../engines/engine-cluster.js';
 import { EngineTimers } from '../engines/engine-timers.js';
 import { Guard } from '../engines/guard.js';
-import { runningEngine, type RunningEngine } from '../engines/running-engine.js';
+import {
+  closeFollowers,
+  loadFollowers,
+  runningEngine,
+  type RunningEngine,
+} from '../engines/running-engine.js';
 import { Participation } from '../engines/participation.js';
 import type { RingFollower } from '../engines/ring-follower.js';
 import type { WireRange } from '../engines/wire-range.js';
+import { START_TIMEOUT, STOP_TIMEOUT, within } from '../plugins/load.js';
 import { ringPorts } from './ring-ports.js';
 
 /** The default of `handlerTimeout`: far beyond the token timeout, and within systemd's `WatchdogSec`. */
 const HANDLER_TIMEOUT = 10_000;
+/** After so many restarts within so many milliseconds an engine is disabled. */
+const MOST_RESTARTS = 3;
+const RESTART_PERIOD = 60_000;
 
-/** Makes the instances of one engine, one at a time. Each has ports of its own, which end with it. */
+/**
+ * Makes the instances of one engine, one at a time, as its `FailurePolicy` asks. Each has ports of its own, which end
+ * with it.
+ */
 export class EngineHost {
   private readonly identity: EngineOptions;
   private readonly guard: Guard;
   private running: RunningEngine | undefined;
   /** The ports of the last instance that follow the ring. */
   private followers: readonly RingFollower[] = [];
+  /** The times of the recent restarts, in milliseconds of the clock. */
+  private restarts: readonly number[] = [];
 
   /** @param range the versions of its messages that the engine speaks */
   constructor(
@@ -51,7 +65,7 @@ export class EngineHost {
       logs(identity.name),
       counter('failures'),
       counter('slow_handlers'),
-      (where, looped) => this.running && offer.suspect(this.running, where, looped),
+      (where, looped) => this.running && this.suspect(this.running, where, looped),
       (failure) => describeBug(offer.database, identity, 'failure', failure),
     );
     if (identity.service < FIRST_FREE_SERVICE || offer.supervisor === undefined) return;
@@ -98,13 +112,80 @@ export class EngineHost {
     for (const follower of this.followers) follower.end?.();
   }
 
+  /** The engine threw in `where`, so its state may differ from that of the other members. One that has `looped` cannot continue: it was stopped halfway. */
+  private suspect(running: RunningEngine, where: string, looped: boolean): void {
+    const { identity, policy, participation } = running;
+    if ((policy === 'continue' && !looped) || participation.disabled) return;
+    const cause = `${where} ${looped ? 'exceeded its timeout' : 'threw'}`;
+    if (policy === 'stop')
+      return this.offer.fail(new CoterieError('COTERIE_E_ENGINE_FAILED', `${identity.name}: ${cause}`));
+    if (policy !== 'restart') return this.disable(running, cause);
+    const now = this.offer.clock.now();
+    const lately = this.restarts.filter((at) => now - at < RESTART_PERIOD);
+    if (lately.length >= MOST_RESTARTS)
+      return this.disable(running, `${cause}, after ${MOST_RESTARTS} restarts within a minute`);
+    this.restarts = [...lately, now];
+    this.offer.counters.at(`stats.${identity.name}.restarts`).value++;
+    this.retire(running, `${cause}, so it is started again`);
+    this.later(() => this.startAgain(running));
+  }
+
+  private disable(running: RunningEngine, reason: string): void {
+    this.retire(running, reason);
+    this.later(() => {
+      this.offer.gather();
+      return this.stop(running);
+    });
+  }
+
+  /** The other engines go on without the instance. */
+  private retire(running: RunningEngine, reason: string): void {
+    this.offer.disable(running, reason);
+    this.end();
+  }
+
+  /** Waits for the next turn of the event loop: now the ring may still be delivering a message, or the engine may still be running. */
+  private later(step: () => Promise<void>): void {
+    this.offer.timers.timer(() => void step()).start(0);
+  }
+
+  /** Starts another instance of a retired engine. If it cannot be started, the engine stays disabled. */
+  private async startAgain(running: RunningEngine): Promise<void> {
+    const { offer, identity, guard } = this;
+    await this.stop(running);
+    if (offer.state.leaving) return;
+    const old = running.engine;
+    try {
+      this.renew(running);
+      await loadFollowers(running);
+      const started = Promise.resolve(guard.enclose('start', () => running.engine.start?.(), false)());
+      await within(START_TIMEOUT, offer.timers, `starting engine ${identity.name}`, started);
+    } catch (error) {
+      guard.failedLocally('starting again', error);
+      this.retire(running, `it could not be started again: ${String(error)}`);
+      offer.gather();
+      // The new instance may have opened something before it failed.
+      if (running.engine !== old) await this.stop(running);
+      return;
+    }
+    if (offer.state.leaving) return this.stop(running);
+    running.participation.disabled = false;
+    offer.gather();
+  }
+
+  private async stop(running: RunningEngine): Promise<void> {
+    const { identity, engine, guard } = running;
+    const stopping = (async () => engine.stop?.())().finally(() => closeFollowers(running));
+    await within(STOP_TIMEOUT, this.offer.timers, `stopping engine ${identity.name}`, stopping).catch(
+      (error: unknown) => guard.failedLocally('stop', error),
+    );
+  }
+
   /**
    * Replaces an instance that has ended. The new one is suspended, as the old one was.
    * @throws CoterieError COTERIE_E_INJECT_*, and whatever the constructor throws
    */
-  renew(): void {
-    const { running } = this;
-    if (running === undefined) return;
+  private renew(running: RunningEngine): void {
     const participation = new Participation(this.range);
     participation.disabled = true;
     participation.suspended = running.participation.suspended;
@@ -144,7 +225,7 @@ export class EngineHost {
   private incomplete(is: boolean): void {
     const { running, identity, guard, offer } = this;
     if (running === undefined) return;
-    describeParticipation(offer.database, identity, running.participation);
+    describeBug(offer.database, identity, 'held', running.participation.obstacle);
     offer.stateKeys.update();
     if (is) {
       offer.clientRouter.closeServed(identity.service, `${identity.name} gets the state of other members`);

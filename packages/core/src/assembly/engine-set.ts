@@ -1,9 +1,9 @@
-import type { ConfigurationFault, Database, Logger, Timers, ViewChange } from '@coterie/sdk';
+import { describeBug } from '@coterie/observe';
+import { value, type ConfigurationFault, type Logger, type ViewChange } from '@coterie/sdk';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
-import { describeParticipation, describeWire } from '../engines/services.js';
 import { within } from '../plugins/load.js';
-import type { LocalClientRouter } from '../routing/client-router.js';
+import type { EngineOffer } from './offer.js';
 
 /** Milliseconds that the engines may take to end the work that needs the ring. */
 const QUIESCE_TIMEOUT = 90_000;
@@ -12,9 +12,7 @@ const QUIESCE_TIMEOUT = 90_000;
 export class EngineSet {
   constructor(
     readonly all: readonly RunningEngine[],
-    private readonly database: Database,
-    private readonly clientRouter: Pick<LocalClientRouter, 'closeService'>,
-    private readonly timers: Timers,
+    private readonly offer: EngineOffer,
     private readonly log: Logger,
   ) {}
 
@@ -42,7 +40,8 @@ export class EngineSet {
   /** The engines of all members agree. */
   synchronised(): void {
     for (const { followers, guard, engine, identity, participation } of this.working) {
-      if (identity.service >= FIRST_FOREIGN_SERVICE) describeWire(this.database, identity, participation);
+      if (identity.service >= FIRST_FOREIGN_SERVICE)
+        this.offer.database.set(`runtime.services.${identity.name}.wire`, value.u32(participation.wire));
       for (const follower of followers) follower.synchronised?.();
       // It hears of it when it has its state.
       if (participation.backlog !== undefined) continue;
@@ -66,7 +65,7 @@ export class EngineSet {
     if (busy.length === 0) return undefined;
     const quiet = busy.map(({ identity, engine, guard }) => {
       const ending = (async () => engine.quiesce?.())();
-      return within(QUIESCE_TIMEOUT, this.timers, `quiescing ${identity.name}`, ending).catch(
+      return within(QUIESCE_TIMEOUT, this.offer.timers, `quiescing ${identity.name}`, ending).catch(
         (error: unknown) => guard.failedLocally('quiesce', error),
       );
     });
@@ -80,24 +79,17 @@ export class EngineSet {
     }
   }
 
-  /** Suspends an engine whose instance has failed. */
-  disable(running: RunningEngine, reason: string): void {
-    running.participation.disabled = true;
-    running.participation.suspended = reason;
-    this.participationChanged(running);
-  }
-
   /** Shows that an engine was suspended, or takes part again. A suspended one loses its clients: they have missed something. */
   participationChanged({ identity, participation }: RunningEngine): void {
     const { name, service } = identity;
-    describeParticipation(this.database, identity, participation);
+    describeBug(this.offer.database, identity, 'held', participation.obstacle);
     if (participation.suspended === undefined) {
       this.log.info(`${name} takes part again, in version ${participation.wire} of its messages`);
       return;
     }
     const message = `${name} is suspended: ${participation.suspended}`;
     this.log.warn(message, { code: 'COTERIE_W_ENGINE_HELD' });
-    this.clientRouter.closeService(service, message);
+    this.offer.clientRouter.closeService(service, message);
   }
 
   /** The state of each engine, by name; JSON can hold it. */

@@ -10,7 +10,7 @@ export class LiveSection implements Config {
   private readonly listeners;
 
   constructor(
-    configuration: Pick<Configuration, 'section' | 'lineOf'>,
+    configuration: Configuration,
     private readonly name: string,
     failed: (error: unknown) => void,
   ) {
@@ -23,7 +23,7 @@ export class LiveSection implements Config {
     return this.listeners.add(listener);
   }
 
-  reload(configuration: Pick<Configuration, 'section' | 'lineOf'>): void {
+  reload(configuration: Configuration): void {
     const section = configuration.section(this.name);
     const present = configuration.lineOf(this.name) > 0;
     if (present === this.present && isDeepStrictEqual(section, this.section)) return;
@@ -38,7 +38,7 @@ export class LiveNodelist implements Nodelist {
   private readonly listeners;
 
   constructor(
-    private configuration: Pick<Configuration, 'nodes' | 'local'>,
+    private configuration: Configuration,
     failed: (error: unknown) => void,
   ) {
     this.listeners = new Listeners<void>(failed);
@@ -56,7 +56,7 @@ export class LiveNodelist implements Nodelist {
     return this.listeners.add(listener);
   }
 
-  reload(configuration: Pick<Configuration, 'nodes' | 'local'>): void {
+  reload(configuration: Configuration): void {
     const changed = !isDeepStrictEqual(configuration.nodes, this.configuration.nodes);
     this.configuration = configuration;
     if (changed) this.listeners.call();

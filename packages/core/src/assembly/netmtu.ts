@@ -1,6 +1,11 @@
-import { isNetmtuAutomatic, netmtuRange, withNetmtu, type Configuration } from '@coterie/config';
+import {
+  isNetmtuAutomatic,
+  netmtuRange,
+  transportContext,
+  withNetmtu,
+  type Configuration,
+} from '@coterie/config';
 import { CoterieError, type Timers } from '@coterie/sdk';
-import { transportContext } from './transport-context.js';
 import { START_TIMEOUT, within } from '../plugins/load.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 
@@ -15,18 +20,14 @@ export async function settleNetmtu(
   timers: Timers,
 ): Promise<Configuration> {
   if (!isNetmtuAutomatic(configuration)) return configuration;
-  const { transport, totem } = configuration;
+  const { transport, totem, capabilities } = configuration;
   const type = plugins.map(({ plugin }) => plugin.transports[transport]).find((each) => each !== undefined);
   const asked = type?.largestDatagram?.(transportContext(configuration));
   const what = `asking ${transport} for its largest datagram`;
   const found = asked && (await within(START_TIMEOUT, timers, what, asked));
-  return withNetmtu(configuration, found === undefined ? totem.netmtu : checked(found, configuration));
-}
-
-/** @throws CoterieError if this is no size, or one that leaves no room for messages */
-function checked(found: unknown, { transport, capabilities }: Configuration): number {
+  if (found === undefined) return withNetmtu(configuration, totem.netmtu);
   const { min, max } = netmtuRange(capabilities);
-  if (Number.isInteger(found) && (found as number) >= min) return Math.min(found as number, max);
+  if (Number.isInteger(found) && found >= min) return withNetmtu(configuration, Math.min(found, max));
   throw new CoterieError(
     'COTERIE_E_PLUGIN_NETMTU',
     `${transport} says that its largest datagram has ${String(found)} bytes; it must be ${min} or more`,

@@ -1,19 +1,32 @@
-import type { Configuration } from '@coterie/config';
+import { isDeepStrictEqual } from 'node:util';
+import {
+  followTiming,
+  isHostName,
+  members,
+  sameKey,
+  sealedContext,
+  transportContext,
+  type Configuration,
+  type NodeSettings,
+} from '@coterie/config';
 import {
   ConnectionKeys,
   CounterRegistry,
+  describeNode,
+  describeService,
   MemoryDatabase,
   Monitor,
   NodeObservations,
   watchDisk,
 } from '@coterie/observe';
 import {
-  DurableStores,
+  formatRing,
   PeerCredentials,
-  Votes,
   type GatherRequest,
   type Logger,
   type NodeEvent,
+  type NodeId,
+  type Timer,
 } from '@coterie/sdk';
 import {
   createTotem,
@@ -21,10 +34,11 @@ import {
   type Configuration as RingConfiguration,
   type Totem,
 } from '@coterie/totem';
-import { describeServices } from '../engines/services.js';
-import { followTiming } from './live-timing.js';
 import { ClusterState } from '../engines/cluster-state.js';
+import type { EngineOutbox } from '../engines/engine-outbox.js';
 import { HandlerWatch } from '../engines/handler-watch.js';
+import type { RunningEngine } from '../engines/running-engine.js';
+import { onDemand, StateKeys } from '../engines/state-keys.js';
 import type { ExecutivePorts, RingObserver } from '../executive-ports.js';
 import { StreamServer } from '../ipc/stream-server.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
@@ -33,73 +47,68 @@ import { EngineRouter } from '../routing/engine-router.js';
 import { ProgressWatch } from '../sync/progress-watch.js';
 import { StableMessages } from '../sync/stable-messages.js';
 import { Synchronisation, type SynchronisationEvents } from '../sync/synchronise.js';
-import { Composition } from './composition.js';
-import type { EngineEvents, PluginOffer } from './offer.js';
-import { EngineSet } from './engine-set.js';
-import type { EngineOutbox } from '../engines/engine-outbox.js';
-import { onDemand, StateKeys } from '../engines/state-keys.js';
 import { TokenKeys } from '../sync/token-keys.js';
+import { Composition } from './composition.js';
+import { EngineSet } from './engine-set.js';
+import type { EngineOffer, PluginOffer } from './offer.js';
 
 /** Share of the token timeout that a handler of an engine may take. */
 const HANDLER_SHARE = 0.1;
+/** Milliseconds between two lookups of the names of absent nodes. */
+const LOOKUP_INTERVAL = 1000;
 const FORCE_GATHER = 'runtime.force_gather';
 
-/** What the parts of a node report to the executive, or ask it. The first call comes after the node was started. */
-export interface NodeEvents extends EngineEvents {
-  /** The configuration that is in force. */
-  configuration(): Configuration;
-  /** A program has changed the timing of the ring. */
-  retuned(configuration: Configuration): void;
-  ringChanged(change: RingConfiguration): void;
-  tokenForwarded(): void;
-  /** This node has missed a message that older members deliver. */
-  missed(): void;
-  synchronised(): void;
-}
-
-/** The parts of a node, built and connected, not started. */
+/** The parts of a node, and what passes between them. The executive starts and stops them. */
 export class NodeParts {
   readonly database: MemoryDatabase;
   readonly state: ClusterState;
-  readonly counters = new CounterRegistry();
   readonly observations: NodeObservations;
   readonly plugins: Composition;
   readonly totem: Totem;
   readonly engineRouter: EngineRouter;
   readonly clientRouter: LocalClientRouter;
   readonly engines: EngineSet;
-  /** The engines' outboxes in which messages wait. */
-  readonly outboxes = new Set<EngineOutbox>();
-  readonly tokens: TokenKeys;
-  readonly synchronisation: Synchronisation;
   readonly monitor: Monitor;
   readonly progress: ProgressWatch;
+  readonly lookups: Timer;
+  /** Called when the ring has forwarded the token. Undefined: nothing waits for that. */
+  tokenSeen: (() => void) | undefined;
+  private readonly outboxes = new Set<EngineOutbox>();
+  private readonly tokens: TokenKeys;
+  private readonly synchronisation: Synchronisation;
   private readonly stable: StableMessages;
+  /** The members of the last ring that did not come along to the next one. */
+  private left: readonly NodeId[] = [];
 
   /**
    * Builds a node from the bottom up: database, transport, ring, routers, engines and front-ends, synchronisation, and what
    * observes them.
+   * @param configuration the one that is in force
    * @throws CoterieError if the plugins do not fit together
    */
   constructor(
-    configuration: Configuration,
+    public configuration: Configuration,
     loaded: readonly LoadedPlugin[],
-    ports: ExecutivePorts,
-    events: NodeEvents,
+    private readonly ports: ExecutivePorts,
+    private readonly log: Logger,
+    private readonly events: Pick<EngineOffer, 'shutdown' | 'fail'> & { ready(): void },
   ) {
     const { clock, timers, logs, listener, observer } = ports;
-    const { counters } = this;
-    const log = logs('main');
-    const settings = () => events.configuration().totem;
-    const database = (this.database = new MemoryDatabase(listenerFailed(log, 'a tracker of the database')));
+    const counters = new CounterRegistry();
+    const settings = () => this.configuration.totem;
+    const threw = (what: string) => (error: unknown) => log.error(`${what} threw: ${String(error)}`);
+    const database = (this.database = new MemoryDatabase(threw('a tracker of the database')));
     for (const [key, value] of configuration.keys) database.set(key, value);
-    const state = (this.state = clusterState(configuration, log));
+    const { nodeId } = configuration.local;
+    const provider = configuration.keys.get('quorum.provider')?.value.toString();
+    const state = (this.state = new ClusterState(nodeId, provider, threw('a listener of quorum')));
+    state.nodes = configuration.nodes.map((node) => node.nodeId);
     const offer: PluginOffer = { ...ports, configuration, database, state, counters };
     this.plugins = new Composition(loaded, offer);
     const { transport, containers, nodelist, frontEnds } = this.plugins;
 
     const observations = (this.observations = new NodeObservations(() => ({ ...observed, clientRouter })));
-    const totem = (this.totem = this.createRing(configuration, ports, events));
+    const totem = (this.totem = this.createRing());
     const stable = (this.stable = new StableMessages(totem));
     const watch = new HandlerWatch(clock, () => settings().token * HANDLER_SHARE);
     const router = (this.engineRouter = new EngineRouter(totem, logs('serv'), watch, counters, stable));
@@ -115,32 +124,30 @@ export class NodeParts {
     }));
 
     const stateKeys = new StateKeys(database, state);
-    this.plugins.constructServices({
-      ...offer,
-      ...{ suspect: events.suspect, shutdown: events.shutdown, fail: events.fail },
-      ...{ clientRouter, observations, stable, totem, nodelist, stateKeys },
+    const engineOffer: EngineOffer = {
+      ...{ ...offer, ...events, clientRouter, observations, stable, totem, nodelist, stateKeys, containers },
       engineRouter: router,
       outboxes: this.outboxes,
-      votes: () => containers.provided(Votes),
-      stores: () => containers.provided(DurableStores),
-    });
-    const running = [...this.plugins.hosts.keys()];
+      disable: (running, reason) => this.disable(running, reason),
+      gather: () => this.gather('engineRestarted'),
+    };
+    const running = this.plugins.constructServices(engineOffer);
     stateKeys.watch(running);
     const credentials = containers.provided(PeerCredentials);
-    describeServices(database, running);
-    this.engines = new EngineSet(running, database, clientRouter, timers, log);
+    for (const { identity } of running) describeService(database, identity);
+    this.engines = new EngineSet(running, engineOffer, log);
     const told: SynchronisationEvents = {
-      synchronised: events.synchronised,
+      synchronised: () => this.synchronised(),
       participationChanged: (engine) => this.engines.participationChanged(engine),
       quorumHeard: (ring) => state.hearQuorum(ring),
     };
-    const { nodeId } = state;
     const synchronisation = new Synchronisation(totem, nodeId, running, logs('sync'), told, stable);
     this.synchronisation = synchronisation;
     this.tokens = synchronisation.tokens = new TokenKeys(database, () => settings().token);
     state.quorumFound = () => synchronisation.tellQuorum(state.view.ring);
 
-    followTiming(database, events.configuration, log, events.retuned);
+    const inForce = () => this.configuration;
+    followTiming(database, inForce, log, (retuned) => this.adopt(retuned));
     onDemand(database, FORCE_GATHER, () => {
       log.warn(`${FORCE_GATHER} is set: the ring is formed anew`);
       this.gather('forced');
@@ -151,7 +158,13 @@ export class NodeParts {
     this.monitor = new Monitor(observations, {
       ...{ ...observed, clock, timers, log, database, connections },
       clients: () => clientRouter.size,
-      configuration: events.configuration,
+      configuration: inForce,
+    });
+    this.lookups = timers.timer(() => {
+      const ring = state.view.members;
+      if (this.configuration.nodes.some((node) => hasName(node) && !ring.includes(node.nodeId)))
+        transport.setMembers(members(this.configuration, ring));
+      this.watchNames();
     });
     if (observer !== undefined) observations.follow((event) => tell(observer, event));
     if (listener === undefined) return;
@@ -165,54 +178,112 @@ export class NodeParts {
     this.totem.gather(code);
   }
 
-  private createRing(
-    { totem }: Configuration,
-    { clock, timers, random, ringIds, logs, observer, startSeq }: ExecutivePorts,
-    { configuration, ringChanged, tokenForwarded, missed, fail }: NodeEvents,
-  ): Totem {
+  /** Tells the ring and the transport about a configuration. */
+  adopt(configuration: Configuration): void {
+    const { state, totem, plugins, configuration: old } = this;
+    this.configuration = configuration;
+    this.observations.emit(describeNode(configuration));
+    state.nodes = configuration.nodes.map(({ nodeId }) => nodeId);
+    this.watchNames();
+    totem.reconfigure(configuration.totem);
+    const same = isDeepStrictEqual(transportContext(old), transportContext(configuration));
+    if (!same || !sameKey(old.key, configuration.key))
+      plugins.transport.reconfigure?.(sealedContext(configuration, state.view.members));
+    if (old.key !== configuration.key) old.key?.wipe();
+  }
+
+  /** Has the transport resolve the names of nodes that are not members: a container that was started again has another address. */
+  watchNames(): void {
+    if (this.configuration.nodes.some(hasName)) this.lookups.start(LOOKUP_INTERVAL);
+  }
+
+  private createRing(): Totem {
+    const { clock, timers, random, ringIds, logs, observer, startSeq } = this.ports;
     const { observations } = this;
     const { transport } = this.plugins;
-    const token = () => configuration().totem.token;
+    const token = () => this.configuration.totem.token;
     const watched = watchDisk(ringIds, clock, token, (time) => observations.emit({ kind: 'disk', time }));
     return createTotem(
-      totem,
+      this.configuration.totem,
       { transport, ringIds: watched, clock, timers, random, log: logs('totem'), observer, startSeq },
       {
-        configuration: (change) => {
-          this.stable.configuration(change);
-          observations.emit(change);
-          ringChanged(change);
-        },
+        configuration: (change) => this.ringChanged(change),
         stable: (seq) => this.stable.reached(seq),
         tokenForwarded: () => {
           observations.tokenForwarded();
-          tokenForwarded();
+          this.synchronisation.tokenForwarded();
+          for (const outbox of this.outboxes) outbox.flush();
+          this.clientRouter.resume();
+          this.tokenSeen?.();
         },
-        missed,
+        missed: () => this.catchUp(),
         joinHeard: (from, goodbye, crashed) =>
           observations.emit({ kind: 'join', from, goodbye, ...(crashed && { crashed }) }),
         stateChanged: (state, why, code) => observations.emit({ kind: 'state', state, why, code }),
         quorum: () => this.state.outlook,
-        fatal: fail,
+        fatal: this.events.fail,
       },
     );
   }
+
+  private ringChanged(change: RingConfiguration): void {
+    const { state, log } = this;
+    this.stable.configuration(change);
+    this.observations.emit(change);
+    if (change.kind === 'regular') {
+      const { ring, joined } = change;
+      const news = joined.length > 0 ? `; joined: ${joined.join(' ')}` : '';
+      log.info(`ring ${formatRing(ring)}: members ${change.members.join(' ')}${news}`);
+      state.view = { ring, members: change.members };
+      state.synchronising = true;
+      this.engines.viewChanged({ ...state.view, joined, left: this.left });
+    } else {
+      this.left = change.left;
+      this.tokens.left(change.left);
+      if (change.left.length > 0) log.info(`members left: ${change.left.join(' ')}`);
+    }
+    this.synchronisation.configuration(change);
+  }
+
+  /**
+   * A member that runs the first release does not send a message again that has been cut. So the members synchronise once more, on
+   * a ring that cuts no message for this node.
+   */
+  private catchUp(): void {
+    if (!this.synchronisation.missed()) return;
+    this.log.info('a message was cut when this node came: the members synchronise again');
+    this.ports.timers.timer(() => this.gather('resynchronise')).start(0);
+  }
+
+  private synchronised(): void {
+    const { observations, state } = this;
+    observations.emit({ kind: 'synchronised' });
+    this.progress.synchronised();
+    state.synchronised();
+    if (!state.open && !state.leaving) {
+      state.open = true;
+      this.log.info('synchronised: ready for clients');
+      this.events.ready();
+    }
+    this.engines.synchronised();
+    this.clientRouter.resume();
+    observations.synchronisationEnded();
+  }
+
+  private disable(running: RunningEngine, reason: string): void {
+    this.synchronisation.drop(running);
+    running.participation.disabled = true;
+    running.participation.suspended = reason;
+    this.engines.participationChanged(running);
+  }
+}
+
+function hasName({ address, links = [] }: NodeSettings): boolean {
+  return isHostName(address) || links.some((link) => isHostName(link.address));
 }
 
 function tell(observer: RingObserver, event: NodeEvent): void {
   if (event.kind === 'state') observer.state(event.state, event.why);
   else if (event.kind === 'transitional' || event.kind === 'regular') observer.configuration(event);
   else if (event.kind === 'synchronised') observer.synchronised();
-}
-
-function listenerFailed(log: Logger, what: string): (error: unknown) => void {
-  return (error) => log.error(`${what} threw: ${String(error)}`);
-}
-
-function clusterState({ keys, local, nodes }: Configuration, log: Logger): ClusterState {
-  const provider = keys.get('quorum.provider')?.value;
-  const name = typeof provider === 'string' ? provider : undefined;
-  const state = new ClusterState(local.nodeId, name, listenerFailed(log, 'a listener of quorum'));
-  state.nodes = nodes.map(({ nodeId }) => nodeId);
-  return state;
 }

@@ -1,12 +1,16 @@
 import type { Configuration } from '@coterie/config';
 import type { CounterRegistry, NodeObservations } from '@coterie/observe';
-import type { Cluster, Database, DurableStores, Nodelist, Votes } from '@coterie/sdk';
+import type { Cluster, Database, EngineIdentity, Nodelist } from '@coterie/sdk';
 import type { Totem } from '@coterie/totem';
 import type { ClusterState } from '../engines/cluster-state.js';
+import type { EngineCluster } from '../engines/engine-cluster.js';
 import type { EngineOutbox } from '../engines/engine-outbox.js';
+import type { Guard } from '../engines/guard.js';
+import type { Participation } from '../engines/participation.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import type { StateKeys } from '../engines/state-keys.js';
 import type { ExecutivePorts } from '../executive-ports.js';
+import type { PluginContainers } from '../plugins/container.js';
 import type { LocalClientRouter } from '../routing/client-router.js';
 import type { EngineRouter } from '../routing/engine-router.js';
 import type { StableMessages } from '../sync/stable-messages.js';
@@ -19,28 +23,33 @@ export interface PluginOffer extends ExecutivePorts {
   readonly counters: CounterRegistry;
 }
 
-/** What engines report to the executive, or ask of it. */
-export interface EngineEvents {
-  readonly shutdown: Cluster['shutdown'];
-  /** An engine threw in `where`, in code that runs on the other members too. */
-  suspect(running: RunningEngine, where: string, looped: boolean): void;
-  /** The node cannot go on. */
-  fail(error: unknown): void;
-}
-
 /** What engines and front-ends are built from, once there is a ring. */
-export interface EngineOffer extends PluginOffer, EngineEvents {
+export interface EngineOffer extends PluginOffer {
   readonly engineRouter: EngineRouter;
   readonly clientRouter: LocalClientRouter;
   readonly observations: NodeObservations;
-  readonly stable: Pick<StableMessages, 'wait'>;
-  readonly totem: Pick<Totem, 'deliversSafe'>;
+  readonly stable: StableMessages;
+  readonly totem: Totem;
   /** The outboxes in which messages wait. */
   readonly outboxes: Set<EngineOutbox>;
   readonly nodelist: Nodelist;
   readonly stateKeys: StateKeys;
-  /** Undefined: no plugin counts votes. */
-  votes(): Votes | undefined;
-  /** Undefined: no plugin has stores for durable state. */
-  stores(): DurableStores | undefined;
+  readonly containers: PluginContainers;
+  readonly shutdown: Cluster['shutdown'];
+  /** The node cannot go on. */
+  fail(error: unknown): void;
+  /** Suspends a failed engine, disconnects its clients, and takes it out of synchronisation. */
+  disable(running: RunningEngine, reason: string): void;
+  /** Makes the members form a new ring. In its synchronisation they learn which engines take part. */
+  gather(): void;
+}
+
+/** One instance of an engine, as far as it exists before its construction. Its `timers` end with it. */
+export interface Instance extends EngineOffer {
+  readonly identity: EngineIdentity;
+  readonly cluster: EngineCluster;
+  readonly participation: Participation;
+  readonly guard: Guard;
+  /** The engine gets its state later than the others, or has it now. */
+  incomplete(is: boolean): void;
 }

@@ -19,6 +19,8 @@ export class ClusterState implements QuorumControl {
   synchronising = false;
   /** True: clients may connect. That is from the end of the first synchronisation until the node leaves. */
   open = false;
+  /** True: the daemon is about to leave. */
+  leaving = false;
   /** Undefined while the ring makes progress. */
   stall: RingStall | undefined;
   /** What the provider has said last; true if there is none. */

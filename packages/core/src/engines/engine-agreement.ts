@@ -1,26 +1,17 @@
-import type { Timers } from '@coterie/sdk';
 import type { Audit, CustodialAgreement, Custody } from '@coterie/sdk/internal';
-import { Backlog, type KeptMessage } from './backlog.js';
+import type { Instance } from '../assembly/offer.js';
+import { Backlog } from './backlog.js';
 import type { EngineDurability } from './engine-durability.js';
 import type { EngineTime } from './engine-time.js';
-import type { Participation } from './participation.js';
 import type { RingFollower } from './ring-follower.js';
 
 /** Milliseconds between two steps of long work. */
 const PAUSE = 1;
 
-export interface AgreementPorts {
-  readonly participation: Participation;
-  readonly timers: Timers;
-  readonly engineRouter: { deliverKept(message: KeptMessage): void };
-  /** The engine gets its state later than the others, or has it now. */
-  incomplete(is: boolean): void;
-}
-
 /** The SDK's `Agreement` for one instance of an engine. */
 export class EngineAgreement implements CustodialAgreement {
   constructor(
-    private readonly ports: AgreementPorts,
+    private readonly instance: Instance,
     private readonly followers: readonly RingFollower[],
     private readonly agreedTime: EngineTime,
     readonly durability: EngineDurability,
@@ -37,13 +28,13 @@ export class EngineAgreement implements CustodialAgreement {
   }
 
   postpone(): void {
-    const { participation, engineRouter, incomplete } = this.ports;
+    const { participation, engineRouter, incomplete } = this.instance;
     participation.backlog = new Backlog((message) => engineRouter.deliverKept(message));
     incomplete(true);
   }
 
   resume(then: () => void): void {
-    const { participation } = this.ports;
+    const { participation } = this.instance;
     const { backlog } = participation;
     this.work(() => {
       // The ring may have changed meanwhile, so that another state is on its way.
@@ -55,13 +46,13 @@ export class EngineAgreement implements CustodialAgreement {
   }
 
   complete(): void {
-    this.ports.participation.backlog = undefined;
+    this.instance.participation.backlog = undefined;
     for (const follower of this.followers) follower.completed?.();
-    this.ports.incomplete(false);
+    this.instance.incomplete(false);
   }
 
   work(step: () => boolean): void {
-    const timer = this.ports.timers.timer(() => {
+    const timer = this.instance.timers.timer(() => {
       if (step()) timer.start(PAUSE);
     });
     timer.start(PAUSE);

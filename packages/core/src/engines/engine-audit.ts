@@ -1,28 +1,28 @@
-import type { Counter, Timer, Timers } from '@coterie/sdk';
+import { describeBug } from '@coterie/observe';
+import type { Counter, Timer } from '@coterie/sdk';
 import type { Audit } from '@coterie/sdk/internal';
-import { summary, type Guard } from './guard.js';
+import type { Instance } from '../assembly/offer.js';
+import { summary } from './guard.js';
 
 /** The SDK's `Audit` for one instance of an engine. */
 export class EngineAudit implements Audit {
   private differs = false;
+  private readonly divergences: Counter;
 
-  /** @param show writes `runtime.services.NAME.diverged` */
-  constructor(
-    private readonly guard: Guard,
-    private readonly timers: Timers,
-    private readonly divergences: Counter,
-    private readonly show: (how: string | undefined) => void,
-  ) {
-    show(undefined);
+  constructor(private readonly instance: Instance) {
+    const { counters, database, identity } = instance;
+    this.divergences = counters.at(`stats.${identity.name}.divergences`);
+    describeBug(database, identity, 'diverged', undefined);
   }
 
   timer(expire: () => void): Timer {
-    return this.timers.timer(expire);
+    return this.instance.timers.timer(expire);
   }
 
   diverged(how: string | undefined): void {
-    const { log } = this.guard;
-    this.show(how);
+    const { database, identity, guard } = this.instance;
+    const { log } = guard;
+    describeBug(database, identity, 'diverged', how);
     if (how === undefined) log.info('the replicated state is the same on all members again');
     else if (!this.differs) {
       this.divergences.value++;
@@ -32,10 +32,10 @@ export class EngineAudit implements Audit {
   }
 
   skipped(why: string): void {
-    this.guard.log.info(`the replicated state is not compared with other members: ${why}`);
+    this.instance.guard.log.info(`the replicated state is not compared with other members: ${why}`);
   }
 
   threw(where: string, error: unknown): void {
-    this.guard.show(summary(where, error));
+    this.instance.guard.show(summary(where, error));
   }
 }

@@ -1,6 +1,5 @@
-import type { Cluster, Codec, EngineIdentity } from '@coterie/sdk';
+import type { Agreement, Cluster, Codec, EngineIdentity } from '@coterie/sdk';
 import type { ClusterState } from './cluster-state.js';
-import type { EngineAgreement } from './engine-agreement.js';
 import { MESSAGE_HEADER, messageId } from './message-header.js';
 import type { Participation } from './participation.js';
 
@@ -39,7 +38,7 @@ export class EngineCluster implements Cluster {
   ) {}
 
   /** Set before the engine synchronises. */
-  agreement?: EngineAgreement;
+  agreement?: Agreement;
 
   get nodeId() {
     return this.state.nodeId;

@@ -1,11 +1,8 @@
-import type { Database, EngineIdentity, NodeId, Nodelist, Timer, Timers, Votes } from '@coterie/sdk';
+import { Votes, type NodeId, type Timer } from '@coterie/sdk';
 import type { Custodian, Custody, CustodyVerdict } from '@coterie/sdk/internal';
-import type { ExecutivePorts } from '../executive-ports.js';
-import type { ClusterState } from './cluster-state.js';
-import type { Guard } from './guard.js';
-import type { Participation } from './participation.js';
+import type { Instance } from '../assembly/offer.js';
+import type { EngineStability } from './engine-stability.js';
 import type { RingFollower } from './ring-follower.js';
-import type { StateKeys } from './state-keys.js';
 
 /** The defaults of `quorum.founding_timeout` and `quorum.handover_timeout`, in milliseconds. */
 const FOUNDING_TIMEOUT = 10_000;
@@ -13,18 +10,6 @@ const HANDOVER_TIMEOUT = 20_000;
 /** Milliseconds between two looks at a hand-over, and between two steps of a copy. */
 const LOOK = 5;
 const COPIED_AT_ONCE = 1024 * 1024;
-
-export interface CustodyPorts extends Pick<ExecutivePorts, 'clock' | 'random' | 'storage' | 'volatile'> {
-  readonly identity: EngineIdentity;
-  readonly database: Database;
-  readonly state: ClusterState;
-  readonly participation: Participation;
-  readonly guard: Guard;
-  readonly timers: Timers;
-  readonly nodelist: Nodelist;
-  readonly stateKeys: StateKeys;
-  votes(): Votes | undefined;
-}
 
 /** The SDK's `Custody` for one instance of an engine. */
 export class EngineCustody implements Custody, RingFollower {
@@ -34,31 +19,30 @@ export class EngineCustody implements Custody, RingFollower {
   private ended = false;
   private handedOver: () => void = () => undefined;
 
-  /** @param judged called when the verdict has changed */
   constructor(
-    private readonly ports: CustodyPorts,
-    private readonly judged: () => void,
+    private readonly instance: Instance,
+    private readonly stability: EngineStability,
   ) {}
 
   get listed(): readonly NodeId[] {
-    const voting = this.ports.nodelist.nodes.filter(({ votes }) => votes > 0);
+    const voting = this.instance.nodelist.nodes.filter(({ votes }) => votes > 0);
     return voting.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
   }
 
   get speakers(): readonly NodeId[] {
-    return this.ports.participation.speakers;
+    return this.instance.participation.speakers;
   }
 
   get quorate(): boolean {
-    return this.ports.state.foundQuorate;
+    return this.instance.state.foundQuorate;
   }
 
   get byMajority(): boolean {
-    return this.ports.votes()?.count()?.byMajority ?? false;
+    return this.instance.containers.provided(Votes)?.count()?.byMajority ?? false;
   }
 
   get volatile(): boolean {
-    return this.ports.volatile ?? false;
+    return this.instance.volatile ?? false;
   }
 
   get foundingTimeout(): number {
@@ -66,28 +50,28 @@ export class EngineCustody implements Custody, RingFollower {
   }
 
   wall(): number {
-    return this.ports.clock.wall();
+    return this.instance.clock.wall();
   }
 
   nonce(): number {
-    return 1 + this.ports.random.below(0xffffffff);
+    return 1 + this.instance.random.below(0xffffffff);
   }
 
   timer(expire: () => void): Timer {
-    return this.ports.timers.timer(expire);
+    return this.instance.timers.timer(expire);
   }
 
   load(): Uint8Array | undefined {
     try {
-      return this.ports.storage.read(this.file('standing'));
+      return this.instance.storage.read(this.file('standing'));
     } catch (error) {
-      this.ports.guard.log.error(`cannot read its voters: ${String(error)}`);
+      this.instance.guard.log.error(`cannot read its voters: ${String(error)}`);
       return undefined;
     }
   }
 
   save(bytes: Uint8Array, then: (saved: boolean) => void): void {
-    const { storage, guard } = this.ports;
+    const { storage, guard } = this.instance;
     const done = (saved: boolean) => {
       this.failing = !saved;
       if (!this.ended) guard.runReplicated('saving the voters', () => then(saved), undefined);
@@ -102,7 +86,7 @@ export class EngineCustody implements Custody, RingFollower {
   }
 
   follow(custodian: Custodian): void {
-    const { state, nodelist, stateKeys, participation } = this.ports;
+    const { state, nodelist, stateKeys, participation } = this.instance;
     this.custodian = custodian;
     participation.verdict = undecided([]);
     state.onSet(() => {
@@ -117,7 +101,7 @@ export class EngineCustody implements Custody, RingFollower {
   }
 
   tell(verdict: CustodyVerdict): void {
-    const { participation, guard } = this.ports;
+    const { participation, guard } = this.instance;
     const before = participation.verdict;
     const { kind, reason, voters } = verdict;
     const sameVoters = before?.voters.join() === voters.join();
@@ -130,12 +114,12 @@ export class EngineCustody implements Custody, RingFollower {
   }
 
   lost(reason: string): void {
-    this.ports.guard.log.warn(reason, { code: 'COTERIE_W_STATE_LOST' });
-    this.ports.stateKeys.discarded(this.ports.identity.name, reason);
+    this.instance.guard.log.warn(reason, { code: 'COTERIE_W_STATE_LOST' });
+    this.instance.stateKeys.discarded(this.instance.identity.name, reason);
   }
 
   discarded(reason: string, copy: Iterable<Uint8Array>): void {
-    const { guard, stateKeys, identity } = this.ports;
+    const { guard, stateKeys, identity } = this.instance;
     const file = this.volatile ? undefined : this.file(`discarded-${Math.floor(this.wall())}`);
     const kept = file === undefined ? 'there is no folder for a copy' : `a copy goes to the file ${file}`;
     const message = `this node discards its state, because ${reason}; ${kept}`;
@@ -145,7 +129,7 @@ export class EngineCustody implements Custody, RingFollower {
   }
 
   viewChanged(): void {
-    const { verdict } = this.ports.participation;
+    const { verdict } = this.instance.participation;
     if (verdict !== undefined) this.tell(undecided(verdict.voters));
   }
 
@@ -155,7 +139,7 @@ export class EngineCustody implements Custody, RingFollower {
 
   handOver(): Promise<void> | undefined {
     if (this.ask('handOver')) return undefined;
-    const { clock, guard } = this.ports;
+    const { clock, guard } = this.instance;
     const limit = this.setting('handover_timeout') ?? HANDOVER_TIMEOUT;
     const deadline = clock.now() + limit;
     return new Promise((resolve) => {
@@ -179,25 +163,38 @@ export class EngineCustody implements Custody, RingFollower {
     this.handedOver();
   }
 
+  /** The verdict may have changed. */
+  private judged(): void {
+    const { cluster, guard, stateKeys, clientRouter } = this.instance;
+    cluster.judged((call) => guard.runLocal('a listener of quorum', call, undefined));
+    this.stability.judged();
+    stateKeys.update();
+    clientRouter.resume();
+  }
+
   /** A number of the section `quorum`. */
   private setting(name: string): number | undefined {
-    const found = Number(this.ports.database.get(`quorum.${name}`)?.value);
+    const found = Number(this.instance.database.get(`quorum.${name}`)?.value);
     return Number.isFinite(found) ? found : undefined;
   }
 
   private ask(what: keyof Custodian): boolean {
     const { custodian } = this;
-    if (custodian === undefined || this.ports.participation.suspended !== undefined) return true;
-    return this.ports.guard.runReplicated(`replication (${what})`, () => custodian[what]() !== false, true);
+    if (custodian === undefined || this.instance.participation.suspended !== undefined) return true;
+    return this.instance.guard.runReplicated(
+      `replication (${what})`,
+      () => custodian[what]() !== false,
+      true,
+    );
   }
 
   /** With the node id, as the file with the ring id: several nodes may share a folder. */
   private file(kind: string): string {
-    return `${this.ports.identity.name.replace(/[^\w-]/g, '_')}_${this.ports.state.nodeId}.${kind}`;
+    return `${this.instance.identity.name.replace(/[^\w-]/g, '_')}_${this.instance.state.nodeId}.${kind}`;
   }
 
   private keep(file: string, copy: Iterator<Uint8Array>): void {
-    const { storage, guard } = this.ports;
+    const { storage, guard } = this.instance;
     const parts: Uint8Array[] = [];
     const timer = this.timer(() => {
       for (let bytes = 0, next = copy.next(); next.done !== true; next = copy.next()) {

@@ -1,41 +1,21 @@
-import type {
-  AgreedTime,
-  DurableStore,
-  DurableStores,
-  EngineIdentity,
-  Logger,
-  NodeId,
-  Timer,
-  Timers,
-} from '@coterie/sdk';
+import { DurableStores, type AgreedTime, type DurableStore, type Logger, type Timer } from '@coterie/sdk';
 import type { Durability, Keeper } from '@coterie/sdk/internal';
-import type { Guard } from './guard.js';
+import type { Instance } from '../assembly/offer.js';
 import type { RingFollower } from './ring-follower.js';
-
-export interface DurabilityPorts {
-  readonly identity: EngineIdentity;
-  readonly state: { readonly nodeId: NodeId };
-  readonly guard: Guard;
-  readonly timers: Timers;
-  /** Undefined: no plugin provides them. */
-  stores(): DurableStores | undefined;
-}
 
 /** The SDK's `Durability` for one instance of an engine. */
 export class EngineDurability implements Durability, RingFollower {
-  /** Undefined: the engine has no durable state. */
-  keeper: Keeper | undefined;
   private store: DurableStore | undefined;
   private ended = false;
   private interrupt: (() => void) | undefined;
 
   constructor(
-    private readonly ports: DurabilityPorts,
+    private readonly instance: Instance,
     private readonly agreedTime: AgreedTime,
   ) {}
 
   get log(): Logger {
-    return this.ports.guard.log;
+    return this.instance.guard.log;
   }
 
   get time(): number {
@@ -43,22 +23,22 @@ export class EngineDurability implements Durability, RingFollower {
   }
 
   timer(expire: () => void): Timer {
-    return this.ports.timers.timer(expire);
+    return this.instance.timers.timer(expire);
   }
 
   keep(keeper: Keeper): DurableStore | undefined {
-    const { identity, state, stores } = this.ports;
-    this.keeper = keeper;
+    const { identity, state, containers, participation } = this.instance;
+    participation.keeper = keeper;
     const current = () => (this.ended ? undefined : keeper.current());
-    return (this.store = stores()?.open(identity.name, state.nodeId, current));
+    return (this.store = containers.provided(DurableStores)?.open(identity.name, state.nodeId, current));
   }
 
   run(step: () => void): void {
-    if (!this.ended) this.ports.guard.runReplicated('storing the state', step, undefined);
+    if (!this.ended) this.instance.guard.runReplicated('storing the state', step, undefined);
   }
 
   loadStore(): Promise<void> | undefined {
-    const loading = this.keeper?.load();
+    const loading = this.instance.participation.keeper?.load();
     return loading && Promise.race([loading, new Promise<void>((resolve) => (this.interrupt = resolve))]);
   }
 

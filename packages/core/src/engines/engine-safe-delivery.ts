@@ -1,29 +1,23 @@
 import type { Codec, SafeDelivery } from '@coterie/sdk';
-import type { Totem } from '@coterie/totem';
-import type { StableMessages, Tell } from '../sync/stable-messages.js';
-import type { EngineCluster } from './engine-cluster.js';
-import type { Guard } from './guard.js';
+import type { Instance } from '../assembly/offer.js';
+import type { Tell } from '../sync/stable-messages.js';
 
 /** The SDK's `SafeDelivery` for one instance of an engine. */
 export class EngineSafeDelivery implements SafeDelivery {
-  constructor(
-    private readonly cluster: Pick<EngineCluster, 'multicast'>,
-    private readonly messages: Pick<StableMessages, 'wait'>,
-    private readonly totem: Pick<Totem, 'deliversSafe'>,
-    private readonly guard: Guard,
-  ) {}
+  constructor(private readonly instance: Instance) {}
 
   get wanted(): boolean {
-    return this.totem.deliversSafe;
+    return this.instance.totem.deliversSafe;
   }
 
   multicast<T>(fn: number, codec: Codec<T>, value: T, tail?: Uint8Array): boolean {
-    return this.cluster.multicast(fn, codec, value, tail, true);
+    return this.instance.cluster.multicast(fn, codec, value, tail, true);
   }
 
   settled(listener: Tell): void {
-    this.messages.wait((stable) =>
-      this.guard.runReplicated('a listener of safe delivery', () => listener(stable), undefined),
+    const { stable: messages, guard } = this.instance;
+    messages.wait((stable) =>
+      guard.runReplicated('a listener of safe delivery', () => listener(stable), undefined),
     );
   }
 }

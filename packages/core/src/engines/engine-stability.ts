@@ -1,8 +1,5 @@
 import type { Stability } from '@coterie/sdk';
-import type { Keeper } from '@coterie/sdk/internal';
-import type { StableMessages } from '../sync/stable-messages.js';
-import type { EngineCluster } from './engine-cluster.js';
-import type { Guard } from './guard.js';
+import type { Instance } from '../assembly/offer.js';
 import type { RingFollower } from './ring-follower.js';
 
 type Listener = Parameters<Stability['reached']>[0];
@@ -16,15 +13,10 @@ export class EngineStability implements Stability, RingFollower {
   /** All synchronisations since the last complete one have kept the state of this node. Undefined: none has agreed on a state. */
   private kept: boolean | undefined;
 
-  constructor(
-    private readonly messages: Pick<StableMessages, 'wait'>,
-    private readonly cluster: Pick<EngineCluster, 'quorate' | 'synchronising' | 'undecided'>,
-    private readonly guard: Guard,
-    private readonly keeper: () => Keeper | undefined = () => undefined,
-  ) {}
+  constructor(private readonly instance: Instance) {}
 
   reached(listener: Listener, options?: { readonly durable: boolean }): void {
-    const keeper = options?.durable === false ? undefined : this.keeper();
+    const keeper = options?.durable === false ? undefined : this.instance.participation.keeper;
     if (keeper === undefined) return this.inMemory(listener);
     let missing = 2;
     const heard: Listener = (stable) => {
@@ -36,8 +28,8 @@ export class EngineStability implements Stability, RingFollower {
   }
 
   private inMemory(listener: Listener): void {
-    this.messages.wait((stable) => {
-      if (!stable || this.cluster.synchronising) this.undecided.push(listener);
+    this.instance.stable.wait((stable) => {
+      if (!stable || this.instance.cluster.synchronising) this.undecided.push(listener);
       else this.tell(listener, true);
     });
   }
@@ -59,7 +51,8 @@ export class EngineStability implements Stability, RingFollower {
   }
 
   judged(): void {
-    if (!this.cluster.undecided) for (const listener of this.early.splice(0)) this.tell(listener, true);
+    if (!this.instance.cluster.undecided)
+      for (const listener of this.early.splice(0)) this.tell(listener, true);
   }
 
   end(): void {
@@ -68,8 +61,8 @@ export class EngineStability implements Stability, RingFollower {
   }
 
   private tell(listener: Listener, stable: boolean): void {
-    if (stable && this.cluster.undecided) return void this.early.push(listener);
-    const final = stable && this.cluster.quorate;
-    this.guard.runLocal('a listener of stability', () => listener(final), undefined);
+    if (stable && this.instance.cluster.undecided) return void this.early.push(listener);
+    const final = stable && this.instance.cluster.quorate;
+    this.instance.guard.runLocal('a listener of stability', () => listener(final), undefined);
   }
 }

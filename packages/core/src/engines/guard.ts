@@ -51,20 +51,16 @@ export class Guard {
 
   /** Logs and counts a failure of local code. */
   failedLocally(where: string, error: unknown): void {
-    this.note(where, error);
+    this.failures.value++;
+    this.log.error(`${where} threw: ${(error instanceof Error && error.stack) || textOf(error)}`);
+    this.show(summary(where, error));
     if (isLoop(error)) this.reportFailure(where, true);
   }
 
   /** Logs and counts a failure of replicated code, and reports it to the executive. */
   failedReplicated(where: string, error: unknown): void {
-    this.note(where, error);
-    this.reportFailure(where, isLoop(error));
-  }
-
-  private note(where: string, error: unknown): void {
-    this.failures.value++;
-    this.log.error(`${where} threw: ${(error instanceof Error && error.stack) || textOf(error)}`);
-    this.show(summary(where, error));
+    this.failedLocally(where, error);
+    if (!isLoop(error)) this.reportFailure(where, false);
   }
 }
 

@@ -1,14 +1,10 @@
-import type { Clock, Counter, Logger } from '@coterie/sdk';
+import type { Clock } from '@coterie/sdk';
+import type { Guard } from './guard.js';
 
 /** Milliseconds between two warnings about one engine. */
 const WARNING_INTERVAL = 60_000;
 
-/** The parts of an engine that the watch needs. */
-export interface Watched {
-  readonly log: Logger;
-  /** Counts handlers that took too long. */
-  readonly slow: Counter;
-}
+type Watched = Pick<Guard, 'log' | 'slow'>;
 
 /**
  * Logs handlers that block the event loop for long. The token does not move meanwhile, and the other members may take

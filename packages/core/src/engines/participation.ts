@@ -1,5 +1,5 @@
 import type { NodeId } from '@coterie/sdk';
-import type { CustodyVerdict } from '@coterie/sdk/internal';
+import type { CustodyVerdict, Keeper } from '@coterie/sdk/internal';
 import type { Backlog } from './backlog.js';
 import type { Callers } from './callers.js';
 import { HeldSteps } from './held-steps.js';
@@ -23,6 +23,8 @@ export class Participation {
   speakers: readonly NodeId[] = [];
   /** Whether its replicated state accepts writes. Undefined: quorum alone decides that. */
   verdict: CustodyVerdict | undefined = undefined;
+  /** Undefined: it has no durable state. */
+  keeper: Keeper | undefined = undefined;
   /** Undefined for the engines of Coterie, which do not leave a caller waiting. */
   callers: Callers | undefined = undefined;
   /** What waits for a message with safe delivery. */
@@ -30,5 +32,10 @@ export class Participation {
 
   constructor(readonly range: WireRange = { min: 1, max: 1 }) {
     this.wire = range.min;
+  }
+
+  /** Why it cannot serve programs. Undefined: it can. */
+  get obstacle(): string | undefined {
+    return this.suspended ?? (this.backlog && 'it still gets its state from the other members');
   }
 }

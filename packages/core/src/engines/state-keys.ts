@@ -52,17 +52,14 @@ export class StateKeys {
     const codes = engines.flatMap(({ participation: { suspended, verdict } }) =>
       ofRing === undefined && suspended === undefined ? (verdict?.code ?? []) : [],
     );
-    const ready = Number(reasons.length === 0);
     this.show('runtime.state.code', codes[0] ?? '');
     this.show('runtime.state.waiting', reasons.join('; '));
-    if (database.get('runtime.state.ready')?.value !== ready)
-      database.set('runtime.state.ready', value.u8(ready));
+    database.set('runtime.state.ready', value.u8(Number(reasons.length === 0)));
     for (const { identity, participation } of engines)
       this.show(`runtime.services.${identity.name}.voters`, participation.verdict?.voters.join(' ') ?? '');
   }
 
   private show(key: string, text: string): void {
-    if ((this.database.get(key)?.value ?? '') === text) return;
     if (text === '') this.database.delete(key);
     else this.database.set(key, value.string(text));
   }

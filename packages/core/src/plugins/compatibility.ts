@@ -19,23 +19,18 @@ export function checkCompatibility(
   sdk: HostSdk,
   files: PackageFiles,
 ): PluginProblem[] {
-  return [
-    ...plugins.flatMap((plugin) => [
-      ...checkRange(plugin, sdk),
-      ...checkCopy(plugin, sdk, files),
-      ...checkReserved(plugin),
-    ]),
-    ...checkDuplicates(plugins),
-  ];
-}
-
-function checkRange(plugin: PluginPackage, sdk: HostSdk): PluginProblem[] {
-  const range = plugin.manifest.sdk;
+  const problems: PluginProblem[] = [];
   // A prerelease of the SDK satisfies the ranges that its release will satisfy.
   const includePrerelease = prerelease(sdk.version) !== null;
-  if (satisfies(sdk.version, range, { includePrerelease })) return [];
-  const message = `it works with SDK ${range}, but this daemon has SDK ${sdk.version}`;
-  return [problemOf(plugin.packageName, 'COTERIE_E_PLUGIN_SDK_VERSION', message)];
+  for (const plugin of plugins) {
+    const { packageName, manifest } = plugin;
+    if (!satisfies(sdk.version, manifest.sdk, { includePrerelease })) {
+      const message = `it works with SDK ${manifest.sdk}, but this daemon has SDK ${sdk.version}`;
+      problems.push(problemOf(packageName, 'COTERIE_E_PLUGIN_SDK_VERSION', message));
+    }
+    problems.push(...checkCopy(plugin, sdk, files), ...checkReserved(plugin));
+  }
+  return [...problems, ...checkDuplicates(plugins)];
 }
 
 /** Finds a plugin that uses another copy of the SDK. That is harmless if the versions are compatible. */

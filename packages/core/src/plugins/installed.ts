@@ -99,9 +99,9 @@ function* located(
     }
     const own = readPackageJson(directory, files);
     const json = isListed && from.manifest !== undefined ? { ...own, coterie: from.manifest } : own;
-    if (standsForDependencies(json)) {
+    const { plugins, from: inner } = objectOrEmpty(json?.coterie);
+    if (json !== undefined && plugins === 'dependencies') {
       // The project's own choice of a package comes first.
-      const { from: inner } = objectOrEmpty(json.coterie);
       const home = typeof inner === 'string' ? join(directory, inner) : directory;
       for (const name of dependencies(json)) if (!wanted.has(name)) wanted.set(name, home);
     } else yield { packageName, directory, json };
@@ -115,10 +115,6 @@ export function readPackageJson(directory: string, files: PackageFiles): Package
 
 function dependencies(json: PackageJson): string[] {
   return Object.keys(objectOrEmpty(json.dependencies)).sort();
-}
-
-function standsForDependencies(json: PackageJson | undefined): json is PackageJson {
-  return objectOrEmpty(json?.coterie)['plugins'] === 'dependencies';
 }
 
 /** The folder of an installed package, symlinks resolved, as seen from a folder. */

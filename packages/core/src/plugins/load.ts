@@ -7,6 +7,8 @@ import { problemOf, type Report } from './problems.js';
 
 /** Milliseconds that the import of a plugin's module, or the `start` of an engine, may take. */
 export const START_TIMEOUT = 10_000;
+/** Milliseconds that an engine, or any other part of a node, may take to stop. */
+export const STOP_TIMEOUT = 2000;
 
 export interface LoadPorts {
   /** Imports the module with this absolute path. */
@@ -90,8 +92,13 @@ function checkPlugin(
     return [];
   });
   const named = manifest.services.map(({ name, number }) => `${name}=${number}`);
-  compareNames('services', services, named, report);
-  compareNames('transports', Object.keys(transports), manifest.transports, report);
+  const compare = (what: string, built: readonly string[], declared: readonly string[]): void => {
+    const [have, say] = [built, declared].map((names) => names.toSorted().join(', ') || '(none)');
+    if (have !== say)
+      report('COTERIE_E_PLUGIN_MISMATCH', `its manifest names the ${what} ${say}, but its code has ${have}`);
+  };
+  compare('services', services, named);
+  compare('transports', Object.keys(transports), manifest.transports);
   if (manifest.kind === 'ipc' && frontEnds.length === 0) {
     report('COTERIE_E_PLUGIN_MISMATCH', 'its kind is "ipc", but its plugin has no frontEnds');
   }
@@ -101,18 +108,4 @@ function checkPlugin(
     for (const { code, message } of parameterProblems(type, type.name)) report(code, message);
   }
   return checked;
-}
-
-function compareNames(
-  what: string,
-  built: readonly string[],
-  named: readonly string[],
-  report: Report,
-): void {
-  const [have, say] = [built.toSorted().join(', '), named.toSorted().join(', ')];
-  if (have === say) return;
-  report(
-    'COTERIE_E_PLUGIN_MISMATCH',
-    `its manifest names the ${what} ${say || '(none)'}, but its code has ${have || '(none)'}`,
-  );
 }

@@ -14,12 +14,15 @@ export function orderPlugins(plugins: readonly PluginPackage[]): {
     byName.flatMap((plugin) => plugin.manifest.provides.map((capability) => [capability, plugin] as const)),
   );
   const problems = byName.flatMap((plugin) => missing(plugin, [...providers.keys()]));
-  const needs = new Map(byName.map((plugin) => [plugin, providersOf(plugin, providers)]));
   const order: PluginPackage[] = [];
   const waiting = [...byName];
+  const awaited = (plugin: PluginPackage): PluginPackage | undefined =>
+    [...plugin.manifest.requires, ...plugin.manifest.optional]
+      .map((capability) => providers.get(capability))
+      .find((provider) => provider !== undefined && provider !== plugin && waiting.includes(provider));
   while (waiting.length > 0) {
-    const ready = waiting.findIndex((plugin) => needs.get(plugin)?.every((need) => order.includes(need)));
-    if (ready < 0) return { order: [], problems: [...problems, cycle(waiting, needs)] };
+    const ready = waiting.findIndex((plugin) => awaited(plugin) === undefined);
+    if (ready < 0) return { order: [], problems: [...problems, cycle(waiting[0]!, awaited)] };
     order.push(...waiting.splice(ready, 1));
   }
   return { order: problems.length > 0 ? [] : order, problems };
@@ -27,16 +30,6 @@ export function orderPlugins(plugins: readonly PluginPackage[]): {
 
 function compare(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
-}
-
-function providersOf(
-  plugin: PluginPackage,
-  providers: ReadonlyMap<string, PluginPackage>,
-): readonly PluginPackage[] {
-  const { requires, optional } = plugin.manifest;
-  return [...requires, ...optional]
-    .map((capability) => providers.get(capability))
-    .filter((provider): provider is PluginPackage => provider !== undefined && provider !== plugin);
 }
 
 function missing(plugin: PluginPackage, provided: readonly string[]): PluginProblem[] {
@@ -53,15 +46,11 @@ function missing(plugin: PluginPackage, provided: readonly string[]): PluginProb
 
 /** Finds a cycle among plugins that all wait for another one. */
 function cycle(
-  waiting: readonly PluginPackage[],
-  needs: ReadonlyMap<PluginPackage, readonly PluginPackage[]>,
+  here: PluginPackage,
+  awaited: (plugin: PluginPackage) => PluginPackage | undefined,
 ): PluginProblem {
   const path: PluginPackage[] = [];
-  let here = waiting[0] as PluginPackage;
-  while (!path.includes(here)) {
-    path.push(here);
-    here = needs.get(here)?.find((need) => waiting.includes(need)) as PluginPackage;
-  }
+  for (; !path.includes(here); here = awaited(here)!) path.push(here);
   const names = [...path.slice(path.indexOf(here)), here].map(({ manifest }) => manifest.name);
   return {
     code: 'COTERIE_E_PLUGIN_CYCLE',

@@ -1,5 +1,5 @@
-import type { Configuration } from '@coterie/config';
 import type { Member, NodeId, TransportContext } from '@coterie/sdk';
+import type { Configuration } from './configuration.js';
 
 /** The nodes of the configuration, as a transport sees them. @param ring the nodes that are connected */
 export function members(configuration: Configuration, ring: readonly NodeId[] = []): Member[] {

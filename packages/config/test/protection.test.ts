@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { SharedKey } from '@coterie/config';
-import { protectionOf } from '../../dist/adapters/protection.js';
+import { protectionOf } from '../dist/adapters/protection.js';
 
 type Settings = Parameters<typeof protectionOf>[0];
 

@@ -1,5 +1,6 @@
-import { retune, type Configuration } from '@coterie/config';
 import type { Database, Logger } from '@coterie/sdk';
+import type { Configuration } from './configuration.js';
+import { retune } from './runtime-keys.js';
 
 /** Every reload changes this key. */
 const RELOAD = 'config.totemconfig_reload_in_progress';

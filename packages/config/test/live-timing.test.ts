@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { MemoryDatabase } from '@coterie/observe';
+import { MemoryDatabase } from '@coterie/core';
 import { value } from '@coterie/sdk';
 import { RecordedLog } from '@coterie/test-support';
-import { followTiming } from '../../dist/assembly/live-timing.js';
-import { loaded, threeNodes, totemWith } from '../../../config/dist-test/files.js';
+import { followTiming } from '../dist/live-timing.js';
+import { loaded, threeNodes, totemWith } from './files.js';
 
 describe('the timing of the ring', () => {
   const configuration = loaded(totemWith('token: 1000', 'token_coefficient: 0') + threeNodes);

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
-import type { Configuration } from '@coterie/config';
 import type { Protection } from '@coterie/sdk';
+import type { Configuration } from '../configuration.js';
 
 /** So many hexadecimal digits tell two keys apart, and many wrong guesses at a key have the same ones. */
 const DIGITS = 8;

@@ -1,0 +1,41 @@
+import type { Database, ReloadReport } from '@coterie/sdk';
+import { agreedSettings } from './agreed-settings.js';
+import type { Configuration, Loaded } from './configuration.js';
+import { formatProblem } from './problems.js';
+import { planReload, type Reload } from './reload.js';
+import { sameKey } from './shared-key.js';
+
+const UNLISTED: readonly string[] = ['COTERIE_E_CONFIG_LOCAL_NODE', 'COTERIE_E_CONFIG_RELOAD_LOCAL'];
+
+export interface ReviewedReload {
+  /** Undefined: the file has errors. */
+  readonly reload: Reload | undefined;
+  readonly report: ReloadReport;
+}
+
+/** Plans the reload of a file that was read again, and reports its changes and problems. */
+export function reviewReload(
+  old: Configuration,
+  { configuration, problems }: Loaded,
+  database: Database | undefined,
+): ReviewedReload {
+  const reload = configuration && database && planReload(old, configuration, database);
+  const all = [...problems, ...(reload?.problems ?? [])];
+  const lines = (severity: string) =>
+    all.filter((problem) => problem.severity === severity).map(formatProblem);
+  const errors = lines('error');
+  const changed = reload === undefined ? [] : changes(old, reload);
+  const warnings = lines('warning');
+  if (errors.length === 0 && configuration !== undefined)
+    return { reload, report: { changed, warnings, errors, settings: agreedSettings(configuration) } };
+  configuration?.key?.wipe();
+  const unlisted = all.every(({ severity, code }) => severity !== 'error' || UNLISTED.includes(code));
+  return { reload: undefined, report: { changed: [], warnings, errors, ...(unlisted && { unlisted }) } };
+}
+
+/** A new key in the same file is a change too, although no key of the database shows it. */
+function changes(old: Configuration, { configuration, deleted, set }: Reload): string[] {
+  const changed = new Set([...deleted, ...set.keys()]);
+  if (!sameKey(old.key, configuration.key)) changed.add('totem.keyfile');
+  return [...changed].sort();
+}
