@@ -1,6 +1,7 @@
 import { createInterface } from 'node:readline/promises';
 import { CoterieError } from '@coterie/sdk';
-import { KINDS, isService, nameOf, serviceOf, type Kind, type Wishes } from './project.js';
+import { serviceOf } from '@coterie/sdk/define';
+import { KINDS, isService, nameOf, type Kind, type Wishes } from './project.js';
 
 /** Asks the user a question. An empty answer stands for the suggestion. */
 export type Asker = (question: string, suggestion: string) => Promise<string>;

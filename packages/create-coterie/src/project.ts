@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { Script } from 'node:vm';
 import { CoterieError } from '@coterie/sdk';
+import { serviceOf } from '@coterie/sdk/define';
 
 export const KINDS = ['engine', 'transport', 'daemon'] as const;
 export type Kind = (typeof KINDS)[number];
@@ -75,13 +76,6 @@ export function nameOf(packageName: string): string | undefined {
 
 export function isService(number: number): boolean {
   return Number.isInteger(number) && number >= FIRST_SERVICE && number <= LAST_SERVICE;
-}
-
-/** A number that two authors are unlikely to share: the FNV-1a hash of the name, in the range for third parties. */
-export function serviceOf(packageName: string): number {
-  let hash = 0x811c9dc5;
-  for (const byte of Buffer.from(packageName)) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
-  return FIRST_SERVICE + (hash % (LAST_SERVICE - FIRST_SERVICE + 1));
 }
 
 /** Returns `MyEngine` for `my-engine`. */

@@ -18,19 +18,12 @@ shutdown  the daemon is asked to shut down: how. This command does not veto it`;
   async run(): Promise<void> {
     const { flags } = await this.parse(Events);
     const signal = interruption(readerGone);
-    const options = { runDir: this.runDir(flags), signal };
-    const failed = new AbortController();
-    const both = { ...options, signal: AbortSignal.any([signal, failed.signal]) };
+    const ended = new AbortController();
+    const options = { runDir: this.runDir(flags), signal: AbortSignal.any([signal, ended.signal]) };
     try {
-      await Promise.all(
-        [quorum(both), database(both), shutdowns(both)].map((source) =>
-          source.catch((error: unknown) => {
-            failed.abort();
-            throw error;
-          }),
-        ),
-      );
+      await Promise.all([quorum(options), database(options), shutdowns(options)]);
     } catch (error) {
+      ended.abort();
       if (!signal.aborted) throw error;
     }
   }

@@ -67,7 +67,7 @@ export default class Logs extends Command {
         });
         if (!began) {
           this.names = await nodeNames(client);
-          chosen = this.chosen(flags.node);
+          chosen = flags.node && new Set(flags.node.map((text) => this.idOf(text)));
           await log.look(client);
           this.print(await log.last(client, LINES));
           this.report(log.missing);
@@ -94,10 +94,6 @@ export default class Logs extends Command {
   }
 
   /** @throws CoterieError COTERIE_E_USAGE */
-  private chosen(nodes: readonly string[] | undefined): ReadonlySet<NodeId> | undefined {
-    return nodes && new Set(nodes.map((text) => this.idOf(text)));
-  }
-
   private idOf(text: string): NodeId {
     const [id] = Object.entries(this.names).find(([, name]) => name === text) ?? [text];
     if (/^\d{1,10}$/.test(id)) return Number(id);

@@ -7,18 +7,16 @@ import { planOf, pluginProject, projectFlag } from '../plugins/project.js';
 import { plugins, type PluginStatus } from '../status/snapshot.js';
 
 const HEAD = [
-  ...[
-    'name',
-    'kind',
-    'version',
-    'package',
-    'provides',
-    'requires',
-    'protocol',
-    'section',
-    'import',
-    'folder',
-  ],
+  'name',
+  'kind',
+  'version',
+  'package',
+  'provides',
+  'requires',
+  'protocol',
+  'section',
+  'import',
+  'folder',
 ];
 
 interface Shown {

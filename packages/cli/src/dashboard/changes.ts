@@ -1,4 +1,4 @@
-import { HistoryClient } from '@coterie/engine-history/client';
+import type { HistoryClient } from '@coterie/engine-history/client';
 import type { NodeHistory } from '@coterie/engine-history/internal';
 import {
   NONE,
@@ -13,7 +13,6 @@ import {
 import { CoterieError } from '@coterie/sdk';
 import type { RingChange } from '../status/snapshot.js';
 import type { Change, Changes } from '../../page/update.js';
-import { ifInstalled } from './if-installed.js';
 
 /** The number of incidents that are explained. */
 const INCIDENTS = 10;
@@ -24,16 +23,12 @@ const WEEK = 7 * 86_400_000;
 const FURTHER = 5;
 
 /** Explains the last changes of the ring from what all nodes have noted. */
-export class ChangeReader implements AsyncDisposable {
+export class ChangeReader {
   /** Undefined: the nodes have not answered yet, or keep no history. */
   explained: Changes | undefined;
   private reading = false;
 
-  private constructor(private readonly client: HistoryClient | undefined) {}
-
-  static async connect(runDir: string, signal: AbortSignal): Promise<ChangeReader> {
-    return new ChangeReader(await ifInstalled(HistoryClient.connect({ runDir, signal })));
-  }
+  constructor(private readonly client: HistoryClient | undefined) {}
 
   /** Reads anew. Nodes that do not answer take some seconds. */
   async refresh(): Promise<void> {
@@ -47,10 +42,6 @@ export class ChangeReader implements AsyncDisposable {
     } finally {
       this.reading = false;
     }
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.client?.close();
   }
 }
 

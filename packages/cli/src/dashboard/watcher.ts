@@ -1,10 +1,13 @@
+import { CpgClient } from '@coterie/engine-cpg/client';
+import { HistoryClient } from '@coterie/engine-history/client';
+import { CoterieError } from '@coterie/sdk';
 import { keepConnected } from '../live/keep-connected.js';
 import type { LiveNode } from '../live/node.js';
 import { sample } from '../top/sample.js';
 import type { Sample } from '../top/rates.js';
 import type { Group, Point, State, Update } from '../../page/update.js';
 import { ChangeReader } from './changes.js';
-import { GroupReader } from './groups.js';
+import { readGroups } from './groups.js';
 import { programsOf } from './programs.js';
 import { pointOf, stateOf } from './state.js';
 
@@ -71,13 +74,15 @@ export class Watcher {
   }
 
   private async follow(node: LiveNode, signal: AbortSignal): Promise<void> {
-    await using reader = await GroupReader.connect(this.runDir, signal);
-    await using causes = await ChangeReader.connect(this.runDir, signal);
+    const options = { runDir: this.runDir, signal };
+    await using cpg = await CpgClient.connect(options).catch(unlessRefused);
+    await using history = await HistoryClient.connect(options).catch(unlessRefused);
+    const causes = new ChangeReader(history);
     let groups: Group[] | undefined;
     let ring = { id: '', refreshes: 0 };
     let before: Sample | undefined;
     for (let i = 0; !signal.aborted; i++) {
-      if (i % GROUPS_EVERY === 0) groups = await reader.read();
+      if (i % GROUPS_EVERY === 0) groups = cpg && (await readGroups(cpg));
       const after = await sample(node);
       const at = Date.now();
       const { ring: id } = after.node;
@@ -101,4 +106,9 @@ export class Watcher {
     change();
     for (const listener of this.listeners) listener();
   }
+}
+
+/** A node refuses the client of an engine that it does not have. */
+function unlessRefused(error: unknown): undefined {
+  if (!(error instanceof CoterieError && error.code === 'COTERIE_E_CLIENT_REFUSED')) throw error;
 }

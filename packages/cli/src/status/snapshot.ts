@@ -2,7 +2,7 @@ import type { RingStatus, VoteStatus } from '@coterie/engine-quorum/internal';
 import { legacyGatherCode, legacyLinkCode } from '@coterie/engine-history/internal';
 import type { DatabaseValue, GatherReason, LinkDownReason } from '@coterie/sdk';
 
-export type { RingStatus, VoteStatus };
+export type { RingStatus };
 
 export interface NodeStatus {
   readonly nodeId: number;

@@ -41,7 +41,7 @@ async function countEvents(
   scenario.begin(cluster);
   await cluster.until(() => {
     events.look();
-    return scenario.over(cluster);
+    return scenario.over?.(cluster) ?? cluster.settled;
   });
   const end = world.now + TAIL;
   await cluster.until(() => {

@@ -10,21 +10,18 @@ export interface Scenario {
   prepare(cluster: SmallCluster): Promise<void>;
   /** Starts the scenario; events count from now on. */
   begin(cluster: SmallCluster): void;
-  /** Is the scenario over? Asked after every event of a run without a fault. */
-  over(cluster: SmallCluster): boolean;
+  /** Is the scenario over? Asked after every event of a run without a fault. Default: the cluster has settled. */
+  over?(cluster: SmallCluster): boolean;
 }
 
 /** Milliseconds of packet loss before a node crashes: less than a node waits before it requests a missing message. */
 const LOSSY = 20;
-
-const settled = (cluster: SmallCluster) => cluster.settled;
 
 /** All nodes start at once and form their first ring. */
 const boot: Scenario = {
   name: 'boot',
   prepare: () => Promise.resolve(),
   begin: ({ world }) => world.start(),
-  over: settled,
 };
 
 /** The network heals between one node and the others: two rings merge. */
@@ -37,7 +34,6 @@ function merge(apart: NodeId): Scenario {
       await cluster.split([apart], rest);
     },
     begin: ({ world }) => world.network.heal(),
-    over: settled,
   };
 }
 
@@ -72,7 +68,6 @@ function withLoss(name: string, lost: NodeId, disturb: (world: SimulatedCluster)
       cluster.world.network.calm();
     },
     begin: ({ world }) => world.crash(lost),
-    over: settled,
   };
 }
 
@@ -89,7 +84,6 @@ function sync(back: NodeId): Scenario {
       await cluster.until(() => world.nodes.some(({ view }) => view?.members.length === cluster.nodes));
     },
     begin: () => undefined,
-    over: settled,
   };
 }
 

@@ -55,18 +55,8 @@ export async function runSchedule(
   const ring = random.chance(0.8);
   await begin(target, ring);
   const steps = await improvise(target, drawn, random);
-  const { cluster, token, forgetful, latency, talk, windows, safe } = drawn;
-  const script = {
-    cluster,
-    token,
-    forgetful,
-    latency,
-    talk,
-    ...(windows && { windows }),
-    ...(safe && { safe }),
-    ring,
-    steps,
-  };
+  const { faults: _faults, gap: _gap, ...drawnSetting } = drawn;
+  const script = { ...drawnSetting, ring, steps };
   return { seed, plan: drawn, script, ...(await conclude(target, new PromptnessCheck(target))) };
 }
 

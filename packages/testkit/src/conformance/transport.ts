@@ -45,7 +45,7 @@ export function transportConformance(subject: TransportSubject): readonly Demand
     },
     on('brings a broadcast to every other member', 3, broadcasts),
     on('brings a unicast to one member only', 3, unicasts),
-    on('brings a unicast to itself', 1, unicastsToItself),
+    on('brings a unicast to itself', 1, (a) => unicastUntilHeard(a, a, 'it does not know itself')),
     on('sends nothing before flush', 2, waitsForFlush),
     on('changes and cuts no packet, whatever its size', 2, intact),
     on('knows its members only', 3, knowsMembers),
@@ -84,10 +84,6 @@ async function unicasts(a: TransportNode, b: TransportNode, c: TransportNode): P
   await setTimeout(SILENCE);
   assert.deepEqual(c.numbers, [], 'node 3 got what was for node 2');
   assert.deepEqual(a.numbers, [], 'node 1 got what was for node 2');
-}
-
-async function unicastsToItself(a: TransportNode): Promise<void> {
-  await unicastUntilHeard(a, a, 'it does not know itself');
 }
 
 async function waitsForFlush(a: TransportNode, b: TransportNode): Promise<void> {

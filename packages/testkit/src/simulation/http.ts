@@ -8,18 +8,11 @@ export class SimulatedHttp implements HttpListener {
 
   constructor(private readonly process: SimulatedProcess) {}
 
-  listen({ port }: HttpAddress, answer: HttpHandler): Promise<HttpServer> {
-    if (this.servers.has(port)) {
-      const error = new Error(`port ${port} is in use`);
-      return Promise.reject(Object.assign(error, { code: 'EADDRINUSE' }));
-    }
+  async listen({ port }: HttpAddress, answer: HttpHandler): Promise<HttpServer> {
+    if (this.servers.has(port))
+      throw Object.assign(new Error(`port ${port} is in use`), { code: 'EADDRINUSE' });
     this.servers.set(port, answer);
-    return Promise.resolve({
-      close: () => {
-        this.servers.delete(port);
-        return Promise.resolve();
-      },
-    });
+    return { close: async () => void this.servers.delete(port) };
   }
 
   /**

@@ -36,18 +36,14 @@ export class SimulatedMachine implements Machine {
     private readonly companions?: Map<object, () => void>,
   ) {}
 
-  readonly open = (options: SocketOptions): Promise<UdpSocket> => {
+  readonly open = async (options: SocketOptions): Promise<UdpSocket> => {
     const { address, port } = options.bind;
-    if (!this.isLocal(address)) return Promise.reject(systemError('EADDRNOTAVAIL', address));
+    if (!this.isLocal(address)) throw systemError('EADDRNOTAVAIL', address);
     const card = this.network.interface(this.id, placeOf(address).link);
     const { process, network, companions } = this;
     const socket = new SimulatedUdpSocket(options, { process, network, interface: card, companions });
-    try {
-      this.bound.bind(`${address}:${port}`, socket);
-      return Promise.resolve(socket);
-    } catch (error) {
-      return Promise.reject(error as Error);
-    }
+    this.bound.bind(`${address}:${port}`, socket);
+    return socket;
   };
 
   interfaceOf(address: string): string | undefined {

@@ -1,4 +1,11 @@
-import { Executive, RecentLines, StoredRingId, type Configuration, type Ending } from '@coterie/core';
+import {
+  Executive,
+  RecentLines,
+  StoredRingId,
+  type Configuration,
+  type Ending,
+  type RingObserver,
+} from '@coterie/core';
 import { HistoryPages, HistoryStore, recording } from '@coterie/engine-history/internal';
 import { hashPacket } from '@coterie/observe';
 import {
@@ -12,7 +19,7 @@ import {
   type View,
 } from '@coterie/sdk';
 import { loggerOf } from '@coterie/sdk/internal';
-import type { RingIdStore, RingState, RingTimer } from '@coterie/totem';
+import type { RingIdStore, RingState } from '@coterie/totem';
 import type { Coverage } from '../trace/coverage.js';
 import type { Happening } from '../trace/event.js';
 import { DeterminismWatch } from './determinism.js';
@@ -76,19 +83,7 @@ export class SimulatedNode {
   private readonly recent: RecentLines;
 
   constructor(private readonly parts: NodeParts) {
-    const {
-      id,
-      life,
-      process,
-      disk,
-      programs,
-      socket,
-      random,
-      startSeq,
-      plugins,
-      configuration,
-      transports,
-    } = parts;
+    const { id, life, process, disk, socket, random, plugins, configuration } = parts;
     this.id = id;
     this.life = life;
     this.http = new SimulatedHttp(process);
@@ -100,7 +95,7 @@ export class SimulatedNode {
     // Every node records its history, also one without the engine that shows it to others.
     const records = plugins.some(({ plugin }) => plugin.provides.some(({ token }) => token === History));
     const recorder = records ? definePlugin({}) : recording;
-    const simulated = simulatedPlugin(socket, transports);
+    const simulated = simulatedPlugin(socket, parts.transports);
     const own = loaded({
       name: 'simulation',
       plugin: {
@@ -117,19 +112,22 @@ export class SimulatedNode {
       volatile: !parts.folder,
       uid: 0,
       listener: undefined,
-      processes: programs.of(process),
+      processes: parts.programs.of(process),
       configurationFile: this.file,
       httpListener: this.http,
       ringIds: this.ringIds(log),
       hostPorts: new Map([[HistoryStore, historyOn(disk)]]),
       recentLog: this.recent,
       logs: () => log,
-      startSeq,
+      startSeq: parts.startSeq,
       supervisor: this.determinism,
       observer: this.observer(),
     });
     this.file.executive = this.executive;
-    void this.executive.ended.then((ending) => this.ended(ending));
+    void this.executive.ended.then((ending) => {
+      this.ending = ending;
+      this.over(`${ending.kind}: ${ending.reason}`);
+    });
   }
 
   get alive(): boolean {
@@ -218,18 +216,18 @@ export class SimulatedNode {
     };
   }
 
-  private observer() {
+  private observer(): RingObserver {
     const { record, coverage, startSeq } = this.parts;
     const count = (seq: number) => (seq - startSeq) >>> 0;
     return {
-      received: (state: RingState, type: number) => coverage.packet(state, type),
-      expired: (state: RingState, timer: RingTimer) => coverage.timer(state, timer),
-      state: (state: RingState, cause: string) => {
+      received: (state, type) => coverage.packet(state, type),
+      expired: (state, timer) => coverage.timer(state, timer),
+      state: (state, cause) => {
         coverage.change(this.state || 'operational', cause);
         this.state = state;
         record({ kind: 'state', state, cause });
       },
-      configuration: ({ kind, ring, members }: View & { kind: 'regular' | 'transitional' }) => {
+      configuration: ({ kind, ring, members }) => {
         this.synchronised = false;
         if (kind === 'regular') this.view = { ring, members };
         record({ kind, ring, members });
@@ -238,18 +236,11 @@ export class SimulatedNode {
         this.synchronised = true;
         record({ kind: 'synchronised' });
       },
-      originated: (ring: View['ring'], seq: number, view: DataView, offset: number, length: number) => {
+      originated: (ring, seq, view, offset, length) => {
         record({ kind: 'originate', ring, seq: count(seq), content: hashPacket(view, offset, length) });
       },
-      stable: (ring: View['ring'], seq: number) => record({ kind: 'stable', ring, seq: count(seq) }),
-      delivered: (
-        ring: View['ring'],
-        seq: number,
-        from: NodeId,
-        view: DataView,
-        offset: number,
-        length: number,
-      ) => {
+      stable: (ring, seq) => record({ kind: 'stable', ring, seq: count(seq) }),
+      delivered: (ring, seq, from, view, offset, length) => {
         record({ kind: 'deliver', ring, seq: count(seq), from, content: hashPacket(view, offset, length) });
       },
     };
@@ -261,11 +252,6 @@ export class SimulatedNode {
       this.log.push(`${this.process.schedule.now.toFixed(3)} ${level} ${message}`);
       if (this.log.length > LOGGED) this.log.shift();
     });
-  }
-
-  private ended(ending: Ending): void {
-    this.ending = ending;
-    this.over(`${ending.kind}: ${ending.reason}`);
   }
 
   private over(how: string): void {

@@ -10,7 +10,6 @@ import {
   type Slab,
   type Transport,
   type TransportClass,
-  type TransportEvents,
 } from '@coterie/sdk';
 import { headerNodeId } from '@coterie/totem/internal';
 import type { Machine } from '@coterie/udp-sockets';
@@ -64,10 +63,14 @@ export function injectable({ make }: SocketTransport, surroundings: Surroundings
   return Made as unknown as TransportClass;
 }
 
-function watch(transport: Transport, own: NodeId, { socket, network, frames }: Surroundings): void {
+function watch(transport: Transport, own: NodeId, surroundings: Surroundings): void {
+  const { socket, frames } = surroundings;
   const { open, broadcast, unicast, prepareGoodbye } = transport;
   transport.open = (events) => {
-    socket.events = new WatchedEvents(events, own, network, frames);
+    socket.events = {
+      linkChanged: (up) => events.linkChanged(up),
+      received: (batch) => events.received(withoutLosses(batch, own, surroundings)),
+    };
     return open.call(transport, socket.events);
   };
   transport.broadcast = (slab, offset, length) => {
@@ -86,40 +89,27 @@ function watch(transport: Transport, own: NodeId, { socket, network, frames }: S
   socket.transport = transport;
 }
 
-/** Between a transport and its executive. */
-class WatchedEvents implements TransportEvents {
-  constructor(
-    private readonly events: TransportEvents,
-    private readonly own: NodeId,
-    private readonly network: SimulatedNetwork,
-    private readonly frames: Frames,
-  ) {}
-
-  linkChanged(up: boolean): void {
-    this.events.linkChanged(up);
+/** Checks the packets that a transport has received, and leaves out those that get lost. */
+function withoutLosses(batch: PacketBatch, own: NodeId, { network, frames }: Surroundings): PacketBatch {
+  const { slab, count, offsets, lengths, senders } = batch;
+  const kept: number[] = [];
+  for (let i = 0; i < count; i++) {
+    const offset = offsets[i]!;
+    const bytes = slab.bytes.subarray(offset, offset + lengths[i]!);
+    // A node's packets to itself bypass the sockets. The header names the original sender, not a node that retransmits it.
+    const from = senders === undefined ? own : senders[i] || senderOf(slab, offset, bytes.length);
+    frames.receive(from, own, bytes);
+    if (!network.loses(from, own, bytes)) kept.push(i);
   }
-
-  received(batch: PacketBatch): void {
-    const { slab, count, offsets, lengths, senders } = batch;
-    const kept: number[] = [];
-    for (let i = 0; i < count; i++) {
-      const offset = offsets[i]!;
-      const bytes = slab.bytes.subarray(offset, offset + lengths[i]!);
-      // A node's packets to itself bypass the sockets. The header names the original sender, not a node that retransmits it.
-      const from = senders === undefined ? this.own : senders[i] || senderOf(slab, offset, bytes.length);
-      this.frames.receive(from, this.own, bytes);
-      if (!this.network.loses(from, this.own, bytes)) kept.push(i);
-    }
-    if (kept.length === count) return this.events.received(batch);
-    const only = (values: Uint32Array) => Uint32Array.from(kept, (i) => values[i]!);
-    this.events.received({
-      slab,
-      count: kept.length,
-      offsets: only(offsets),
-      lengths: only(lengths),
-      ...(senders === undefined ? {} : { senders: only(senders) }),
-    });
-  }
+  if (kept.length === count) return batch;
+  const only = (values: Uint32Array) => Uint32Array.from(kept, (i) => values[i]!);
+  return {
+    slab,
+    count: kept.length,
+    offsets: only(offsets),
+    lengths: only(lengths),
+    ...(senders === undefined ? {} : { senders: only(senders) }),
+  };
 }
 
 /** By the header of a packet, of which strangers may have sent a part. */
