@@ -37,6 +37,6 @@ export class BySession<T> {
   }
 }
 
-function keyOf({ node, life, client }: Session): string {
+export function keyOf({ node, life, client }: Session): string {
   return `${node}.${life}.${client}`;
 }

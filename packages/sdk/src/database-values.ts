@@ -85,9 +85,7 @@ function tooLong(bytes: number): string | undefined {
 export function sameValue(a: DatabaseValue, b: DatabaseValue): boolean {
   if (a.type !== b.type) return false;
   if (a.type !== ValueType.binary) return Object.is(a.value, b.value);
-  const left = a.value;
-  const right = b.value as Uint8Array;
-  return left.length === right.length && left.every((byte, i) => byte === right[i]);
+  return Buffer.compare(a.value, b.value as Uint8Array) === 0;
 }
 
 /** The value plus `step`, wrapped around at the ends of its type. Undefined: the value is not an integer. */

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { checkBytes, checkText } from './check.js';
-import { type Counted, type Field, Fault, isFault, bytesOf, field } from './field.js';
+import { type Counted, type Field, Fault, isFault, bytesOf, field, fixed } from './field.js';
 
 /** Exactly `length` bytes. The decoded value is a view of the message, not a copy. */
 export function bytes(length: number): Field<Uint8Array>;
@@ -11,11 +11,7 @@ export function bytes(length: number | string): Field<Uint8Array> {
 }
 
 function fixedBytes(length: number): Field<Uint8Array> {
-  return field({
-    align: 1,
-    least: length,
-    extent: 'fixed',
-    size: () => length,
+  return fixed(1, length, {
     check: checkBytes,
     encode(value, into, offset) {
       if (value.length !== length) throw new RangeError(`${value.length} bytes instead of ${length}`);
@@ -60,11 +56,7 @@ export const raw = rest;
  */
 export function boundedBytes(length: Field<number>, capacity: number): Field<Uint8Array> {
   const width = length.least + capacity;
-  return field({
-    align: length.align,
-    least: width,
-    extent: 'fixed',
-    size: () => width,
+  return fixed(length.align, width, {
     check: checkBytes,
     encode(value, into, offset) {
       if (value.length > capacity) throw new RangeError(`${value.length} bytes, ${capacity} are the most`);
@@ -86,11 +78,7 @@ export function boundedBytes(length: Field<number>, capacity: number): Field<Uin
 /** {@link boundedBytes} as UTF-8 text. */
 export function boundedString(length: Field<number>, capacity: number): Field<string> {
   const inner = boundedBytes(length, capacity);
-  return field({
-    align: inner.align,
-    least: inner.least,
-    extent: 'fixed',
-    size: () => inner.least,
+  return fixed(inner.align, inner.least, {
     check: checkText,
     encode: (value, into, offset) => inner.encode(Buffer.from(value), into, offset),
     read(from, at, end) {
@@ -102,11 +90,7 @@ export function boundedString(length: Field<number>, capacity: number): Field<st
 
 /** C's `char[capacity]` with UTF-8 text of at most `capacity - 1` bytes, padded with NULs. */
 export function cstring(capacity: number): Field<string> {
-  return field({
-    align: 1,
-    least: capacity,
-    extent: 'fixed',
-    size: () => capacity,
+  return fixed(1, capacity, {
     check: checkText,
     encode(value, into, offset) {
       const text = Buffer.from(value);

@@ -65,6 +65,15 @@ export function field<T>(definition: Omit<Field<T>, 'decode'>): Field<T> {
   return { ...definition, decode: decodeField };
 }
 
+/** Makes a field that always takes `width` bytes. */
+export function fixed<T>(
+  align: number,
+  width: number,
+  definition: Pick<Field<T>, 'by' | 'check' | 'encode' | 'read'>,
+): Field<T> {
+  return field({ align, least: width, extent: 'fixed', size: () => width, ...definition });
+}
+
 function decodeField<T>(this: Field<T>, from: DataView, offset: number, length: number): Decoded<T> {
   if (length < this.least || offset + length > from.byteLength) return short(this.least, length);
   return decoded(this.read(from, offset, offset + length, Infinity));

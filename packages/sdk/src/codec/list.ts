@@ -1,5 +1,5 @@
 import { checkItems } from './check.js';
-import { type Counted, type Field, Fault, isFault, bytesOf, field, roundUp, within } from './field.js';
+import { type Counted, type Field, Fault, isFault, bytesOf, field, fixed, roundUp, within } from './field.js';
 
 /** An array with room for `capacity` items. Encoding fills unused ones with zeros; decoding returns all of them. */
 export function array<T>(item: Field<T>, capacity: number): Field<readonly T[]>;
@@ -12,12 +12,8 @@ export function array<T, By extends string>(
 export function array<T>(item: Field<T>, capacity: number, by?: string): Field<readonly T[]> {
   if (item.extent !== 'fixed') throw new TypeError('the items of an array must have a fixed size');
   const width = item.least * capacity;
-  return field<readonly T[]>({
+  return fixed<readonly T[]>(item.align, width, {
     ...(by === undefined ? {} : { by }),
-    align: item.align,
-    least: width,
-    extent: 'fixed',
-    size: () => width,
     check: (values) => checkItems(item, values),
     encode(values, into, offset) {
       if (values.length > capacity) throw new RangeError(`${values.length} items, ${capacity} are the most`);

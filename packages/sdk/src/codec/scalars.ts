@@ -1,5 +1,5 @@
 import { expected, faultOf } from './check.js';
-import { type Field, Fault, bytesOf, field } from './field.js';
+import { type Field, Fault, bytesOf, fixed } from './field.js';
 import { inlined, inlineOf, inlineScalar, zeros } from './inline.js';
 
 type Check = (value: unknown) => Fault | undefined;
@@ -37,11 +37,7 @@ function scalar<T>(
   read: (from: DataView, at: number) => T | Fault,
   write: (into: DataView, at: number, value: T) => void,
 ): Field<T> {
-  const made = field<T>({
-    align: width,
-    least: width,
-    extent: 'fixed',
-    size: () => width,
+  const made = fixed<T>(width, width, {
     encode(value, into, offset) {
       write(into, offset, value);
       return offset + width;
@@ -143,11 +139,7 @@ export const safeU64 = scalar<number>(
 /** A scalar that takes 8 bytes, like corosync's `mar_uint32_t`. */
 export function slot<T>(inner: Field<T>): Field<T> {
   if (inner.extent !== 'fixed' || inner.least > 8) throw new TypeError('a slot holds at most 8 bytes');
-  const made = field<T>({
-    align: 8,
-    least: 8,
-    extent: 'fixed',
-    size: () => 8,
+  const made = fixed<T>(8, 8, {
     encode(value, into, offset) {
       into.setUint32(offset, 0);
       into.setUint32(offset + 4, 0);
@@ -175,11 +167,7 @@ export interface Padding extends Field<undefined> {
 
 /** `n` bytes of {@link Padding}. */
 export function padding(n: number): Padding {
-  const skipped = field<undefined>({
-    align: 1,
-    least: n,
-    extent: 'fixed',
-    size: () => n,
+  const skipped = fixed<undefined>(1, n, {
     encode(_, into, offset) {
       bytesOf(into).fill(0, offset, offset + n);
       return offset + n;

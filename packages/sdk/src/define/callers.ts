@@ -1,3 +1,4 @@
+import { keyOf } from '../by-session.js';
 import type { Session } from '../ports/sessions.js';
 import { WINDOW, failure } from './wire.js';
 
@@ -143,8 +144,4 @@ export function kept({ answers, last }: CallerRecord, number: number): string {
 
 function drop(record: CallerRecord, count: number): void {
   if (count > 0) for (const answer of record.answers.splice(0, count)) record.size -= answer.length;
-}
-
-function keyOf({ node, life, client }: Session): string {
-  return `${node}.${life}.${client}`;
 }

@@ -1,25 +1,20 @@
-import type { FailurePolicy } from '../plugin/engine.js';
-import type { ArgumentSchema, EventTypes, Handlers, SettingValues, Tokens } from './definition.js';
+import type { EngineSpec, EventTypes, Handlers, SettingValues, Tokens } from './definition.js';
 import { argumentCheck } from './schemas.js';
 
 /** An `EngineSpec` without its types. */
-export interface Spec {
-  readonly name: string;
-  readonly service?: number;
-  readonly state: () => object;
-  readonly commands: Handlers<object>;
-  readonly queries?: Handlers<object>;
-  readonly events?: EventTypes;
+export interface Spec extends Omit<Untyped, 'gone'> {
   readonly gone?: (context: object) => void;
-  readonly schemas?: Readonly<Record<string, readonly ArgumentSchema[]>>;
-  readonly settings?: SettingValues;
-  readonly inject?: Tokens;
-  readonly durable?: boolean;
-  readonly version?: number;
-  readonly upgrade?: { readonly from: object; readonly migrate: (state: object) => object };
-  readonly onFailure?: FailurePolicy;
-  readonly handlerTimeout?: number;
 }
+type Untyped = EngineSpec<
+  object,
+  string,
+  Handlers<object>,
+  Handlers<object>,
+  EventTypes,
+  SettingValues,
+  Tokens,
+  object
+>;
 
 export interface Handler {
   readonly run: Handlers<object>[string];

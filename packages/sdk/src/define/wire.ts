@@ -123,13 +123,10 @@ export function failure(what: Failure): string {
 }
 
 /** Joins lines to texts of about {@link BATCH} characters. A longer line has a text of its own. */
-export function inBatches(
-  lines: readonly string[],
-  send: (text: string, from: number, to: number) => void,
-): void {
+export function inBatches(lines: readonly string[], send: (text: string, from: number) => void): void {
   for (let from = 0, to = 1; from < lines.length; from = to++) {
     let text = lines[from]!;
     while (to < lines.length && text.length + lines[to]!.length < BATCH) text += `\n${lines[to++]}`;
-    send(text, from, to);
+    send(text, from);
   }
 }

@@ -8,6 +8,7 @@ import { sameRing, type NodeId, type RingId } from '../ring.js';
 import type { ReplicationOptions } from './durably.js';
 import { fingerprint, fingerprintOfSample } from './fingerprint.js';
 import { Ring } from './sides.js';
+import { on } from './sync-delivery.js';
 
 /** The functions of the engine's service. Earlier releases drop them. */
 const CHECK = 0xfff2;
@@ -43,12 +44,8 @@ export interface Compared<T> {
  */
 export class Comparison<T> {
   readonly deliveries: readonly SyncDelivery[] = [
-    { fn: CHECK, codec: Check, deliver: (message) => this.check(message as Infer<typeof Check>) },
-    {
-      fn: DIGEST,
-      codec: Digest,
-      deliver: (message, from) => this.heard(message as Infer<typeof Digest>, from),
-    },
+    on(CHECK, Check, (message) => this.check(message)),
+    on(DIGEST, Digest, (message, from) => this.heard(message, from)),
   ];
   /** True: a message may have changed the state since the last round. */
   changed = false;

@@ -13,6 +13,7 @@ import { encoded } from './entry-messages.js';
 import type { Lineage } from './lineage.js';
 import { Ring } from './sides.js';
 import { INHERITED } from './standing.js';
+import { on } from './sync-delivery.js';
 
 /** A member has the changes of this ring up to `position` on its disk, or is `failing` to write them. */
 const STORED = 0xfff0;
@@ -54,11 +55,7 @@ export interface DurableData<T> {
  * has a node with it, and the highest epoch and position wins.
  */
 export class DurableState<T> implements Keeper {
-  readonly delivery: SyncDelivery = {
-    fn: STORED,
-    codec: Stored,
-    deliver: (message, from) => this.heard(message as Stored, from),
-  };
+  readonly delivery: SyncDelivery = on(STORED, Stored, (message, from) => this.heard(message, from));
   private cluster!: Cluster;
   private port!: Durability;
   private store: DurableStore | undefined;

@@ -5,6 +5,9 @@ import type { Cluster, SyncView, Synchroniser } from '../ports/cluster.js';
 import type { Clock, Logger } from '../ports/runtime.js';
 import type { Storage } from '../ports/storage.js';
 import type { NodeId, RingId } from '../ring.js';
+import { encoded } from './entry-messages.js';
+import { decoded } from './standing.js';
+import { on } from './sync-delivery.js';
 
 const READING = 0xfff1;
 const Reading = struct({ sequence: safeU64, remembered: safeU64, wall: f64, listed: u32 });
@@ -63,12 +66,11 @@ export class HybridClock {
 
   /** Returns a synchroniser that also advances this clock, before `inner` is activated. It uses delivery 0xfff1. */
   around(inner: Synchroniser): Synchroniser {
-    const deliver = (reading: unknown, from: NodeId) => {
-      if ((reading as Reading).sequence === this.view?.ring.sequence)
-        this.readings.set(from, reading as Reading);
-    };
+    const heard = on(READING, Reading, (reading, from) => {
+      if (reading.sequence === this.view?.ring.sequence) this.readings.set(from, reading);
+    });
     return {
-      deliveries: [...(inner.deliveries ?? []), { fn: READING, codec: Reading, deliver }],
+      deliveries: [...(inner.deliveries ?? []), heard],
       connect: (cluster) => inner.connect?.(cluster),
       delivered: () => inner.delivered?.(),
       init: (view) => {
@@ -129,9 +131,7 @@ export class HybridClock {
     if (this.saved !== undefined && value < FIRST_BY_CLOCK) return;
     this.saved = value;
     const { storage, log } = this.options;
-    const bytes = new Uint8Array(8);
-    safeU64.encode(value, new DataView(bytes.buffer), 0);
-    storage.save(this.file, bytes).catch((error: Error) => log.warn(error.message));
+    storage.save(this.file, encoded(safeU64, value)).catch((error: Error) => log.warn(error.message));
   }
 
   private warnOfSkew(median: number): void {
@@ -159,6 +159,6 @@ function lowerMedian(walls: readonly number[]): number {
 }
 
 function numberIn(bytes: Uint8Array | undefined): number | undefined {
-  const decoded = bytes && safeU64.decode(new DataView(bytes.buffer, bytes.byteOffset), 0, bytes.length);
-  return decoded?.ok && decoded.value <= LAST_TICK ? decoded.value : undefined;
+  const value = bytes && decoded(safeU64, bytes);
+  return value !== undefined && value <= LAST_TICK ? value : undefined;
 }

@@ -7,6 +7,7 @@ import { sameRing, type NodeId, type RingId } from '../ring.js';
 import { safeU64, u32 } from '../codec/scalars.js';
 import { Ring } from './sides.js';
 import { struct } from '../codec/struct.js';
+import { encoded } from './entry-messages.js';
 
 /** `number`: position of the write among those on its ring. `exists` 0: the key was deleted. */
 const Entry = struct({
@@ -98,9 +99,7 @@ export class LastWriter<V> {
    * key must be well-formed text.
    */
   set(key: string, value: V): void {
-    const bytes = new Uint8Array(this.codec.size(value));
-    this.codec.encode(value, new DataView(bytes.buffer), 0);
-    this.write(key, 1, bytes);
+    this.write(key, 1, encoded(this.codec, value));
   }
 
   /**

@@ -16,6 +16,7 @@ import {
   type Standing,
 } from './standing.js';
 import { Succession, type Winner } from './succession.js';
+import { on } from './sync-delivery.js';
 
 /** Milliseconds that requests wait for the disks of the members, before they are refused. */
 const DISK_TIMEOUT_MS = 5000;
@@ -40,11 +41,7 @@ export interface Data {
  * tells the executive whether the engine may accept writes.
  */
 export class Lineage implements Custodian {
-  readonly delivery: SyncDelivery = {
-    fn: REPORT,
-    codec: Report,
-    deliver: (message, from) => this.reported(message as Report, from),
-  };
+  readonly delivery: SyncDelivery = on(REPORT, Report, (message, from) => this.reported(message, from));
   private cluster!: Cluster;
   /** Undefined: these rules do not apply to the engine. */
   private custody: Custody | undefined;

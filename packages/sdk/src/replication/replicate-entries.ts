@@ -1,4 +1,3 @@
-import type { Codec } from '../codec/codec.js';
 import type { Agreement, Cluster, SyncDelivery, SyncView, Synchroniser } from '../ports/cluster.js';
 import { sameRing, type NodeId, type RingId, type View } from '../ring.js';
 import { Comparison } from './comparison.js';
@@ -10,6 +9,7 @@ import { EntrySender } from './entry-sender.js';
 import { Lineage } from './lineage.js';
 import { betterByQuorum, betterByStamp, sameSide, type Side } from './sides.js';
 import { agreedCodec, storedWire, type StateCodec } from './state-codec.js';
+import { on } from './sync-delivery.js';
 
 /** The state of an engine, as entries. */
 export interface ReplicatedEntries<T> {
@@ -352,12 +352,4 @@ function wins(a: Announced, b: Announced): boolean {
 /** Nodes without any change have the same state: that with which they have started. */
 function lacks({ side, behind }: Announced, winner: Announced): boolean {
   return behind === 1 || (winner.side.size > 0 && !sameSide(side, winner.side));
-}
-
-function on<M>(fn: number, codec: Codec<M>, deliver: (message: M, from: NodeId) => unknown): SyncDelivery {
-  return {
-    fn,
-    codec: codec as Codec<unknown>,
-    deliver: (message, from) => void deliver(message as M, from),
-  };
 }

@@ -21,6 +21,8 @@ import {
 } from './sides.js';
 import { agreedCodec, storedWire, type StateCodec } from './state-codec.js';
 import { struct } from '../codec/struct.js';
+import { decoded } from './standing.js';
+import { on } from './sync-delivery.js';
 
 /** The state of an engine, as one value. */
 export interface ReplicatedState<T> {
@@ -100,12 +102,8 @@ class Replication<T> implements Synchroniser {
   private readonly comparison: Comparison<T>;
   readonly deliveries: SyncDelivery[] = [
     this.lineage.delivery,
-    {
-      fn: ANNOUNCE,
-      codec: Announcement,
-      deliver: (message, from) => this.announced(message as Announcement, from),
-    },
-    { fn: PIECE, codec: Piece, deliver: (message, from) => this.piece(message as Piece, from) },
+    on(ANNOUNCE, Announcement, (message, from) => this.announced(message, from)),
+    on(PIECE, Piece, (message, from) => this.piece(message, from)),
   ];
   private cluster!: Cluster;
   /** The ring of the last activation, and the members that have stayed together with this node since then. */
@@ -194,9 +192,7 @@ class Replication<T> implements Synchroniser {
     const known = (id: NodeId) => id === cluster.nodeId || together.includes(id);
     if (view === undefined || view.members.every(known)) return 'done';
     if (this.progress === 'announce') {
-      const about = { quorateIn: this.quorateIn, time: cluster.agreement?.time ?? 0 };
-      const more = new Uint8Array(More.size(about));
-      More.encode(about, new DataView(more.buffer), 0);
+      const more = encoded(More, { quorateIn: this.quorateIn, time: cluster.agreement?.time ?? 0 });
       const announcement = { ring: view.ring, side: this.own, more };
       if (cluster.multicast(ANNOUNCE, Announcement, announcement)) this.progress = 'wait';
     }
@@ -264,9 +260,9 @@ class Replication<T> implements Synchroniser {
   private announced({ ring, side, more }: Announcement, from: NodeId): void {
     if (this.view === undefined || !sameRing(ring, this.view.ring)) return;
     if (from === this.cluster.nodeId) this.progress = 'heard';
-    const decoded = More.decode(new DataView(more.buffer, more.byteOffset), 0, more.length);
-    if (!decoded.ok) this.quorumKnown = false;
-    const { quorateIn, time } = decoded.ok ? decoded.value : { quorateIn: 0, time: 0 };
+    const about = decoded(More, more);
+    if (about === undefined) this.quorumKnown = false;
+    const { quorateIn = 0, time = 0 } = about ?? {};
     if (!this.sides.some((known) => sameSide(known.side, side)))
       this.sides.push(new SideState(side, from, quorateIn, time));
   }

@@ -1,16 +1,14 @@
 import type { Slab } from '../ports/slab.js';
 import type { PacketBatch } from '../ports/transport.js';
-
-/** The largest number of packets in one turn of the event loop. */
-const CAPACITY = 1024;
+import { SendQueue } from './send-queue.js';
 
 /**
  * Delivers packets from this node to itself. They do not go through the kernel, so this works while the interface is
  * down.
  */
 export class SelfDelivery {
-  private filling = new Round();
-  private emptying = new Round();
+  private filling = new SendQueue();
+  private emptying = new SendQueue();
   private scheduled = false;
 
   /** @param soon calls a function in the next turn of the event loop */
@@ -21,7 +19,9 @@ export class SelfDelivery {
 
   /** Queues a packet until {@link flush}. False: there is no room. */
   push(slab: Slab, offset: number, length: number): boolean {
-    return this.filling.push(slab, offset, length);
+    if (this.filling.full) return false;
+    this.filling.push(0, slab, offset, length);
+    return true;
   }
 
   flush(): void {
@@ -40,47 +40,23 @@ export class SelfDelivery {
     const round = this.emptying;
     this.emptying = this.filling;
     this.filling = round;
-    this.emptying.deliver(this.received);
+    this.deliver(this.emptying);
     this.emptying.clear();
   };
-}
-
-class Round {
-  count = 0;
-  private readonly slabs: Slab[] = [];
-  private readonly offsets = new Uint32Array(CAPACITY);
-  private readonly lengths = new Uint32Array(CAPACITY);
-
-  push(slab: Slab, offset: number, length: number): boolean {
-    if (this.count === CAPACITY) return false;
-    slab.retain();
-    this.slabs.push(slab);
-    this.offsets[this.count] = offset;
-    this.lengths[this.count] = length;
-    this.count++;
-    return true;
-  }
 
   /** A batch has one slab, so each run of packets from the same slab becomes a batch. */
-  deliver(received: (batch: PacketBatch) => void): void {
+  private deliver({ count, buffers, slabs, offsets, lengths }: SendQueue): void {
     let from = 0;
-    while (from < this.count) {
-      const slab = this.slabs[from]!;
+    while (from < count) {
       let to = from + 1;
-      while (to < this.count && this.slabs[to] === slab) to++;
-      received({
-        slab,
+      while (to < count && buffers[to] === buffers[from]) to++;
+      this.received({
+        slab: slabs[buffers[from]!]!,
         count: to - from,
-        offsets: from === 0 ? this.offsets : this.offsets.subarray(from, to),
-        lengths: from === 0 ? this.lengths : this.lengths.subarray(from, to),
+        offsets: from === 0 ? offsets : offsets.subarray(from, to),
+        lengths: from === 0 ? lengths : lengths.subarray(from, to),
       });
       from = to;
     }
-  }
-
-  clear(): void {
-    for (const slab of this.slabs) slab.release();
-    this.slabs.length = 0;
-    this.count = 0;
   }
 }

@@ -1,0 +1,12 @@
+import type { Codec } from '../codec/codec.js';
+import type { SyncDelivery } from '../ports/cluster.js';
+import type { NodeId } from '../ring.js';
+
+/** A delivery whose handler gets the type of its codec. */
+export function on<M>(
+  fn: number,
+  codec: Codec<M>,
+  deliver: (message: M, from: NodeId) => unknown,
+): SyncDelivery {
+  return { fn, codec, deliver };
+}
