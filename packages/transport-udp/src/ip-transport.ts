@@ -20,16 +20,17 @@ import {
   ownEnd,
   QueuedTransport,
   Resolver,
-  type SendQueue,
 } from '@coterie/sdk/transport';
 import {
   BUFFER_SIZE,
   Counters,
   type Endpoint,
+  explainOpenError,
   Inbox,
   isLinkLocal,
   type Machine,
   plain,
+  type SocketOptions,
   sourcesOf,
   Strangers,
   warnOfSmallBuffers,
@@ -45,15 +46,17 @@ const SMALL_BUFFER = BUFFER_SIZE / 2;
 /** The size in bytes of the headers of IPv6 and UDP, which `netmtu` does not count. */
 const IP_AND_UDP = 48;
 
+/** The options in which the sockets differ. */
+export type OwnOptions = Pick<SocketOptions, 'bind' | 'share' | 'broadcast' | 'multicast' | 'inbox'>;
+
 /** The settings with which the sockets are opened. */
 export interface Site extends OwnEnd {
   readonly totem: TransportContext['totem'];
   readonly machine: Machine;
-  readonly counters: Counters;
-  readonly queue: SendQueue;
+  /** @throws CoterieError that explains why the socket cannot be opened */
+  open(options: OwnOptions): Promise<UdpSocket>;
   /** Creates an inbox for a socket that receives. */
   inbox(): Inbox;
-  refused(code: string): void;
 }
 
 export interface Sockets {
@@ -211,10 +214,8 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
       ...own,
       totem: this.context.totem,
       machine: this.machine,
-      counters: this.tally,
-      queue: this.queue,
+      open: (options) => this.openSocket(options),
       inbox: () => new Inbox((batch) => this.reassembler.receive(batch)),
-      refused: (code) => this.onRefused(code),
     };
     if (isNewFamily) {
       this.prepareFallback(FRAGMENT_SIZE[own.family]);
@@ -227,6 +228,17 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     this.applyMembers();
     const buffers = this.sockets?.receivers.map((receiver) => receiver.buffers.receive) ?? [];
     warnOfSmallBuffers(this.log, buffers, BUFFER_SIZE, SMALL_BUFFER);
+  }
+
+  private async openSocket(options: OwnOptions): Promise<UdpSocket> {
+    const { machine, tally: counters, queue } = this;
+    const { ipDscp: dscp, goodbyeDelay } = this.context.totem;
+    const refused = (code: string): void => this.onRefused(code);
+    try {
+      return await machine.open({ ...options, dscp, goodbyeDelay, counters, queue, refused });
+    } catch (error) {
+      throw explainOpenError(error, options.bind.address, options.bind.port);
+    }
   }
 
   /** During boot, the address and the name of this node may come later than the daemon. */

@@ -1,15 +1,8 @@
 import { isIP } from 'node:net';
 import { Clock, CoterieError, inject, Logger, Timers, TransportContext } from '@coterie/sdk';
 import { automaticGroup, BROADCAST_ADDRESS, isGroup } from '@coterie/sdk/transport';
-import {
-  type Endpoint,
-  explainOpenError,
-  type Machine,
-  type SocketOptions,
-  thisMachine,
-  type UdpSocket,
-} from '@coterie/udp-sockets';
-import { IpTransport, type Site, type Sockets } from './ip-transport.js';
+import { type Endpoint, type Machine, thisMachine, type UdpSocket } from '@coterie/udp-sockets';
+import { IpTransport, type OwnOptions, type Site, type Sockets } from './ip-transport.js';
 
 /** The address for packets to all members. */
 function groupOf({ totem, family }: Site): string {
@@ -34,29 +27,20 @@ function groupOf({ totem, family }: Site): string {
  * So tokens never wait behind messages.
  */
 async function openMulticast(site: Site): Promise<Sockets> {
-  const { address, port, totem, family, counters, queue, refused, machine } = site;
+  const { address, port, totem, family, machine } = site;
   const { broadcast, mcastport, ttl } = totem.interface;
   const group: Endpoint = { address: groupOf(site), port: mcastport };
   const own: Endpoint = { address, port: port - 1 };
   const device = family === 4 ? address : `::%${machine.interfaceOf(address) ?? ''}`;
   const opened: UdpSocket[] = [];
-  const open = async (options: Pick<SocketOptions, 'bind' | 'share' | 'multicast' | 'inbox'>) => {
+  const open = async (options: Omit<OwnOptions, 'broadcast'>) => {
     try {
-      const { ipDscp: dscp, goodbyeDelay } = totem;
-      const socket = await machine.open({
-        ...options,
-        broadcast,
-        dscp,
-        goodbyeDelay,
-        counters,
-        queue,
-        refused,
-      });
+      const socket = await site.open({ ...options, broadcast });
       opened.push(socket);
       return socket;
     } catch (error) {
       for (const socket of opened) socket.close();
-      throw explainOpenError(error, options.bind.address, options.bind.port);
+      throw error;
     }
   };
   const sender = await open({

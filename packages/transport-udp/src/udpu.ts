@@ -1,36 +1,12 @@
 import { Clock, inject, Logger, Timers, TransportContext } from '@coterie/sdk';
-import { explainOpenError, type Machine, thisMachine } from '@coterie/udp-sockets';
+import { type Machine, thisMachine } from '@coterie/udp-sockets';
 import { IpTransport, type Site, type Sockets } from './ip-transport.js';
 
 /** Opens one socket for all packets. Receivers do not need to know the port from which a packet was sent. */
-async function openUnicast({
-  address,
-  port,
-  totem,
-  machine,
-  counters,
-  queue,
-  inbox,
-  refused,
-}: Site): Promise<Sockets> {
+async function openUnicast({ address, port, open, inbox }: Site): Promise<Sockets> {
   const bind = { address, port };
-  try {
-    const socket = await machine.open({
-      bind,
-      share: false,
-      broadcast: false,
-      multicast: undefined,
-      dscp: totem.ipDscp,
-      goodbyeDelay: totem.goodbyeDelay,
-      counters,
-      queue,
-      inbox: inbox(),
-      refused,
-    });
-    return { sender: socket, receivers: [socket], group: undefined, drained: undefined };
-  } catch (error) {
-    throw explainOpenError(error, address, port);
-  }
+  const socket = await open({ bind, share: false, broadcast: false, multicast: undefined, inbox: inbox() });
+  return { sender: socket, receivers: [socket], group: undefined, drained: undefined };
 }
 
 /** Transport `udpu` on any machine, real or simulated. */
