@@ -18,7 +18,7 @@ import type { Responder } from './write-replies.js';
 
 const MIB = 1024 * 1024;
 
-type Accepted = Readonly<{ session: Session; accepted: RingId }>;
+export type Accepted = Readonly<{ session: Session; accepted: RingId }>;
 
 /** Decides whether this node takes a change: it needs quorum, memory, and for a durable table working disks. */
 export class Admission {

@@ -23,8 +23,8 @@ import {
   type RingId,
   type Synchroniser,
 } from '@coterie/sdk';
-import { Admission } from './admission.js';
-import { Answers } from './answers.js';
+import { Admission, type Accepted } from './admission.js';
+import { Answers, respond } from './answers.js';
 import { Followers } from './followers.js';
 import { openTable, programOf, type Program } from './program.js';
 import * as ring from './ring-messages.js';
@@ -45,6 +45,9 @@ import {
   SERVICE,
   WriteFlag,
 } from './wire.js';
+
+/** The requests that become a message of the same name. */
+type Kind = keyof typeof CheckpointsRequest & keyof typeof RingMessage;
 
 const NO_QUORUM: RingId = { sequence: 0, representative: 0 };
 
@@ -140,7 +143,7 @@ export class CheckpointsEngine extends TableReader implements Engine {
       return client.respond(CheckpointsRequest.open, CsError.NO_SPACE);
     const accepted = quorate ? view.ring : NO_QUORUM;
     const message = { session: this.sessions.of(client), accepted, limits, keepFor, create, name };
-    this.send(client, CheckpointsRequest.open, RingMessage.open, ring.OpenMessage, message);
+    this.send(client, 'open', ring.OpenMessage, message);
   }
 
   @Delivery(RingMessage.open, ring.OpenMessage)
@@ -180,35 +183,27 @@ export class CheckpointsEngine extends TableReader implements Engine {
 
   @Request(CheckpointsRequest.unlink, wire.Name, { flowControl: true })
   unlink({ name }: Infer<typeof wire.Name>, client: Client): void {
-    const message = this.admission.accept(client, CheckpointsRequest.unlink, this.tables.isDurable(name));
-    if (message !== undefined)
-      this.send(client, CheckpointsRequest.unlink, RingMessage.unlink, ring.UnlinkMessage, {
-        ...message,
-        name,
-      });
+    this.propose(client, 'unlink', ring.UnlinkMessage, { name }, this.tables.isDurable(name));
   }
 
   @Delivery(RingMessage.unlink, ring.UnlinkMessage)
   unlinked(message: Infer<typeof ring.UnlinkMessage>): void {
     const durable = this.tables.durable.all.size > 0;
     const result = this.admission.isAccepted(message) ? this.tables.unlink(message.name) : CsError.TRY_AGAIN;
-    this.answers.toSession(message.session, CheckpointsRequest.unlink, result, durable);
+    this.answers.toSender(message, CheckpointsRequest.unlink, result, durable);
   }
 
   @Request(CheckpointsRequest.keep, wire.Keep, { flowControl: true })
   keep({ table, keepFor }: Infer<typeof wire.Keep>, client: Client): void {
     if (openTable(this.tables, client, CheckpointsRequest.keep, table) === undefined) return;
-    const message = this.admission.accept(client, CheckpointsRequest.keep, this.isDurable(table));
-    if (message === undefined) return;
-    const change = { ...message, table, keepFor };
-    this.send(client, CheckpointsRequest.keep, RingMessage.keep, ring.KeepMessage, change);
+    this.propose(client, 'keep', ring.KeepMessage, { table, keepFor }, this.isDurable(table));
   }
 
   @Delivery(RingMessage.keep, ring.KeepMessage)
   kept(message: Infer<typeof ring.KeepMessage>): void {
-    const { table, keepFor, session } = message;
+    const { table, keepFor } = message;
     const result = this.admission.isAccepted(message) ? this.tables.keep(table, keepFor) : CsError.TRY_AGAIN;
-    this.answers.toSession(session, CheckpointsRequest.keep, result, this.isDurable(table));
+    this.answers.toSender(message, CheckpointsRequest.keep, result, this.isDurable(table));
   }
 
   @Request(CheckpointsRequest.write, wire.Write, { flowControl: true })
@@ -250,24 +245,17 @@ export class CheckpointsEngine extends TableReader implements Engine {
     const { session, flags } = message;
     const client = this.sessions.client(session);
     const reply = client && programOf(client).writes.nextDelivered();
-    const respond = (result: { version: number } | CsError) => {
-      if (typeof result === 'number') reply?.respond(CheckpointsRequest.write, result);
-      else reply?.respond(CheckpointsRequest.write, CsError.OK, wire.Version, result);
-    };
-    if (!this.admission.isAccepted(message)) return respond(CsError.TRY_AGAIN);
+    const { write } = CheckpointsRequest;
+    if (!this.admission.isAccepted(message)) return respond(reply, write, CsError.TRY_AGAIN);
     if ((flags & WriteFlag.more) !== 0) {
       const kept = this.uploads.add(message);
-      return respond(kept === CsError.OK ? { version: 0 } : kept);
+      return respond(reply, write, kept === CsError.OK ? { version: 0 } : kept);
     }
     const part = (flags & WriteFlag.part) !== 0;
     const data = part ? message.data : this.uploads.complete(message);
-    if (data === undefined) return respond(CsError.TRY_AGAIN);
+    if (data === undefined) return respond(reply, write, CsError.TRY_AGAIN);
     const result = this.tables.write(message, data);
-    if (reply === undefined) return;
-    const durable = this.isDurable(message.table);
-    if (typeof result === 'number') this.answers.to(reply, CheckpointsRequest.write, result, durable, flags);
-    else if ((flags & WriteFlag.soon) !== 0) respond(result);
-    else this.answers.whenStable(reply, CheckpointsRequest.write, durable, () => respond(result));
+    if (reply !== undefined) this.answers.to(reply, write, result, this.isDurable(message.table), flags);
   }
 
   @Request(CheckpointsRequest.room, wire.Room, { readOnly: true })
@@ -287,61 +275,37 @@ export class CheckpointsEngine extends TableReader implements Engine {
   @Request(CheckpointsRequest.expire, wire.Expire, { flowControl: true })
   expire(request: Infer<typeof wire.Expire>, client: Client): void {
     if (openTable(this.tables, client, CheckpointsRequest.expire, request.table) === undefined) return;
-    const message = this.admission.accept(client, CheckpointsRequest.expire, this.isDurable(request.table));
-    if (message === undefined) return;
-    const change = { ...request, ...message, until: this.until(request.expires) };
-    this.send(client, CheckpointsRequest.expire, RingMessage.expire, ring.ExpireMessage, change);
+    const change = { ...request, until: this.until(request.expires) };
+    this.propose(client, 'expire', ring.ExpireMessage, change, this.isDurable(request.table));
   }
 
   @Delivery(RingMessage.expire, ring.ExpireMessage)
   expirySet(message: Infer<typeof ring.ExpireMessage>): void {
     const result = this.admission.isAccepted(message) ? this.tables.expire(message) : CsError.TRY_AGAIN;
-    this.answers.toSession(
-      message.session,
-      CheckpointsRequest.expire,
-      result,
-      this.isDurable(message.table),
-      message.flags,
-    );
+    this.answers.toSender(message, CheckpointsRequest.expire, result, this.isDurable(message.table));
   }
 
   @Request(CheckpointsRequest.delete, wire.Delete, { flowControl: true })
   delete(request: Infer<typeof wire.Delete>, client: Client): void {
     if (openTable(this.tables, client, CheckpointsRequest.delete, request.table) === undefined) return;
-    const message = this.admission.accept(client, CheckpointsRequest.delete, this.isDurable(request.table));
-    if (message === undefined) return;
-    const change = { ...request, ...message };
-    this.send(client, CheckpointsRequest.delete, RingMessage.delete, ring.DeleteMessage, change);
+    this.propose(client, 'delete', ring.DeleteMessage, request, this.isDurable(request.table));
   }
 
   @Delivery(RingMessage.delete, ring.DeleteMessage)
   deleted(message: Infer<typeof ring.DeleteMessage>): void {
     const result = this.admission.isAccepted(message) ? this.tables.delete(message) : CsError.TRY_AGAIN;
-    this.answers.toSession(
-      message.session,
-      CheckpointsRequest.delete,
-      result,
-      this.isDurable(message.table),
-      message.flags,
-    );
+    this.answers.toSender(message, CheckpointsRequest.delete, result, this.isDurable(message.table));
   }
 
   @Request(CheckpointsRequest.catchUp, empty, { flowControl: true })
   catchUp(_: undefined, client: Client): void {
-    const message = this.admission.accept(client, CheckpointsRequest.catchUp);
-    if (message !== undefined)
-      this.send(client, CheckpointsRequest.catchUp, RingMessage.catchUp, ring.CatchUpMessage, message);
+    this.propose(client, 'catchUp', ring.CatchUpMessage, {}, false);
   }
 
   @Delivery(RingMessage.catchUp, ring.CatchUpMessage)
   caughtUp(message: Infer<typeof ring.CatchUpMessage>): void {
     const result = this.admission.isAccepted(message) ? CsError.OK : CsError.TRY_AGAIN;
-    this.answers.toSession(
-      message.session,
-      CheckpointsRequest.catchUp,
-      result,
-      this.tables.durable.all.size > 0,
-    );
+    this.answers.toSender(message, CheckpointsRequest.catchUp, result, this.tables.durable.all.size > 0);
   }
 
   @Delivery(RingMessage.retain, ring.RetainMessage)
@@ -369,7 +333,20 @@ export class CheckpointsEngine extends TableReader implements Engine {
     return this.tables.get(table)?.record.durable ?? false;
   }
 
-  private send<T>(client: Client, request: number, fn: number, codec: Codec<T>, message: T): void {
-    if (!this.cluster.multicast(fn, codec, message)) client.respond(request, CsError.TRY_AGAIN);
+  /** Sends a change to the members, if this node takes it. */
+  private propose<T>(
+    client: Client,
+    kind: Kind,
+    codec: Codec<T & Accepted>,
+    change: T,
+    durable: boolean,
+  ): void {
+    const accepted = this.admission.accept(client, CheckpointsRequest[kind], durable);
+    if (accepted !== undefined) this.send(client, kind, codec, { ...change, ...accepted });
+  }
+
+  private send<T>(client: Client, kind: Kind, codec: Codec<T>, message: T): void {
+    if (!this.cluster.multicast(RingMessage[kind], codec, message))
+      client.respond(CheckpointsRequest[kind], CsError.TRY_AGAIN);
   }
 }
