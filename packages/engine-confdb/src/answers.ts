@@ -3,9 +3,9 @@ import { encodeValue } from '@coterie/sdk/client';
 import { codecOf, valueFromBytes, valueToBytes } from './value-bytes.js';
 
 /** Encodes the value of `key` for the daemon. @throws TypeError for a number that its type cannot hold */
-export function written(stored: DatabaseValue, key: string): Uint8Array {
-  const { type, value } = stored;
-  const codec = codecOf(type);
+export function written(stored: DatabaseValue | undefined, key: string): Uint8Array {
+  const codec = stored && codecOf(stored.type);
+  const value = stored?.value;
   const numeric = typeof value === 'number' || typeof value === 'bigint';
   return codec && numeric ? encodeValue(codec, value, key) : valueToBytes(stored);
 }

@@ -14,7 +14,6 @@ import { CHANGE_EVENT, MapNumber, MapRequest, TrackFlag } from './client-wire.js
 const SERVICE = 0;
 /** The size in bytes of the longest value (icmap), with the NUL of a string. */
 const LARGEST_VALUE = 16 * 1024 + 1;
-const NOTHING = new Uint8Array(0);
 
 export interface ConfdbClientOptions extends DaemonOptions {
   /**
@@ -93,8 +92,8 @@ export class ConfdbClient implements AsyncDisposable {
       key,
       type: value?.type ?? 0,
       expectedType: expected?.type ?? 0,
-      value: value ? written(value, key) : NOTHING,
-      expected: expected ? written(expected, key) : NOTHING,
+      value: written(value, key),
+      expected: written(expected, key),
     };
     const answer = this.channel.call(MapRequest.exchange, lib.Exchange, request, empty).then(() => true);
     return unless(false, [CsError.FAILED_OPERATION], answer);

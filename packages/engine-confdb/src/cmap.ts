@@ -138,12 +138,7 @@ export class CmapEngine implements Engine {
     if ((flags & ~ALL_FLAGS) !== 0) return client.respond(MapRequest.track, CsError.INVALID_PARAM);
     const session = sessionOf(client);
     const prefix = (flags & TrackFlag.prefix) !== 0;
-    const refusal = session.map.trackable(
-      prefix,
-      (flags & TrackFlag.add) !== 0,
-      (flags & TrackFlag.delete) !== 0,
-    );
-    if (refusal !== CsError.OK) return client.respond(MapRequest.track, refusal);
+    if (!session.map.trackable(flags)) return client.respond(MapRequest.track, CsError.NOT_SUPPORTED);
     const handle = session.track(clientHandle, () =>
       session.map.track(key, prefix, (change) => notify(client, clientHandle, flags, change)),
     );
@@ -182,8 +177,6 @@ function change(client: Client, response: number, key: string, wanted: Change | 
   map.change(wanted, (error) => client.respond(response, error));
 }
 
-const NOTHING = new Uint8Array(0);
-
 function notify(client: Client, handle: bigint, flags: number, change: DatabaseChange): void {
   const event = TrackFlag[change.kind];
   if ((flags & event) === 0) return;
@@ -194,7 +187,7 @@ function notify(client: Client, handle: bigint, flags: number, change: DatabaseC
     event,
     newType: value?.type ?? 0,
     oldType: old?.type ?? 0,
-    newValue: value ? valueToBytes(value) : NOTHING,
-    oldValue: old ? valueToBytes(old) : NOTHING,
+    newValue: valueToBytes(value),
+    oldValue: valueToBytes(old),
   });
 }

@@ -80,9 +80,6 @@ export class ConfigVersion implements Synchroniser {
 
   private announcement(reason: number): Infer<typeof Announcement> {
     const version = this.database.get(KEY);
-    const item = version
-      ? { key: KEY, type: version.type, value: valueToBytes(version) }
-      : { key: KEY, type: 0, value: new Uint8Array(0) };
-    return { reason, items: [item] };
+    return { reason, items: [{ key: KEY, type: version?.type ?? 0, value: valueToBytes(version) }] };
   }
 }

@@ -1,5 +1,6 @@
 import { CsError, type Client, type Database, type DatabaseChange, type DatabaseValue } from '@coterie/sdk';
 import { apply, type Change } from './change.js';
+import { TrackFlag } from './client-wire.js';
 import { CLUSTER, type ReplicatedMap } from './replicated-map.js';
 
 const STATISTICS = 'stats.';
@@ -29,9 +30,9 @@ export abstract class KeyMap {
     return this.database.keys(prefix).filter((key) => this.shows(key));
   }
 
-  /** The error with which `track` refuses these flags, or OK. */
-  trackable(_prefix: boolean, _adds: boolean, _deletes: boolean): CsError {
-    return CsError.OK;
+  /** Whether a tracker may have these of {@link TrackFlag}. */
+  trackable(_flags: number): boolean {
+    return true;
   }
 
   track(key: string, prefix: boolean, listener: (change: DatabaseChange) => void): () => void {
@@ -86,8 +87,9 @@ export class Statistics extends KeyMap {
   }
 
   /** A prefix can only be tracked for keys that are added or deleted. */
-  override trackable(prefix: boolean, adds: boolean, deletes: boolean): CsError {
-    return prefix && !(adds && deletes) ? CsError.NOT_SUPPORTED : CsError.OK;
+  override trackable(flags: number): boolean {
+    const both = TrackFlag.add | TrackFlag.delete;
+    return (flags & TrackFlag.prefix) === 0 || (flags & both) === both;
   }
 
   override track(key: string, prefix: boolean, listener: (change: DatabaseChange) => void): () => void {

@@ -104,7 +104,7 @@ export class ObjectTrackers {
       object: object.handle,
       objectName: object.name,
       keyName,
-      value: shown ? valueToBytes(shown) : new Uint8Array(0),
+      value: valueToBytes(shown),
     });
     for (const { client } of this.concerned(object)) {
       const shown = stored && this.readsText(client) ? asText(key, stored) : stored;

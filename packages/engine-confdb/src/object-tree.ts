@@ -101,12 +101,7 @@ export class ObjectTree {
     for (const other of [...this.created]) {
       if (other === path || isBelow(path, other)) this.created.delete(other);
     }
-    for (const [known, { handle }] of this.byPath) {
-      if (known === path || isBelow(path, known)) {
-        this.byPath.delete(known);
-        this.byHandle.delete(handle);
-      }
-    }
+    this.dropHandles((known) => known === path || isBelow(path, known));
     return there;
   }
 
@@ -128,9 +123,9 @@ export class ObjectTree {
     return this.counts?.has(path) ?? this.allKeys(path).length > 0;
   }
 
-  private forgetGone(): void {
+  private dropHandles(isGone: (path: string) => boolean): void {
     for (const [path, { handle }] of this.byPath) {
-      if (this.exists(path)) continue;
+      if (!isGone(path)) continue;
       this.byPath.delete(path);
       this.byHandle.delete(handle);
     }
@@ -140,7 +135,7 @@ export class ObjectTree {
   at(path: string): TreeObject {
     let object = this.byPath.get(path);
     if (object === undefined) {
-      if (this.byPath.size >= MANY_HANDLES) this.forgetGone();
+      if (this.byPath.size >= MANY_HANDLES) this.dropHandles((known) => !this.exists(known));
       const { name, parent } = placeOf(path);
       object = { handle: ++this.lastHandle, path, name, parent };
       this.byPath.set(path, object);

@@ -29,21 +29,13 @@ const MAX_TRACKERS = 256;
 class Session {
   /** Whether the client wants the values of the file as text. */
   readsText = false;
-  private readonly open = new Map<number, TreeObject[]>();
+  readonly searches = new Map<number, TreeObject[]>();
   private last = 0;
 
   start(found: TreeObject[]): number | undefined {
-    if (this.open.size >= MAX_SEARCHES) return undefined;
-    this.open.set(++this.last, found);
+    if (this.searches.size >= MAX_SEARCHES) return undefined;
+    this.searches.set(++this.last, found);
     return this.last;
-  }
-
-  objects(search: number): TreeObject[] | undefined {
-    return this.open.get(search);
-  }
-
-  end(search: number): boolean {
-    return this.open.delete(search);
   }
 }
 
@@ -128,7 +120,7 @@ export class ObjectsEngine implements Engine {
 
   @Request(ObjectsRequest.next, lib.Search, { readOnly: true })
   next({ search }: Infer<typeof lib.Search>, client: Client): void {
-    const objects = sessionOf(client).objects(search);
+    const objects = sessionOf(client).searches.get(search);
     let next = objects?.shift();
     while (next && !this.tree.find(next.handle)) next = objects?.shift();
     if (!next) return client.respond(ObjectsRequest.next, CsError.ACCESS);
@@ -137,7 +129,7 @@ export class ObjectsEngine implements Engine {
 
   @Request(ObjectsRequest.endSearch, lib.Search, { readOnly: true })
   endSearch({ search }: Infer<typeof lib.Search>, client: Client): void {
-    const ended = sessionOf(client).end(search);
+    const ended = sessionOf(client).searches.delete(search);
     client.respond(ObjectsRequest.endSearch, ended ? CsError.OK : CsError.ACCESS);
   }
 
@@ -175,19 +167,14 @@ export class ObjectsEngine implements Engine {
   adjust({ object, name, step }: Infer<typeof lib.AdjustIn>, client: Client): void {
     const key = this.keyOf(object, name);
     if (key === undefined) return client.respond(ObjectsRequest.adjust, CsError.ACCESS);
+    if (!this.map.writable(key, client)) return client.respond(ObjectsRequest.adjust, CsError.ACCESS);
     const old = this.map.get(key);
-    const change = adjustment(key, old, step);
-    const answer = () => {
+    this.map.change(adjustment(key, old, step), (error) => {
+      // Another client has changed the key in the meantime.
+      if (error === CsError.FAILED_OPERATION) return this.adjust({ object, name, step }, client);
+      if (error !== CsError.OK) return client.respond(ObjectsRequest.adjust, shownError(error));
       const value = old && numberOf(this.valueOf(object, name) ?? old);
       client.respond(ObjectsRequest.adjust, CsError.OK, lib.Adjusted, { value: value ?? 0 });
-    };
-    if (change.kind !== 'exchange') return this.change(client, ObjectsRequest.adjust, change, answer);
-    if (!this.map.writable(change.key, client)) return client.respond(ObjectsRequest.adjust, CsError.ACCESS);
-    this.map.change(change, (error) => {
-      if (error === CsError.OK) answer();
-      // Another client has changed the key in the meantime.
-      else if (error === CsError.FAILED_OPERATION) this.adjust({ object, name, step }, client);
-      else client.respond(ObjectsRequest.adjust, error === CsError.TRY_AGAIN ? error : CsError.ACCESS);
     });
   }
 
@@ -262,14 +249,16 @@ export class ObjectsEngine implements Engine {
     return key === undefined ? undefined : this.map.get(key);
   }
 
-  /** Makes a change if the client is allowed to. All errors become ACCESS, unless the client can try again later. */
-  private change(client: Client, id: number, change: Change | undefined, made?: () => void): void {
+  /** Makes a change if the client is allowed to. */
+  private change(client: Client, id: number, change: Change | undefined): void {
     if (!change || !this.map.writable(change.key, client)) return client.respond(id, CsError.ACCESS);
-    this.map.change(change, (error) => {
-      if (error === CsError.OK && made !== undefined) made();
-      else client.respond(id, error === CsError.OK || error === CsError.TRY_AGAIN ? error : CsError.ACCESS);
-    });
+    this.map.change(change, (error) => client.respond(id, shownError(error)));
   }
+}
+
+/** All errors become ACCESS, unless the client can try again later. */
+function shownError(error: CsError): CsError {
+  return error === CsError.OK || error === CsError.TRY_AGAIN ? error : CsError.ACCESS;
 }
 
 function sessionOf(client: Client): Session {

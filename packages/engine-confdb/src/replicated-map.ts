@@ -11,8 +11,6 @@ const MAX_BYTES = 4 * 1024 * 1024;
 /** The size in bytes of the longest value (ICMAP_MAX_VALUE_LEN), with the NUL of a string. */
 const MAX_VALUE = 16 * 1024 + 1;
 
-const NOTHING = new Uint8Array(0);
-
 export const Replicated = token<ReplicatedMap>('ReplicatedMap');
 
 /**
@@ -115,9 +113,9 @@ function encodeChange(change: Change, ring: number, number: number): Infer<typeo
     key: change.key,
     step: change.kind === 'adjust' ? change.step : 0,
     type: value?.type ?? 0,
-    value: value ? valueToBytes(value) : NOTHING,
+    value: valueToBytes(value),
     expectedType: expected?.type ?? 0,
-    expected: expected ? valueToBytes(expected) : NOTHING,
+    expected: valueToBytes(expected),
   };
 }
 

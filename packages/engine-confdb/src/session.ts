@@ -4,11 +4,6 @@ import type { KeyMap } from './key-map.js';
 const MAX_ITERATORS = 64;
 const MAX_TRACKERS = 1024;
 
-interface Iteration {
-  readonly keys: readonly string[];
-  position: number;
-}
-
 interface Tracking {
   readonly clientHandle: bigint;
   readonly stop: () => void;
@@ -16,7 +11,7 @@ interface Tracking {
 
 /** The state of one connection: its map, iterators and trackers. */
 export class Session {
-  private readonly iterations = new Map<number, Iteration>();
+  private readonly iterations = new Map<number, Iterator<string, undefined>>();
   private readonly trackings = new Map<number, Tracking>();
   private handles = 0;
 
@@ -29,19 +24,18 @@ export class Session {
   /** Begins an iteration over the current keys and returns its handle; undefined if too many are open. */
   iterate(prefix: string): number | undefined {
     if (this.iterations.size >= MAX_ITERATORS) return undefined;
-    this.iterations.set(++this.handles, { keys: this.map.keys(prefix), position: 0 });
+    this.iterations.set(++this.handles, this.existing(this.map.keys(prefix)));
     return this.handles;
   }
 
   /** Returns the next key that still exists, or null after the last one; undefined if there is no such handle. */
   next(handle: number): string | null | undefined {
     const iteration = this.iterations.get(handle);
-    if (!iteration) return undefined;
-    for (;;) {
-      const key = iteration.keys[iteration.position++];
-      if (key === undefined) return null;
-      if (this.map.get(key)) return key;
-    }
+    return iteration && (iteration.next().value ?? null);
+  }
+
+  private *existing(keys: readonly string[]): Generator<string, undefined> {
+    for (const key of keys) if (this.map.get(key)) yield key;
   }
 
   endIteration(handle: number): boolean {

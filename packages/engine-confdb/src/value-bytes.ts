@@ -15,7 +15,7 @@ import {
   type Field,
 } from '@coterie/sdk';
 
-const numbers = new Map<number, Field<number>>([
+const numbers = new Map<number, Field<number | bigint>>([
   [ValueType.int8, i8],
   [ValueType.uint8, u8],
   [ValueType.int16, i16],
@@ -24,15 +24,17 @@ const numbers = new Map<number, Field<number>>([
   [ValueType.uint32, u32],
   [ValueType.float, f32],
   [ValueType.double, f64],
-]);
 
-const bigints = new Map<number, Field<bigint>>([
   [ValueType.int64, i64],
   [ValueType.uint64, u64],
 ]);
 
-/** Encodes a value as C programs store it. Strings end with a NUL. */
-export function valueToBytes({ type, value }: DatabaseValue): Uint8Array {
+const NOTHING = new Uint8Array(0);
+
+/** Encodes a value as C programs store it. Strings end with a NUL, and a missing value has no bytes. */
+export function valueToBytes(stored: DatabaseValue | undefined): Uint8Array {
+  if (stored === undefined) return NOTHING;
+  const { type, value } = stored;
   if (typeof value === 'string') return Buffer.from(`${value}\0`);
   if (value instanceof Uint8Array) return value;
   const field = codecOf(type);
@@ -44,7 +46,7 @@ export function valueToBytes({ type, value }: DatabaseValue): Uint8Array {
 
 /** The codec of a number type. Undefined: it is another type. */
 export function codecOf(type: number): Field<number | bigint> | undefined {
-  return (numbers.get(type) ?? bigints.get(type)) as Field<number | bigint> | undefined;
+  return numbers.get(type);
 }
 
 /**

@@ -21,7 +21,6 @@ import {
   type NodeId,
   type Synchroniser,
 } from '@coterie/sdk';
-import { AndThen } from './and-then.js';
 import { LockTable, type Claim, type ClaimListener } from './lock-table.js';
 import { Programs, type GivenUp } from './programs.js';
 import { Claimed, Purged, Released, RingMessage, State } from './ring-messages.js';
@@ -72,7 +71,13 @@ export class LocksEngine implements Engine, ClaimListener {
       snapshot: () => this.table.snapshot(),
       restore: (state) => this.table.restore(state),
     });
-    this.sync = new AndThen(this.fences.around(replication), () => this.table.renumber(this.fences.now));
+    const sync = this.fences.around(replication);
+    // Every member renumbers when they have agreed, before any message comes.
+    const activate = (): void => {
+      sync.activate();
+      this.table.renumber(this.fences.now);
+    };
+    this.sync = { ...sync, activate };
     this.programs = new Programs(
       clients,
       sessions,

@@ -35,12 +35,8 @@ export class Watches {
 
   add(client: Client, number: number, name: string): void {
     const watch: Watch = { client, number, name, holder: undefined };
-    const others = this.byName.get(name);
-    if (others === undefined) this.byName.set(name, new Set([watch]));
-    else others.add(watch);
-    const own = this.byClient.get(client);
-    if (own === undefined) this.byClient.set(client, new Map([[number, watch]]));
-    else own.set(number, watch);
+    this.byName.set(name, (this.byName.get(name) ?? new Set<Watch>()).add(watch));
+    this.byClient.set(client, (this.byClient.get(client) ?? new Map<number, Watch>()).set(number, watch));
     this.tell(watch);
   }
 

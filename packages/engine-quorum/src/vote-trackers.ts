@@ -3,12 +3,6 @@ import type { PrimaryComponent } from './primary.js';
 import type { Votes } from './votes.js';
 import { ExpectedVotesChange, NodelistChange, QuorumChange, VoteEvent } from './votequorum-wire.js';
 
-/** The `client.state` of a connection that tracks changes. */
-interface Tracker {
-  /** A value of the client, which each event returns to it. */
-  readonly context: bigint;
-}
-
 /** The quorum device in a list of nodes. corosync always shows its state as 0. */
 const DEVICE = { nodeId: 0, state: 0 };
 
@@ -29,8 +23,9 @@ export class VoteTrackers {
     return client.state !== undefined;
   }
 
+  /** @param context a value of the client, which each event returns to it */
   start(client: Client, context: bigint): void {
-    client.state = { context } satisfies Tracker;
+    client.state = context;
   }
 
   stop(client: Client): void {
@@ -87,9 +82,6 @@ export class VoteTrackers {
   }
 
   private *trackers(): Generator<[Client, bigint]> {
-    for (const client of this.clients) {
-      const tracker = client.state as Tracker | undefined;
-      if (tracker) yield [client, tracker.context];
-    }
+    for (const client of this.clients) if (this.isTracking(client)) yield [client, client.state as bigint];
   }
 }

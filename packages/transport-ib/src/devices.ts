@@ -1,4 +1,3 @@
-import { CoterieError } from '@coterie/sdk';
 import { type Device, loadAddon } from './addon.js';
 import { explainOpenError } from './opening.js';
 
@@ -9,7 +8,6 @@ export function rdmaDevices(): readonly Device[] {
   try {
     return loadAddon().devices();
   } catch (error) {
-    if (error instanceof CoterieError) throw error;
     throw explainOpenError(error, '', 0);
   }
 }

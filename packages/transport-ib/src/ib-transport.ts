@@ -145,9 +145,9 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
       group: this.group(family),
       receives: totem.windowSize * this.members.length,
     };
-    const paths = new Paths(totem.interface.mcastport, this.timers, this.tally, this.log, {
-      established: ({ number }, held) => this.pathUp(number, held),
-    });
+    const paths = new Paths(totem.interface.mcastport, this.timers, this.tally, this.log, (number, held) =>
+      this.pathUp(number, held),
+    );
     const link = new Link(options, this.queue, this.tally, this.timers, {
       received: (batch) => this.received(batch),
       down: (reason, status) => this.linkDown(reason, status),

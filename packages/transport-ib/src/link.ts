@@ -31,11 +31,6 @@ export interface LinkEvents extends Pick<EndpointEvents, 'established' | 'pathFa
   down(reason: Failure, status: number): void;
 }
 
-interface Joining {
-  readonly resolve: () => void;
-  readonly reject: (error: Error) => void;
-}
-
 /** This node's end of the network: an endpoint that has joined the group, and the memory that the device uses. */
 export class Link {
   private endpoint: NativeEndpoint | undefined;
@@ -43,7 +38,8 @@ export class Link {
   private readonly inFlight = new InFlight();
   private readonly inbox = { offsets: new Uint32Array(BUFFERS), lengths: new Uint32Array(BUFFERS) };
   private readonly receives: number;
-  private joining: Joining | undefined;
+  /** Ends the wait for the group, with the reason if it could not be joined. */
+  private joining: ((failure: string | undefined) => void) | undefined;
   private readonly joinTimer: Timer;
 
   constructor(
@@ -54,11 +50,7 @@ export class Link {
     private readonly events: LinkEvents,
   ) {
     this.receives = Math.max(LEAST_RECEIVES, options.receives);
-    this.joinTimer = timers.timer(() =>
-      this.settle((joining) =>
-        joining.reject(this.noGroup(`timeout: no response within ${JOIN_TIMEOUT} ms`)),
-      ),
-    );
+    this.joinTimer = timers.timer(() => this.settle(`timeout: no response within ${JOIN_TIMEOUT} ms`));
   }
 
   /** The endpoint; undefined while the link is down. */
@@ -73,9 +65,10 @@ export class Link {
       this.serve(endpoint);
       endpoint.join(this.options.group);
       this.joinTimer.start(JOIN_TIMEOUT);
-      // The promise is created after `join`: if that threw, nothing would handle a rejection. The answer comes from the event loop.
-      await new Promise<void>((resolve, reject) => (this.joining = { resolve, reject }));
-      if (this.endpoint === undefined) throw this.noGroup('the link went down');
+      // The answer comes from the event loop.
+      const failure = await new Promise<string | undefined>((resolve) => (this.joining = resolve));
+      if (failure !== undefined || this.endpoint === undefined)
+        throw this.noGroup(failure ?? 'the link went down');
     } catch (error) {
       this.close();
       throw explainOpenError(error, this.options.address, this.options.port);
@@ -98,7 +91,7 @@ export class Link {
   close(): void {
     this.endpoint?.close();
     this.endpoint = undefined;
-    this.settle((joining) => joining.reject(this.noGroup('closed')));
+    this.settle('closed');
     this.inFlight.release(Infinity);
     this.pool?.withdraw();
   }
@@ -139,7 +132,7 @@ export class Link {
         this.inFlight.release(sent);
         this.pool!.deliver(slab, count, exhausted);
       },
-      joined: () => this.settle((joining) => joining.resolve()),
+      joined: () => this.settle(undefined),
       failed: (reason, status) => this.failed(reason, status),
       established: (...path) => events.established(...path),
       pathFailed: (...failure) => events.pathFailed(...failure),
@@ -148,16 +141,16 @@ export class Link {
   }
 
   private failed(reason: Failure, status: number): void {
-    if (this.settle((joining) => joining.reject(this.noGroup(`${reason}, status ${status}`)))) return;
+    if (this.settle(`${reason}, status ${status}`)) return;
     this.close();
     this.events.down(reason, status);
   }
 
   /** Ends the attempt to join the group. Returns false if there is none. */
-  private settle(end: (joining: Joining) => void): boolean {
+  private settle(failure: string | undefined): boolean {
     const { joining } = this;
     this.joining = undefined;
-    if (joining !== undefined) end(joining);
+    joining?.(failure);
     return joining !== undefined;
   }
 

@@ -41,11 +41,6 @@ class Path {
   ) {}
 }
 
-export interface PathEvents {
-  /** The path is up. The packet that was kept may be sent now, and the accepted sources have changed. */
-  established(path: { readonly number: number }, held: Held | undefined): void;
-}
-
 /**
  * The paths to the members. Each side sets up its own path to the other, and tells it the number of its queue pair.
  * When a member has a new queue pair, because its daemon or device has restarted, the others renew their paths to it.
@@ -63,7 +58,8 @@ export class Paths {
     private readonly timers: Timers,
     private readonly counters: Counters,
     private readonly log: Logger,
-    private readonly events: PathEvents,
+    /** A path is up. The packet that was kept may be sent now, and the accepted sources have changed. */
+    private readonly pathUp: (number: number, held: Held | undefined) => void,
   ) {}
 
   /** Sets the other members. The path to a member that has not changed is kept. */
@@ -158,7 +154,7 @@ export class Paths {
     this.counters.add('paths_established');
     if (path.complained) this.log.info(`The path to node ${node} (${path.member.address}) is up`);
     path.complained = false;
-    this.events.established(path, held);
+    this.pathUp(number, held);
     held?.slab.release();
   }
 

@@ -47,12 +47,16 @@ describe('the paths to members', () => {
     [logged, sent] = [[], []];
     const say = (message: string) => void logged.push(message);
     const log: Logger = { error: say, warn: say, info: say, debug: say, trace: say, enabled: () => true };
-    paths = new Paths(5405, timers, counters, log, {
-      established: ({ number }, held) =>
+    paths = new Paths(
+      5405,
+      timers,
+      counters,
+      log,
+      (number, held) =>
         void sent.push(
           `${number}: ${held ? Buffer.from(held.slab.bytes.subarray(0, held.length)).toString() : ''}`,
         ),
-    });
+    );
   });
 
   function established(): void {

@@ -1,5 +1,4 @@
 import type { GatherReason, NodeId } from '@coterie/sdk';
-import type { RecordKind } from '@coterie/sdk/history';
 import { isGrowth } from './changes.js';
 import { blame, type Cause, type Evidence, type Finding } from './verdict.js';
 import type { Rule, Testimony, Witness } from './witness.js';
@@ -8,10 +7,6 @@ import type { Rule, Testimony, Witness } from './witness.js';
 
 /** Looks for one cause at one node. */
 export type NodeRule = (witness: Witness, node: NodeId) => Finding | undefined;
-
-function own<K extends RecordKind>(witness: Witness, node: NodeId, kind: K): Testimony<K>[] {
-  return witness.of(node, kind).map((record) => ({ ...record, by: node, who: witness.name(node) }));
-}
 
 /** The gravest first. */
 const endings = ['configuration', 'failure', 'operator', 'goodbye'] as const;
@@ -24,14 +19,14 @@ function causeOfEnd({ how, code }: Testimony<'end'>): (typeof endings)[number] {
 
 export const ended: NodeRule = (witness, node) => {
   const rank = (end: Testimony<'end'>) => endings.indexOf(causeOfEnd(end));
-  const [end] = own(witness, node, 'end').sort((a, b) => rank(a) - rank(b));
+  const [end] = witness.all('end', [node]).sort((a, b) => rank(a) - rank(b));
   if (end === undefined) return undefined;
   return blame(causeOfEnd(end), end, `${end.who} shut down: ${end.why}.`, `${end.who} left the ring cleanly`);
 };
 
 /** A node that withdraws says goodbye, too, although nobody has stopped its daemon. */
 export const withdrew: NodeRule = (witness, node) => {
-  const found = own(witness, node, 'asked').find(({ code }) => code === 'withdrawal');
+  const found = witness.all('asked', [node]).find(({ code }) => code === 'withdrawal');
   if (found === undefined) return undefined;
   const cause = found.stall === 'synchronisation' ? 'failure' : 'mtu';
   return blame(cause, found, `${found.who} withdrew, because it stalled the ring.`, found.why);
@@ -94,7 +89,7 @@ function hadCompany(witness: Witness, { by, at }: Testimony<'stall'>): boolean {
 }
 
 export const stalled: NodeRule = (witness, node) => {
-  const stalls = own(witness, node, 'stall').filter((stall) => hadCompany(witness, stall));
+  const stalls = witness.all('stall', [node]).filter((stall) => hadCompany(witness, stall));
   const [longest] = stalls.sort((a, b) => b.time - a.time);
   if (longest === undefined) return undefined;
   const { at, by, who, time } = longest;
@@ -104,7 +99,7 @@ export const stalled: NodeRule = (witness, node) => {
 };
 
 export const slowDisk: NodeRule = (witness, node) => {
-  const [longest] = own(witness, node, 'disk').sort((a, b) => b.time - a.time);
+  const [longest] = witness.all('disk', [node]).sort((a, b) => b.time - a.time);
   if (longest === undefined) return undefined;
   const { who, time } = longest;
   return blame(

@@ -68,11 +68,9 @@ export class Witness {
     return this.noted(node).filter((record) => record.kind === kind) as HistoryRecord<K>[];
   }
 
-  /** The records of this kind of all nodes. */
-  all<K extends RecordKind>(kind: K): Testimony<K>[] {
-    return [...this.during.keys()].flatMap((by) =>
-      this.of(by, kind).map((record) => ({ ...record, by, who: this.name(by) })),
-    );
+  /** The records of this kind of these nodes, by default of all. */
+  all<K extends RecordKind>(kind: K, nodes: readonly NodeId[] = [...this.during.keys()]): Testimony<K>[] {
+    return nodes.flatMap((by) => this.of(by, kind).map((record) => ({ ...record, by, who: this.name(by) })));
   }
 
   /** The settings that were in force on a node at the end of the incident. */

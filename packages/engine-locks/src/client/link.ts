@@ -112,7 +112,8 @@ export class Link {
     this.watches.set(number, leaders);
     const stop = () => {
       leaders.end();
-      if (this.watches.delete(number)) this.unwatch(number);
+      if (!this.watches.delete(number)) return;
+      this.connection.call(LockRequest.unwatch, wire.Unwatch, { number }, empty).catch(() => undefined);
     };
     try {
       await this.connection.call(
@@ -127,10 +128,6 @@ export class Link {
       throw error;
     }
     return { leaders, stop };
-  }
-
-  private unwatch(number: number): void {
-    this.connection.call(LockRequest.unwatch, wire.Unwatch, { number }, empty).catch(() => undefined);
   }
 
   private async release(number: number): Promise<void> {

@@ -25,23 +25,12 @@ export class Registration {
   private retry: NodeJS.Timeout | undefined;
   private last: Infer<typeof Report> | undefined;
 
-  private constructor(
+  constructor(
     daemon: SamClientOptions,
     private readonly about: Infer<typeof Register>,
     private readonly orders: Orders,
   ) {
     this.connections = new Connections(daemon);
-  }
-
-  /** @throws CoterieError COTERIE_E_CLIENT_* if there is no daemon or if it refuses the registration */
-  static async open(
-    options: SamClientOptions,
-    about: Infer<typeof Register>,
-    orders: Orders,
-  ): Promise<Registration> {
-    const registration = new Registration(options, about, orders);
-    await registration.connect();
-    return registration;
   }
 
   /** Sends a report. Without a daemon, the next one will get it. */
@@ -75,7 +64,8 @@ export class Registration {
     await said.catch(() => undefined);
   }
 
-  private async connect(): Promise<void> {
+  /** @throws CoterieError COTERIE_E_CLIENT_* if there is no daemon or if it refuses the registration */
+  async connect(): Promise<void> {
     const connection = await this.connections.connect(SAM);
     connection.on(SamEvent.quorum, Quorum, ({ quorate }) => this.judge(quorate !== 0));
     connection.on(SamEvent.stop, empty, () => this.orders.stop());

@@ -111,7 +111,7 @@ export class Supervisor implements AsyncDisposable {
     const { name } = this.options;
     const { command, policy, interval, requiresQuorum } = this.terms;
     if (this.recorded || requiresQuorum) {
-      this.registration = await Registration.open(
+      const registration = new Registration(
         this.options,
         {
           pid: process.pid,
@@ -124,6 +124,8 @@ export class Supervisor implements AsyncDisposable {
           stop: this.endProgram,
         },
       );
+      await registration.connect();
+      this.registration = registration;
     }
     this.begun = true;
     // The program must not go on without its supervisor, whatever ends this process.

@@ -1,3 +1,4 @@
+import { constants } from 'node:os';
 import {
   CHANNEL_FD,
   type Clock,
@@ -9,7 +10,7 @@ import {
   type Timer,
   type Timers,
 } from '@coterie/sdk';
-import { Variable, parseMessage } from './channel.js';
+import { DATA_LIMIT, Variable } from './channel.js';
 import type { Terms } from './terms.js';
 
 /** `ending`: the program was asked to end, or its leader has ended before the rest of its group. `pausing`: it waits for its restart. */
@@ -284,11 +285,12 @@ export class Supervision {
   }
 
   private line(text: string): void {
-    const message = parseMessage(text);
+    const [kind, argument = '', ...more] = text.trim().split(' ');
     const say = (answer: string) => this.group?.say(answer);
     this.ports.messageReceived();
     if (this.phase === 'running' && this.timer.running) this.watch();
-    switch (message.kind) {
+    if (more.length > 0) return say('refused too many words');
+    switch (kind) {
       case 'beat':
         return;
       case 'start':
@@ -302,15 +304,17 @@ export class Supervision {
         if (this.phase === 'running') this.markFailed();
         return;
       case 'warn':
-        this.warnSignal = message.signal;
+        if (!Object.hasOwn(constants.signals, argument)) return say('refused no such signal');
+        this.warnSignal = argument;
         return say('ok');
       case 'store':
-        this.stored = message.data;
+        if (argument.length > Math.ceil(DATA_LIMIT / 3) * 4) return say('refused too much data');
+        this.stored = Buffer.from(argument, 'base64');
         return say('ok');
       case 'load':
         return say(`ok ${Buffer.from(this.stored ?? []).toString('base64')}`.trimEnd());
-      case 'refused':
-        return say(`refused ${message.reason}`);
+      default:
+        return say('refused unknown word');
     }
   }
 
