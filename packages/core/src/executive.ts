@@ -87,7 +87,7 @@ export class Executive {
     observations.emit({ kind: 'start' });
     monitor.start();
     progress.start();
-    this.node.watchNames();
+    this.node.silentMembers.start();
     totem.start();
   }
 
@@ -189,7 +189,7 @@ export class Executive {
   }
 
   private async stop(ending: Ending): Promise<Ending> {
-    const { state, monitor, progress, lookups, totem } = this.node;
+    const { state, monitor, progress, silentMembers, totem } = this.node;
     if (state.leaving) return this.ended;
     state.leaving = true;
     this.log.info(`leaving: ${ending.reason}`);
@@ -199,7 +199,7 @@ export class Executive {
     if (quiet !== undefined) await Promise.race([failed, quiet]);
     monitor.stop();
     progress.stop();
-    lookups.stop();
+    silentMembers.stop();
     await this.farewell(ending.kind !== 'failure');
     try {
       totem.leave();

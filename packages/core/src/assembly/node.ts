@@ -1,13 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
   followTiming,
-  isHostName,
   members,
   sameKey,
   sealedContext,
   transportContext,
   type Configuration,
-  type NodeSettings,
 } from '@coterie/config';
 import {
   ConnectionKeys,
@@ -26,7 +24,6 @@ import {
   type Logger,
   type NodeEvent,
   type NodeId,
-  type Timer,
 } from '@coterie/sdk';
 import {
   createTotem,
@@ -51,11 +48,10 @@ import { TokenKeys } from '../sync/token-keys.js';
 import { Composition } from './composition.js';
 import { EngineSet } from './engine-set.js';
 import type { EngineOffer, PluginOffer } from './offer.js';
+import { SilentMembers } from './silent-members.js';
 
 /** Share of the token timeout that a handler of an engine may take. */
 const HANDLER_SHARE = 0.1;
-/** Milliseconds between two lookups of the names of absent nodes. */
-const LOOKUP_INTERVAL = 1000;
 const FORCE_GATHER = 'runtime.force_gather';
 
 /** The parts of a node, and what passes between them. The executive starts and stops them. */
@@ -70,7 +66,7 @@ export class NodeParts {
   readonly engines: EngineSet;
   readonly monitor: Monitor;
   readonly progress: ProgressWatch;
-  readonly lookups: Timer;
+  readonly silentMembers: SilentMembers;
   /** Called when the ring has forwarded the token. Undefined: nothing waits for that. */
   tokenSeen: (() => void) | undefined;
   private readonly outboxes = new Set<EngineOutbox>();
@@ -160,12 +156,12 @@ export class NodeParts {
       clients: () => clientRouter.size,
       configuration: inForce,
     });
-    this.lookups = timers.timer(() => {
-      const ring = state.view.members;
-      if (this.configuration.nodes.some((node) => hasName(node) && !ring.includes(node.nodeId)))
-        transport.setMembers(members(this.configuration, ring));
-      this.watchNames();
-    });
+    this.silentMembers = new SilentMembers(
+      timers,
+      () => this.configuration.nodes,
+      () => state.view.members,
+      () => transport.setMembers(members(this.configuration, state.view.members)),
+    );
     if (observer !== undefined) observations.follow((event) => tell(observer, event));
     if (listener === undefined) return;
     const server = { listener, router: clientRouter, timers, clock, nodeId, credentials, log: logs('ipc') };
@@ -184,17 +180,12 @@ export class NodeParts {
     this.configuration = configuration;
     this.observations.emit(describeNode(configuration));
     state.nodes = configuration.nodes.map(({ nodeId }) => nodeId);
-    this.watchNames();
+    this.silentMembers.start();
     totem.reconfigure(configuration.totem);
     const same = isDeepStrictEqual(transportContext(old), transportContext(configuration));
     if (!same || !sameKey(old.key, configuration.key))
       plugins.transport.reconfigure?.(sealedContext(configuration, state.view.members));
     if (old.key !== configuration.key) old.key?.wipe();
-  }
-
-  /** Has the transport resolve the names of nodes that are not members: a container that was started again has another address. */
-  watchNames(): void {
-    if (this.configuration.nodes.some(hasName)) this.lookups.start(LOOKUP_INTERVAL);
   }
 
   private createRing(): Totem {
@@ -276,10 +267,6 @@ export class NodeParts {
     running.participation.suspended = reason;
     this.engines.participationChanged(running);
   }
-}
-
-function hasName({ address, links = [] }: NodeSettings): boolean {
-  return isHostName(address) || links.some((link) => isHostName(link.address));
 }
 
 function tell(observer: RingObserver, event: NodeEvent): void {
