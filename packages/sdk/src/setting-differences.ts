@@ -10,7 +10,8 @@ export function settingDifferences(nodes: ReadonlyMap<NodeId, AgreedSettings>): 
   for (const [node, settings] of [...nodes].sort(([a], [b]) => a - b)) {
     for (const [name, value] of Object.entries(settings)) {
       const values = holders.get(name) ?? new Map<string, NodeId[]>();
-      holders.set(name, values.set(value, [...(values.get(value) ?? []), node]));
+      if (!values.has(value)) holders.set(name, values.set(value, []));
+      values.get(value)!.push(node);
     }
   }
   return [...holders]

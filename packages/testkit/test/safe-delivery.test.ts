@@ -105,8 +105,10 @@ describe('safe delivery to an engine', () => {
 
   it('waits while a member lacks the message, and comes before the view if the others have it', async () => {
     const c = await started(3);
+    // Node 1 holds the token of the idle ring, so node 2 still gets it.
+    await c.run(100);
     c.partition([1, 2], [3]);
-    send(c, 1, 3, 4);
+    send(c, 2, 3, 4);
     await c.run(300);
     assert.deepEqual(heard(c), ['', '', '']);
     await c.settled();

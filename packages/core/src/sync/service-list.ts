@@ -15,7 +15,8 @@ export interface Participant {
  * order, so the barriers of one service all come before those of the next.
  */
 export class ServiceList {
-  private index = 0;
+  /** The place of the present service in the list. */
+  index = 0;
   private announced = false;
   private readonly arrived = new Set<NodeId>();
 

@@ -200,8 +200,12 @@ export class Synchronisation {
     return concerned.length > 0;
   }
 
-  /** The ring has forwarded a token: takes one step. */
+  /** The ring has forwarded a token. */
   tokenForwarded(): void {
+    this.step();
+  }
+
+  private step(): void {
     if (!this.flush() || this.round === undefined) return;
     const { list } = this.round;
     list?.step();
@@ -287,12 +291,15 @@ export class Synchronisation {
       this.ignored.sender++;
       return;
     }
+    const before = position(round);
     if (message.kind === 'wire') {
       if (foreign && round.list === undefined) round.offers.set(from, message.offers);
       if (foreign && message.token !== undefined) this.tokens?.heard(from, message.token);
     } else if (message.kind === 'services') this.announced(round, foreign, from, message.services);
     else if (foreign) round.foreignList?.barrier(from);
     else this.barrier(round, from);
+    // Waiting for the token to begin the next service would cost a rotation each time.
+    if (position(round) !== before) this.step();
   }
 
   private announced(round: Round, foreign: boolean, from: NodeId, services: readonly number[]): void {
@@ -437,6 +444,11 @@ export class Synchronisation {
     }
     return true;
   }
+}
+
+/** Grows whenever the round goes on to another service. */
+function position({ list, foreignList }: Round): number {
+  return list === undefined ? -1 : list.index + (foreignList?.index ?? 0);
 }
 
 function initialise({ engine, guard }: RunningEngine, view: SyncView): void {

@@ -31,6 +31,17 @@ describe('synchronisation', () => {
     }
   });
 
+  it('begins each service at the last barrier of the one before, and repeats process only at a token', () => {
+    const ring = threeNodes([0, 2, 1024, [1030, 2]]);
+    ring.install([1, 2, 3]);
+    while (ring.deliverOne());
+    for (const { journal } of ring.nodes.values())
+      assert.deepEqual(journal.slice(-2), ['activate 1024', 'process 1030']);
+    ring.token();
+    while (ring.deliverOne());
+    for (const { journal } of ring.nodes.values()) assert.equal(journal.at(-1), 'complete');
+  });
+
   it('ends the round at the same message on every node', () => {
     const ring = new OrderedRing();
     ring.node(1, CLASSIC);
@@ -163,7 +174,8 @@ describe('synchronisation', () => {
   it('counts one barrier of a member once, and none of a stranger', () => {
     const ring = threeNodes([2]);
     const id = ring.install([1, 2, 3]);
-    while (ring.deliverOne());
+    // The members' own barriers stay in the queue.
+    for (const list of ring.queue.splice(0)) ring.deliver(list);
     for (const from of [1, 1, 1, 7, 8, 9]) ring.deliver({ from, group: 'sync', bytes: encodeBarrier(id) });
     for (const node of ring.nodes.values()) {
       assert.ok(!node.journal.includes('activate 2'));
@@ -174,7 +186,7 @@ describe('synchronisation', () => {
   it('takes no service list any more once work has begun', () => {
     const ring = threeNodes([2]);
     const id = ring.install([1, 2, 3]);
-    while (ring.deliverOne());
+    for (const list of ring.queue.splice(0)) ring.deliver(list);
     ring.deliver({ from: 1, group: 'sync', bytes: encodeServices(id, [1, 2, 3, 4]) });
     ring.settle();
     for (const node of ring.nodes.values()) assert.equal(node.journal.at(-1), 'complete');
