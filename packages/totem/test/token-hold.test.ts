@@ -5,6 +5,7 @@ import { PlayedRing, type Request } from './played-ring.js';
 const IDLE = 30;
 const HOLD = 180;
 const MERGE = 200;
+const LINGER = 10;
 const settings = { seqnoUnchangedConst: IDLE, hold: HOLD, merge: MERGE };
 
 /** The token comes this number of times, and no message is new. */
@@ -31,6 +32,7 @@ describe('the representative of an idle ring', () => {
   /** Node 1 has just sent a message. It will hold the 32nd token from then on. */
   function representative(): PlayedRing {
     const ring = new PlayedRing(settings, 1).install();
+    ring.world.schedule.runFor(LINGER);
     ring.queue(1);
     ring.visit();
     return ring;
@@ -76,6 +78,42 @@ describe('the representative of an idle ring', () => {
     holdCancel(ring);
     assert.equal(ring.heard().token, undefined);
     idle(ring, IDLE);
+  });
+
+  /** As {@link representative}, 5 ms after another message, and after all idle visits but the last. */
+  function afterTwoMessages(): PlayedRing {
+    const ring = representative();
+    ring.visit();
+    ring.world.schedule.runFor(5);
+    ring.queue(1);
+    idle(ring, 2 + IDLE);
+    return ring;
+  }
+
+  it('keeps the token circulating for 10 ms between frequent messages, and sends without a hold cancel', () => {
+    const ring = afterTwoMessages();
+    ring.world.schedule.runFor(LINGER - 1);
+    idle(ring, IDLE);
+    ring.queue(1);
+    assert.equal(cancels(ring), 0);
+    assert.equal(ring.visit().sent.length, 1);
+    idle(ring, 1 + IDLE);
+    ring.world.schedule.runFor(LINGER + 1);
+    ring.heard();
+    assert.equal(ring.visit().token, undefined);
+  });
+
+  it('holds the token after eight times as many visits, however little time they take', () => {
+    const ring = afterTwoMessages();
+    idle(ring, 7 * IDLE);
+    assert.equal(ring.visit().token, undefined);
+  });
+
+  it('has the others retransmit a token that they take for held, but that does not come back', () => {
+    const ring = afterTwoMessages();
+    idle(ring, 1);
+    ring.world.schedule.runFor(50);
+    assert.ok(cancels(ring) > 0);
   });
 
   it('announces the ring to other rings when no message has been new for the merge timeout', () => {

@@ -111,6 +111,9 @@ export class TokenState {
   visits = 1;
   /** Visits in a row at which no message was new (my_seq_unchanged). */
   seqUnchanged = 0;
+  /** The time of the last visit with a new message, and the milliseconds from the one before it. */
+  messageAt = -Infinity;
+  messageGap = Infinity;
   /** Visits in a row at which the aru of the token stalled while a member lacked messages (my_aru_count). */
   aruCount = 0;
   /** The ring is idle, so its representative holds the token (my_token_held). Each visit decides anew. */

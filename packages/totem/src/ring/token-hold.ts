@@ -1,11 +1,30 @@
 import { encodeHoldCancel, HOLD_CANCEL_SIZE } from '../wire/hold-cancel.js';
 import type { RingContext } from './context.js';
 
-/** Does the representative hold the token because the ring is idle? The thresholds differ by one, as in totemsrp. */
-export function tokenIsHeld(r: RingContext): boolean {
+/** Between messages that come within so many milliseconds of each other, the token keeps circulating. */
+const LINGER = 10;
+/** It does so for at most so many times `seqno_unchanged_const` rotations. */
+const LINGER_FACTOR = 8;
+
+/** Decides at a visit whether the representative holds the token because the ring is idle. The thresholds differ by one, as in totemsrp. */
+export function decideHold(r: RingContext): void {
   const { seqnoUnchangedConst } = r.settings;
-  const { seqUnchanged } = r.token;
-  return r.isRepresentative ? seqUnchanged > seqnoUnchangedConst : seqUnchanged >= seqnoUnchangedConst;
+  const { token } = r;
+  const idle = token.seqUnchanged >= seqnoUnchangedConst + (r.isRepresentative ? 1 : 0);
+  // The others take a lingering token for held, and would be slow to retransmit it: so it counts as asked for.
+  token.wanted = idle && lingers(r);
+  token.held = idle && !token.wanted;
+}
+
+/** A fast ring is through its idle rotations in 3 ms. Waking it from a hold takes several times as long as a rotation. */
+function lingers({ isRepresentative, membership, settings, token }: RingContext): boolean {
+  return (
+    isRepresentative &&
+    membership.newMembers.length > 1 &&
+    token.messageGap < LINGER &&
+    token.lastAt - token.messageAt < LINGER &&
+    token.seqUnchanged <= LINGER_FACTOR * settings.seqnoUnchangedConst
+  );
 }
 
 /** This node has a message to send: it asks the representative for the token. */

@@ -8,7 +8,7 @@ import { accountSent, sendQueueOf, transmitsAllowed, withinSortQueue } from './f
 import { union } from './node-set.js';
 import { deliver } from './operational.js';
 import { isRecovered, nextMember, recoveryFinished, recoveryIsTooLarge } from './recovery.js';
-import { tokenIsHeld } from './token-hold.js';
+import { decideHold } from './token-hold.js';
 
 /** A visit of the token (Totem §7.1; totemsrp message_handler_orf_token, whose order of steps this keeps). */
 export function receiveToken(r: RingContext, view: DataView, offset: number, length: number): void {
@@ -25,9 +25,8 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
   r.counters.orf_token_rx++;
   noteRotation(r, token);
   noteIdle(r, token);
-  r.token.held = tokenIsHeld(r);
+  decideHold(r);
   r.token.holdCancelDue = true;
-  r.token.wanted = false;
   if (r.state === 'operational') releaseMessages(r, token);
   r.groups.flush();
 
@@ -99,6 +98,8 @@ function noteIdle(r: RingContext, token: OrfToken): void {
   } else {
     r.timers.merge.stop();
     r.token.seqUnchanged = 0;
+    r.token.messageGap = r.token.lastAt - r.token.messageAt;
+    r.token.messageAt = r.token.lastAt;
   }
   r.timers.hold.stop();
   r.token.lastSeq = token.seq;
