@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>
@@ -31,6 +32,11 @@ constexpr int kGuardPriority = 2;
 constexpr Nanoseconds kCheck = 8 * kMillisecond;
 /** The loop may be runnable for one part in so many. Three daemons that pass a token without a pause each have a third. */
 constexpr int kShare = 4;
+/**
+ * Each idle visit of the token adds this to the budget. They take most of the time at light load, where real-time priority helps. Under
+ * heavy load there are none, and it would cost throughput.
+ */
+constexpr Nanoseconds kIdleVisit = 150000;
 /** It may exceed that by this much in a burst. */
 constexpr Nanoseconds kBurst = 25 * kMillisecond;
 /** The backoff before a demoted loop is looked at again. It doubles while demotions follow each other within a second. */
@@ -43,6 +49,14 @@ struct {
   /** Its file `schedstat`, or -1. */
   int statistics;
 } loop;
+
+/** JavaScript counts here. It wraps around. */
+std::atomic<uint32_t> idle_visits;
+
+/** The time for which the loop may have been runnable in a period with so many idle visits: never more than two thirds. */
+Nanoseconds Budget(Nanoseconds period, uint32_t visits) {
+  return std::min(period / kShare + visits * kIdleVisit, period * 2 / 3);
+}
 
 Nanoseconds Read(clockid_t clock) {
   timespec time{};
@@ -76,10 +90,13 @@ bool Schedule(int policy, int priority) {
 /** Returns when the loop has exceeded its budget, which is a leaky bucket. False: this system cannot watch it. */
 bool AwaitOverload() {
   Nanoseconds excess = 0, time = Read(CLOCK_MONOTONIC), runnable = Runnable();
+  uint32_t visits = idle_visits;
   while (excess <= kBurst) {
     if (!Sleep(loop.cpu_clock, kCheck)) return false;
     const Nanoseconds now = Read(CLOCK_MONOTONIC), total = Runnable();
-    excess = std::max<Nanoseconds>(0, excess + (total - runnable) - (now - time) / kShare);
+    const uint32_t all_visits = idle_visits;
+    excess = std::max<Nanoseconds>(0, excess + (total - runnable) - Budget(now - time, all_visits - visits));
+    visits = all_visits;
     time = now;
     runnable = total;
   }
@@ -90,8 +107,9 @@ bool AwaitOverload() {
 void AwaitCalm(Nanoseconds backoff) {
   for (Nanoseconds period = backoff;; period = std::min(2 * period, kLongestBackoff)) {
     const Nanoseconds before = Read(loop.cpu_clock);
+    const uint32_t visits = idle_visits;
     Sleep(CLOCK_MONOTONIC, period);
-    if (Read(loop.cpu_clock) - before < period / kShare) return;
+    if (Read(loop.cpu_clock) - before < Budget(period, idle_visits - visits)) return;
   }
 }
 
@@ -150,7 +168,9 @@ napi_value Start(napi_env env, napi_callback_info) {
 }  // namespace
 
 NAPI_MODULE_INIT() {
-  napi_value start, hash;
+  napi_value start, visits, hash;
+  napi_create_external_arraybuffer(env, &idle_visits, sizeof idle_visits, nullptr, nullptr, &visits);
+  napi_set_named_property(env, exports, "idleVisits", visits);
   napi_create_function(env, "start", NAPI_AUTO_LENGTH, Start, nullptr, &start);
   napi_set_named_property(env, exports, "start", start);
   napi_create_string_utf8(env, QUOTE_VALUE(SOURCE_HASH), NAPI_AUTO_LENGTH, &hash);

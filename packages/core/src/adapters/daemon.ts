@@ -6,6 +6,7 @@ import { ConfigurationEditor, CoterieError, type ErrorCode } from '@coterie/sdk'
 import { SOCKET_NAME } from '@coterie/sdk/client';
 import {
   FileStorage,
+  IdleVisits,
   Logging,
   optimizeEarly,
   processName,
@@ -153,6 +154,7 @@ class Daemon {
     const { plugins, importTimes } = await load(this.plan);
     const configuration = await settleNetmtu(this.configuration, plugins, timers);
     const file = new DaemonConfigurationFile(this.line, this.plan, configuration, this.logging);
+    const idleVisits = new IdleVisits();
     const executive = new Executive(configuration, plugins, {
       clock: systemClock,
       timers,
@@ -168,7 +170,7 @@ class Daemon {
       listener: new UnixListener(join(this.line.runDir, SOCKET_NAME)),
       uid: process.getuid?.() ?? -1,
       processName,
-      observer: this.trace,
+      observer: this.trace ?? idleVisits,
       supervisor: new SystemSupervisor(this.log, this.plan.order),
       recentLog: this.logging.recent,
     });
@@ -191,7 +193,7 @@ class Daemon {
     void executive.ready.then(async () => {
       letHeapGrow(true);
       setTimeout(optimizeEarly, FRESH).unref();
-      if (configuration.section('system').sched_rr !== 'no') this.prioritize(takeRealtime);
+      if (configuration.section('system').sched_rr !== 'no') this.prioritize(() => takeRealtime(idleVisits));
       supervisor.ready();
       await tellParent({ ready: true });
     });

@@ -1,21 +1,27 @@
 import { getPriority } from 'node:os';
 import { getSystemErrorName } from 'node:util';
 import { loadNative } from '@coterie/sdk/native';
+import type { IdleVisits } from './idle-visits.js';
 
 /** The exports of native/addon.cc. */
 interface Addon {
   /** Returns an errno, or 0. */
   start(): number;
+  /** A u32 that the guard reads. */
+  readonly idleVisits: ArrayBuffer;
 }
 
 /**
  * Puts the main thread under SCHED_RR, so that it runs as soon as a packet arrives. Other threads and child processes do not inherit that.
- * A guard thread demotes it to its nice value while it is runnable for more than a quarter of the time. So neither load nor an endless loop
- * starves other programs. A process that was started with a positive nice value, or with another policy, stays as it is.
+ * A guard thread demotes it to its nice value while it is runnable for more than a quarter of the time, `idle` visits aside. So neither
+ * load nor an endless loop starves other programs. A process that was started with a positive nice value, or with another policy, stays
+ * as it is.
  * @throws Error if the system does not allow it, or the native part does not load
  */
-export function takeRealtime(): void {
+export function takeRealtime(idle?: IdleVisits): void {
   if (getPriority() > 0) return;
-  const errno = loadNative<Addon>(new URL('../../', import.meta.url)).start();
+  const addon = loadNative<Addon>(new URL('../../', import.meta.url));
+  if (idle !== undefined) idle.count = new Uint32Array(addon.idleVisits);
+  const errno = addon.start();
   if (errno !== 0) throw new Error(`SCHED_RR is refused with ${getSystemErrorName(-errno)}`);
 }

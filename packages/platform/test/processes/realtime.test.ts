@@ -84,6 +84,29 @@ describeWith(
       assert((share as number) < 0.6, `real-time in ${share} of the samples`);
     }).timeout(30_000);
 
+    it('lasts at 40 % of the time if that goes into idle visits of the token, but not in an endless loop', () => {
+      const code = `setPriority(-20);
+      const idle = {};
+      takeRealtime(idle); await promoted();
+      const work = async (visits) => {
+        for (const end = performance.now() + 2; performance.now() < end; );
+        idle.count[0] += visits;
+        await delay(3);
+      };
+      let realtime = 0;
+      for (let i = 0; i < 200; i++) {
+        await work(20);
+        if (policy() === ${RR}) realtime++;
+      }
+      await promoted();
+      while (policy() === ${RR}) idle.count[0] += 1000;
+      await promoted();
+      while (policy() === ${RR}) await work(0);
+      print(realtime);`;
+      const [realtime] = run(code);
+      assert((realtime as number) > 100, `real-time in ${realtime} of 200 samples`);
+    }).timeout(30_000);
+
     it('ends for processes that saturate a processor together, though each uses less than a third', async () => {
       const processor = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))![1]!;
       const code = `setPriority(0); print('started');
