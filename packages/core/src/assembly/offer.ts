@@ -1,12 +1,9 @@
 import type { Configuration } from '@coterie/config';
 import type { CounterRegistry, NodeObservations } from '@coterie/observe';
-import type { Cluster, Database, EngineIdentity, Nodelist } from '@coterie/sdk';
+import type { Cluster, Database, Nodelist } from '@coterie/sdk';
 import type { Totem } from '@coterie/totem';
 import type { ClusterState } from '../engines/cluster-state.js';
-import type { EngineCluster } from '../engines/engine-cluster.js';
 import type { EngineOutbox } from '../engines/engine-outbox.js';
-import type { Guard } from '../engines/guard.js';
-import type { Participation } from '../engines/participation.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import type { StateKeys } from '../engines/state-keys.js';
 import type { ExecutivePorts } from '../executive-ports.js';
@@ -42,14 +39,4 @@ export interface EngineOffer extends PluginOffer {
   disable(running: RunningEngine, reason: string): void;
   /** Makes the members form a new ring. In its synchronisation they learn which engines take part. */
   gather(): void;
-}
-
-/** One instance of an engine, as far as it exists before its construction. Its `timers` end with it. */
-export interface Instance extends EngineOffer {
-  readonly identity: EngineIdentity;
-  readonly cluster: EngineCluster;
-  readonly participation: Participation;
-  readonly guard: Guard;
-  /** The engine gets its state later than the others, or has it now. */
-  incomplete(is: boolean): void;
 }

@@ -8,10 +8,10 @@ import { EngineSafeDelivery } from '../engines/engine-safe-delivery.js';
 import { EngineSessions } from '../engines/engine-sessions.js';
 import { EngineStability } from '../engines/engine-stability.js';
 import { EngineTime } from '../engines/engine-time.js';
+import type { Instance } from '../engines/instance.js';
 import type { RingFollower } from '../engines/ring-follower.js';
 import { FIRST_FOREIGN_SERVICE, FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
 import type { Ports } from '../plugins/container.js';
-import type { Instance } from './offer.js';
 
 /** The ports of one instance that follow the ring. Those with messages of their own are not for corosync's services. */
 export function ringPorts(instance: Instance): { ports: Ports; followers: readonly RingFollower[] } {

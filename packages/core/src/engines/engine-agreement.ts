@@ -1,8 +1,8 @@
 import type { Audit, CustodialAgreement, Custody } from '@coterie/sdk/internal';
-import type { Instance } from '../assembly/offer.js';
 import { Backlog } from './backlog.js';
 import type { EngineDurability } from './engine-durability.js';
 import type { EngineTime } from './engine-time.js';
+import type { Instance } from './instance.js';
 import type { RingFollower } from './ring-follower.js';
 
 /** Milliseconds between two steps of long work. */

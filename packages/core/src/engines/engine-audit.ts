@@ -1,8 +1,8 @@
 import { describeBug } from '@coterie/observe';
 import type { Counter, Timer } from '@coterie/sdk';
 import type { Audit } from '@coterie/sdk/internal';
-import type { Instance } from '../assembly/offer.js';
 import { summary } from './guard.js';
+import type { Instance } from './instance.js';
 
 /** The SDK's `Audit` for one instance of an engine. */
 export class EngineAudit implements Audit {

@@ -1,7 +1,7 @@
 import { Votes, type NodeId, type Timer } from '@coterie/sdk';
 import type { Custodian, Custody, CustodyVerdict } from '@coterie/sdk/internal';
-import type { Instance } from '../assembly/offer.js';
 import type { EngineStability } from './engine-stability.js';
+import type { Instance } from './instance.js';
 import type { RingFollower } from './ring-follower.js';
 
 /** The defaults of `quorum.founding_timeout` and `quorum.handover_timeout`, in milliseconds. */

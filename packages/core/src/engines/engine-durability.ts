@@ -1,6 +1,6 @@
 import { DurableStores, type AgreedTime, type DurableStore, type Logger, type Timer } from '@coterie/sdk';
 import type { Durability, Keeper } from '@coterie/sdk/internal';
-import type { Instance } from '../assembly/offer.js';
+import type { Instance } from './instance.js';
 import type { RingFollower } from './ring-follower.js';
 
 /** The SDK's `Durability` for one instance of an engine. */

@@ -1,6 +1,6 @@
 import type { Codec, SafeDelivery } from '@coterie/sdk';
-import type { Instance } from '../assembly/offer.js';
 import type { Tell } from '../sync/stable-messages.js';
+import type { Instance } from './instance.js';
 
 /** The SDK's `SafeDelivery` for one instance of an engine. */
 export class EngineSafeDelivery implements SafeDelivery {

@@ -1,5 +1,5 @@
 import type { Stability } from '@coterie/sdk';
-import type { Instance } from '../assembly/offer.js';
+import type { Instance } from './instance.js';
 import type { RingFollower } from './ring-follower.js';
 
 type Listener = Parameters<Stability['reached']>[0];

@@ -20,7 +20,7 @@ export const plants = {
   'messages that do not wait for the state of their node': (engine) => {
     const agreement = clusterOf(engine).agreement!;
     const postpone = agreement.postpone.bind(agreement);
-    const { participation } = Reflect.get(agreement, 'ports') as {
+    const { participation } = Reflect.get(agreement, 'instance') as {
       participation: { backlog: { keep: () => boolean } };
     };
     agreement.postpone = () => {

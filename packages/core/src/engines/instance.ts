@@ -1,0 +1,34 @@
+import type { CounterRegistry } from '@coterie/observe';
+import type { Database, EngineIdentity, Nodelist } from '@coterie/sdk';
+import type { Totem } from '@coterie/totem';
+import type { ExecutivePorts } from '../executive-ports.js';
+import type { PluginContainers } from '../plugins/container.js';
+import type { StableMessages } from '../sync/stable-messages.js';
+import type { KeptMessage } from './backlog.js';
+import type { ClusterState } from './cluster-state.js';
+import type { EngineCluster } from './engine-cluster.js';
+import type { EngineOutbox } from './engine-outbox.js';
+import type { Guard } from './guard.js';
+import type { Participation } from './participation.js';
+import type { StateKeys } from './state-keys.js';
+
+/** What the ports of one instance of an engine are built from. Its `timers` end with it. */
+export interface Instance extends ExecutivePorts {
+  readonly identity: EngineIdentity;
+  readonly cluster: EngineCluster;
+  readonly participation: Participation;
+  readonly guard: Guard;
+  readonly database: Database;
+  readonly counters: CounterRegistry;
+  readonly state: ClusterState;
+  readonly stateKeys: StateKeys;
+  readonly nodelist: Nodelist;
+  readonly outboxes: Set<EngineOutbox>;
+  readonly containers: Pick<PluginContainers, 'provided'>;
+  readonly stable: Pick<StableMessages, 'wait'>;
+  readonly totem: Pick<Totem, 'deliversSafe'>;
+  readonly engineRouter: { deliverKept(message: KeptMessage): void };
+  readonly clientRouter: { resume(): void };
+  /** The engine gets its state later than the others, or has it now. */
+  incomplete(is: boolean): void;
+}
