@@ -196,6 +196,19 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       await trial.goesOnWithout([3], 'node 3');
     });
 
+    it('does so if it misses them as the representative, which has proposed higher rings meanwhile', async () => {
+      for (const after of [2.1, 2.13, 2.16, 2.19]) {
+        const trial = await new Watched({ nodes: 3, ...wiring }).form();
+        const { world, token } = trial;
+        trial.talk(2);
+        await world.run(100);
+        world.network.mute(1);
+        await world.run(after * token);
+        world.network.losses.push({ rate: 1, kinds: ['join'], to: 1 });
+        await trial.goesOnWithout([1], `node 1, after ${after}`);
+      }
+    });
+
     it('does so if it stops receiving, too, while the others gather', async () => {
       for (const id of [1, 3]) {
         for (const after of [1.1, 1.4, 1.8]) {

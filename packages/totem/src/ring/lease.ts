@@ -20,6 +20,8 @@ export class Lease {
   private readonly timer: Timer;
   /** The ring whose token came last. */
   private ring: RingId | undefined;
+  /** The sequence of the last ring that this node had installed, or was recovering on, when it began to gather. */
+  private lostSequence = 0;
   /** Every member has had the token at this time or later. All times are milliseconds of the clock. */
   private confirmedAt = -Infinity;
   /** Until then silence means nothing, because this node has not listened for long enough. */
@@ -86,6 +88,7 @@ export class Lease {
     const now = r.ports.clock.now();
     const { join, sendJoin, consensus, token } = r.settings;
     this.checkedAt = now;
+    this.lostSequence = r.ring.sequence;
     this.silence.begin(now);
     const paused = now - r.token.lastAt > r.tokenLossTimeout + token / 2;
     this.listensUntil = now + (paused ? consensus : Math.min(consensus, 2 * join + sendJoin));
@@ -111,9 +114,9 @@ export class Lease {
   /** A packet of another ring has come. If members are quorate there, this node has missed the joins that gave it up. */
   heardOn(from: NodeId, representative: NodeId, sequence: number): void {
     const { ring, membership, me } = this.r;
-    // A representative that cannot send commits to a ring with the same sequence as that of the others.
-    if (!this.timer.running || from === me || sequence < ring.sequence || !membership.members.includes(from))
-      return;
+    // A representative that cannot send commits to rings with the same sequence as that of the others, and with higher ones.
+    const isOld = sequence < ring.sequence && sequence <= this.lostSequence;
+    if (!this.timer.running || from === me || isOld || !membership.members.includes(from)) return;
     const theirs = `${representative}.${sequence}`;
     if (this.movedOn.get(from) === theirs) return;
     this.movedOn.set(from, theirs);
