@@ -209,6 +209,16 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       }
     });
 
+    it('does so at the end of its lease if a recovery has failed meanwhile, which is no pause', async () => {
+      const { world, token } = await new Watched({ nodes: 3, ...wiring }).form();
+      const lost = (): boolean =>
+        world.trace.events.some((e) => e.kind === 'quorum' && e.node === 2 && !e.quorate);
+      world.network.losses.push({ rate: 1, kinds: ['token'] });
+      assert.ok(await world.runUntil(() => world.node(2).state === 'recovery'));
+      world.partition([2], [1, 3]);
+      assert.ok(await world.runUntil(lost, 1.3 * token));
+    });
+
     it('does so if it stops receiving, too, while the others gather', async () => {
       for (const id of [1, 3]) {
         for (const after of [1.1, 1.4, 1.8]) {

@@ -87,11 +87,14 @@ export class Lease {
     if (this.quorum === undefined || r.membership.members.length < 2) return;
     const now = r.ports.clock.now();
     const { join, sendJoin, consensus, token } = r.settings;
+    // After a failed recovery the last token is old anyway. Then only a late check shows a pause.
+    const again = this.timer.running;
+    const paused = (again ? now - this.checkedAt : now - r.token.lastAt - r.tokenLossTimeout) > token / 2;
     this.checkedAt = now;
     this.lostSequence = r.ring.sequence;
     this.silence.begin(now);
-    const paused = now - r.token.lastAt > r.tokenLossTimeout + token / 2;
-    this.listensUntil = now + (paused ? consensus : Math.min(consensus, 2 * join + sendJoin));
+    const until = now + (paused ? consensus : Math.min(consensus, 2 * join + sendJoin));
+    this.listensUntil = again ? Math.max(until, this.listensUntil) : until;
     this.timer.start(this.interval);
   }
 
