@@ -40,5 +40,10 @@ logging {
   to_stderr: yes
   to_syslog: no
 }
+system {
+  # Several real-time daemons could starve this machine together.
+  sched_rr: no
+  priority: -10
+}
 `;
 }

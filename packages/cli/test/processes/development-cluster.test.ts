@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { isAlive, killSilently, until } from '@coterie/test-support';
+import { describeWith, isAlive, killSilently, root, until } from '@coterie/test-support';
 import { Coterie } from '../coterie.js';
 import { Project } from '../project.js';
 
 const GONE = 15_000;
+const SCHED_OTHER = 0;
 /** A program that objects when the daemon is asked to shut down. */
 const OBJECTION = `
   Promise.all([import('@coterie/sdk'), import('@coterie/sdk/client')]).then(async ([sdk, { connect }]) => {
@@ -18,6 +19,12 @@ const OBJECTION = `
     await cfg.call(TRACK, word, { number: 0 }, sdk.empty);
     console.log('tracking');
   });`;
+
+function schedulingPolicies(pid: number): number[] {
+  return readdirSync(`/proc/${pid}/task`).map((id) =>
+    Number(readFileSync(`/proc/${pid}/task/${id}/stat`, 'latin1').split(') ')[1]!.split(' ')[38]),
+  );
+}
 
 describe('coterie dev', function () {
   this.timeout(120_000);
@@ -82,6 +89,17 @@ describe('coterie dev', function () {
     assert(!existsSync(runs));
     const next = new Coterie(['dev', '--nodes', '2', '--no-demo', '--exit-after-demo'], project.folder);
     assert.equal(await next.code(), 0, next.err);
+  });
+
+  describeWith([root], 'as root', () => {
+    it('starts no real-time threads, which together could starve the machine', async () => {
+      const dev = new Coterie(['dev', '--nodes', '2', '--no-demo'], project.folder);
+      await dev.says(/stays up/);
+      const policies = project.daemons().flatMap(schedulingPolicies);
+      dev.child.kill('SIGTERM');
+      assert.equal(await dev.code(), 0, dev.err);
+      assert.deepEqual([...new Set(policies)], [SCHED_OTHER]);
+    });
   });
 });
 
