@@ -84,7 +84,8 @@ describeScenarios('Forming a cluster', [
       const members = [one, two, three];
       for (const node of members) node.startClient();
       await site.formed([1, 2, 3]);
-      site.load([1, 2, 3], 200, 10);
+      // These daemons are real-time. With a token that never rests, they would starve the other scenarios.
+      site.load([1, 2, 3], 200, 100);
       await cluster(four, 'join', await invitation(two));
       await mustHaveSameFiles(site.nodes);
       four.startClient();
