@@ -10,8 +10,14 @@ export interface Scenario {
 
 /** Milliseconds to wait for anything except a failover. They are many, because the nodes share processors. */
 export const patience = (cluster: Cluster): number => 60_000 + 3_000 * cluster.nodes.length;
-/** The bytes of a message, and the microseconds between two messages of a client. */
-export const LOAD = [2500, 20_000] as const;
+/**
+ * The bytes of a message, and the microseconds between two messages of a client. Deliveries grow with the square of the ring's size, so
+ * a large ring gets as many as one of five nodes. With more, a backlog grows for as long as the scenario lasts.
+ */
+const load = ({ nodes }: Cluster): [size: number, interval: number] => [
+  2500,
+  Math.max(20_000, 800 * nodes.length ** 2),
+];
 
 export const ids = (cluster: Cluster): number[] => cluster.nodes.map((node) => node.id);
 
@@ -221,12 +227,12 @@ function inTurn(which: readonly number[] | undefined): string {
 export async function comeBack(cluster: Cluster, id: number): Promise<void> {
   await cluster.start(id);
   await cluster.agree(ids(cluster), patience(cluster));
-  cluster.node(id).client.send(...LOAD);
+  cluster.node(id).client.send(...load(cluster));
 }
 
 /** Runs a trial while all clients send, and waits until all messages are delivered. */
 export async function underLoad(cluster: Cluster, trial: () => Promise<void>): Promise<void> {
-  cluster.load(...LOAD);
+  cluster.load(...load(cluster));
   await trial();
   await cluster.quiet();
 }
