@@ -4,6 +4,7 @@ export { FakeOutbox } from './fake-outbox.js';
 export { freeTcpPort, freeUdpPort, freeUdpPorts } from './free-port.js';
 export { isAlive } from './is-alive.js';
 export * from './needs.js';
+export { Policy, schedulingPolicies } from './scheduling.js';
 export { SmallDisk } from './small-disk.js';
 export { type Served, StreamServer } from './stream-server.js';
 export { until } from './until.js';

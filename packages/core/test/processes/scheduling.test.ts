@@ -1,12 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { getPriority, setPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describeWith, freeUdpPort, root, until } from '@coterie/test-support';
+import { Policy, describeWith, freeUdpPort, root, schedulingPolicies, until } from '@coterie/test-support';
 import { Installation, type DaemonProcess } from '../daemon/daemon-process.js';
-
-/** The policies of sched(7). */
-const [OTHER, FIFO, RR] = [0, 1, 2];
 
 describeWith([root], 'the scheduling of coteried', function () {
   this.timeout(60_000);
@@ -37,18 +34,12 @@ describeWith([root], 'the scheduling of coteried', function () {
 
   /** The policies of its threads, without the ordinary one. That of the main thread comes first. */
   function policies(): number[] {
-    const threads = `/proc/${daemon.child.pid}/task`;
-    const policy = (id: string): number =>
-      Number(readFileSync(`${threads}/${id}/stat`, 'latin1').split(') ')[1]!.split(' ')[38]);
-    const main = `${daemon.child.pid}`;
-    return [main, ...readdirSync(threads).filter((id) => id !== main)]
-      .map(policy)
-      .filter((one) => one !== OTHER);
+    return schedulingPolicies(daemon.child.pid!).filter((one) => one !== Policy.other);
   }
 
   it('is real-time for the main thread and its guard by default, and the daemon still ends at a signal', async () => {
     await start('');
-    await until(() => policies().join() === [RR, FIFO].join(), 'a real-time main thread');
+    await until(() => policies().join() === [Policy.rr, Policy.fifo].join(), 'a real-time main thread');
     assert.equal(getPriority(daemon.child.pid), -10);
     daemon.child.kill('SIGTERM');
     assert.equal(await daemon.ended(), 0, daemon.output);
