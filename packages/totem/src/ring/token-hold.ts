@@ -38,6 +38,13 @@ export function cancelHold(r: RingContext): void {
   else r.resend.quickly();
 }
 
+/** Retransmissions fill this node's congestion window. They take no new sequence number, but the ring is not idle. */
+export function preventHold(r: RingContext): void {
+  if (!r.token.held) return;
+  cancelHold(r);
+  r.token.seqUnchanged = 0;
+}
+
 function broadcastHoldCancel(r: RingContext): void {
   r.arena.reserve(HOLD_CANCEL_SIZE);
   const { representative, sequence } = r.ring;

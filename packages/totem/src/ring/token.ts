@@ -8,7 +8,7 @@ import { accountSent, sendQueueOf, transmitsAllowed, withinSortQueue } from './f
 import { union } from './node-set.js';
 import { deliver } from './operational.js';
 import { isRecovered, nextMember, recoveryFinished, recoveryIsTooLarge } from './recovery.js';
-import { decideHold } from './token-hold.js';
+import { decideHold, preventHold } from './token-hold.js';
 
 /** A visit of the token (Totem §7.1; totemsrp message_handler_orf_token, whose order of steps this keeps). */
 export function receiveToken(r: RingContext, view: DataView, offset: number, length: number): void {
@@ -32,9 +32,10 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
 
   const { lastAru } = r.token;
   r.token.lastAru = token.aru;
-  let allowed = transmitsAllowed(r, token);
-  if (r.state === 'operational') allowed = r.flow.congestion.limit(allowed, token.aru);
+  const share = transmitsAllowed(r, token);
+  let allowed = r.state === 'operational' ? r.flow.congestion.limit(share, token.aru) : share;
   const retransmitted = retransmit(r, token, allowed);
+  const throttled = allowed < share && retransmitted === allowed;
   allowed -= retransmitted;
   requestMissing(r, token);
   if (r.settings.cancelTokenHoldOnRetransmit && (token.rtrCount > 0 || retransmitted > 0))
@@ -50,6 +51,7 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
   const { recovery } = r;
   const finished = recovery !== undefined && recoveryFinished(recovery, token);
   forward(r, token);
+  if (throttled) preventHold(r);
   if (finished) r.transitions.operational(recovery);
   if (r.state === 'operational') deliver(r, r.order);
   if (!r.left) r.upcalls.tokenForwarded();
