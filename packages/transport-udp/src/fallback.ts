@@ -46,9 +46,17 @@ export class Fallback {
   private failed = 0;
   private arrived = 0;
   private visits = 0;
+  /** The messages that were retransmitted at this visit, and at the one before. */
+  private answering: Missing[] = [];
+  private answered: Missing[] = [];
+  /** Visits in a row at which every retransmission was in vain. */
+  private streak = 0;
+  /** The last visit before which another member's fragments came. */
+  private fragmentsHeardAt = -Infinity;
   /** The highest sequence number that this node has sent in this ring. */
   private highest: number | undefined;
   /** The fields of the token that left last. */
+  private tokenNumber: number | undefined;
   private representative = 0;
   private ringSequence = 0;
   private aruNode: NodeId = 0;
@@ -77,10 +85,10 @@ export class Fallback {
     if (length < Token.size || !hasType(bytes, offset, PacketType.token)) return;
     const representative = readU32(bytes, offset + Token.representative);
     const ringSequence = readU32(bytes, offset + Token.ringSequence);
-    if (representative !== this.representative || ringSequence !== this.ringSequence) {
-      this.missing.clear();
-      this.highest = undefined;
-    }
+    const tokenNumber = readU32(bytes, offset + Token.number);
+    if (representative !== this.representative || ringSequence !== this.ringSequence) this.forgetRing();
+    else if (tokenNumber === this.tokenNumber) return;
+    this.tokenNumber = tokenNumber;
     this.representative = representative;
     this.ringSequence = ringSequence;
     this.aruNode = readU32(bytes, offset + Token.aruNode);
@@ -92,10 +100,27 @@ export class Fallback {
     if (this.missing.size > 0 || this.mode !== Mode.segmented) this.review();
   }
 
+  /** Call it when a packet of another member has arrived in fragments. */
+  fragmentsHeard(): void {
+    this.fragmentsHeardAt = this.visits;
+  }
+
+  private forgetRing(): void {
+    this.missing.clear();
+    this.highest = undefined;
+    this.answering = [];
+    this.answered = [];
+    this.streak = 0;
+  }
+
   private retransmitted(seq: number, length: number): void {
     const message = this.missing.get(seq) ?? this.track(seq, length);
-    if (message.tries++ > 0) this.failed++;
-    if (message.tries === TRIES) {
+    const before = message.tries;
+    if (before > 0) this.failed++;
+    // In a small window the messages take turns, so their failures count together. That is weaker evidence, and twice as much is needed.
+    message.tries = Math.max(before + 1, this.streak - TRIES);
+    this.answering.push(message);
+    if (before < TRIES && message.tries >= TRIES) {
       const failed = this.failed - message.failedBefore;
       message.systematic = failed >= SYSTEMATIC * (this.arrived - message.arrivedBefore);
       message.node = this.aruNode;
@@ -103,7 +128,7 @@ export class Fallback {
     if (modeFor(message) > this.mode) this.use(modeFor(message));
     message.lastVisit = this.visits;
     message.lastMode = this.mode;
-    if (message.tries === LAST_TRY + 1 && message.systematic) this.reportLost(message);
+    if (before <= LAST_TRY && message.tries > LAST_TRY && message.systematic) this.reportLost(message);
   }
 
   private track(seq: number, length: number): Missing {
@@ -123,6 +148,7 @@ export class Fallback {
 
   /** Forgets the messages that have arrived, and returns to the fastest mode that the others allow. */
   private review(): void {
+    this.countStreak();
     if (this.clock.now() >= this.provenUntil) this.proven = Mode.segmented;
     let needed: Mode = Mode.segmented;
     for (const [seq, message] of this.missing) {
@@ -138,8 +164,17 @@ export class Fallback {
     this.use(needed > this.proven ? needed : this.proven);
   }
 
-  private conclude({ lastMode, length, node }: Missing): void {
+  private countStreak(): void {
+    if (this.answered.some(({ lastVisit }) => lastVisit < this.visits - 1)) this.streak = 0;
+    else if (this.answered.length > 0) this.streak++;
+    this.answered = this.answering;
+    this.answering = [];
+  }
+
+  private conclude({ lastMode, lastVisit, length, node }: Missing): void {
     if (lastMode <= this.proven || (lastMode === Mode.fragments && length <= this.fragmentSize)) return;
+    // Another member may have answered the last request.
+    if (lastMode === Mode.single && this.fragmentsHeardAt >= lastVisit) return;
     this.proven = lastMode;
     this.provenUntil = this.clock.now() + RETRY_INTERVAL;
     if (lastMode === Mode.single) {

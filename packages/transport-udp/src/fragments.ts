@@ -87,6 +87,7 @@ export class Reassembler {
     private readonly isMember: (node: NodeId) => boolean,
     private readonly deliver: (batch: PacketBatch) => void,
     private readonly drop: () => void,
+    private readonly completed?: () => void,
   ) {}
 
   /** Delivers the packets that the fragments of a batch complete, and then its other packets. It changes the arrays of the batch. */
@@ -124,6 +125,7 @@ export class Reassembler {
     partial.bytes.set(bytes.subarray(offset + HEADER, offset + size), position);
     partial.filled = end;
     if (end < length) return;
+    this.completed?.();
     const { arena, offsets, lengths, senders } = this;
     offsets[0] = arena.reserve(length);
     lengths[0] = length;

@@ -97,6 +97,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     (node) => this.targets.has(node),
     (batch) => this.received(batch),
     () => this.tally.add('rx_dropped.fragment'),
+    () => this.fallback?.fragmentsHeard(),
   );
   /** The MTU of {@link device} at the last check. */
   private mtu: number | undefined;

@@ -7,7 +7,7 @@ export const SIGNATURE = [0x70, 0xc0, 3] as const;
 export const TYPE = 3;
 export const SENDER = 5;
 
-export const Token = { aruNode: 25, representative: 29, ringSequence: 33, size: 57 } as const;
+export const Token = { number: 17, aruNode: 25, representative: 29, ringSequence: 33, size: 57 } as const;
 /** A request for a retransmission. The requests follow the token's fields. */
 export const Request = { seq: 12, size: 16 } as const;
 export const Message = { seq: 17, size: 45 } as const;

@@ -10,7 +10,10 @@ class Sender {
   ring = 4;
   /** The retransmissions that flow control allows at a visit. */
   allowed = Infinity;
+  /** How often each token is sent. */
+  tokens = 1;
   lacking: number[] = [];
+  private tokenSeq = 0;
   /** Just before the sequence numbers wrap around. */
   private seq = 0xffff_fff0;
 
@@ -32,9 +35,10 @@ class Sender {
     const token = packet(0, 57 + 16 * this.lacking.length);
     for (const [i, seq] of this.lacking.entries()) token.writeUInt32LE(seq, 57 + 16 * i + 12);
     token.writeUInt32LE(this.seq, 13);
+    token.writeUInt32LE(this.tokenSeq++, 17);
     token.writeUInt32LE(3, 25);
     token.writeUInt32LE(this.ring, 33);
-    this.fallback.unicast(token, 0, token.length);
+    for (let i = 0; i < this.tokens; i++) this.fallback.unicast(token, 0, token.length);
     for (const seq of fresh) this.send(seq);
     this.lacking.push(...[...again, ...fresh].filter(() => !this.arrives(this.fallback.mode)));
   }
@@ -88,11 +92,24 @@ describe('the fallback of udp and udpu', () => {
     assert.equal(sender.logged.length, 1);
   });
 
-  it('notices a fault if flow control allows few retransmissions', () => {
-    const sender = new Sender((mode) => mode !== Mode.segmented);
-    sender.allowed = 3;
-    assert.ok(sender.deliver() < 70);
-    assert.equal(sender.logged.length, 1);
+  for (const allowed of [1, 3]) {
+    for (const [cure, cause] of [
+      [Mode.single, /^Segmented sends .*$/],
+      [Mode.fragments, /^Packets of 1455 bytes .*$/],
+    ] as const) {
+      it(`finds mode ${cure} within 22 rotations if flow control allows only ${allowed} retransmissions`, () => {
+        const sender = new Sender((mode) => mode >= cure);
+        sender.allowed = allowed;
+        assert.ok(sender.deliver() <= 22 + 20 / allowed);
+        assert.match(sender.logged.join('\n'), cause);
+      });
+    }
+  }
+
+  it('does not take a retransmitted token for the arrival of its messages', () => {
+    const sender = new Sender((mode) => mode === Mode.fragments);
+    sender.tokens = 6;
+    assert.equal(sender.deliver(), 12);
   });
 
   it('tries segmented sends again after a minute', () => {
@@ -131,6 +148,25 @@ describe('the fallback of udp and udpu', () => {
     sender.ring += 4;
     sender.idle(10);
     assert.deepEqual([sender.logged, sender.fallback.mode], [[], Mode.segmented]);
+  });
+
+  it('does not blame segmented sends if the fragments of another member bring the message', () => {
+    const sender = new Sender(() => false);
+    sender.visit(1);
+    sender.idle(9);
+    assert.equal(sender.fallback.mode, Mode.single);
+    sender.fallback.fragmentsHeard();
+    sender.lacking = [];
+    sender.idle(10);
+    assert.deepEqual([sender.logged, sender.fallback.mode], [[], Mode.segmented]);
+  });
+
+  it('says nothing if a third of all packets are lost at random in a window of one packet', () => {
+    let state = 1;
+    const sender = new Sender(() => (state = (state * 48_271) % 0x7fff_ffff) > 0x2aaa_aaaa, 600);
+    sender.allowed = 1;
+    for (let i = 0; i < 20_000; i++) sender.visit(sender.lacking.length < 10 ? 10 : 0);
+    assert.deepEqual(sender.logged, []);
   });
 
   it('says nothing if half of all packets are lost at random', () => {
