@@ -1,9 +1,8 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import type { CaptureReport } from '../../packages/totem/test/decode-capture.js';
+import type { CaptureReport, decodeCapture } from '../../packages/totem/test/decode-capture.js';
 import type { Hosts } from './hosts.js';
-
-type Decoder = typeof import('../../packages/totem/test/decode-capture.js');
+import { inThread } from './in-thread.js';
 
 /** Records all packets that a host sends and receives over UDP. The faults of the network act behind the recorder. */
 export class Capture {
@@ -28,8 +27,7 @@ export class Capture {
     await once(this.child, 'close');
     // The decoder belongs to the tests of the package totem, which exports nothing. So this file imports its built test code.
     const decoder = new URL('../../../packages/totem/dist-test/decode-capture.js', import.meta.url).href;
-    const { decodeCapture } = (await import(decoder)) as Decoder;
-    return decodeCapture(this.file);
+    return inThread<typeof decodeCapture>(decoder, 'decodeCapture', this.file);
   }
 
   kill(): void {

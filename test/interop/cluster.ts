@@ -1,10 +1,11 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { checkRecorded } from '@coterie/testkit';
+import type { checkRecorded } from '@coterie/testkit';
 import { check } from './checker.js';
 import { corosyncConf } from './corosync-conf.js';
 import type { Wiring } from './hosts.js';
+import { inThread } from './in-thread.js';
 import { encryption, newKey, writeKey } from './keys.js';
 import type { Network } from './network.js';
 import { ClusterNode, CoterieNode, RealNode, project } from './nodes.js';
@@ -175,7 +176,11 @@ export class Cluster {
     await Promise.all(running.map((node) => node.stop()));
     // If a node was corosync for some time, its trace is not complete.
     if (ours.length === 0 || this.replaced.length > 0) return;
-    const { violations, events, nodes } = checkRecorded(ours.map(({ traceFile }) => traceFile));
+    const { violations, events, nodes } = await inThread<typeof checkRecorded>(
+      import.meta.resolve('@coterie/testkit'),
+      'checkRecorded',
+      ours.map(({ traceFile }) => traceFile),
+    );
     const told = violations.map(({ property, message, window }) =>
       [`${property}: ${message}`, ...window].join('\n'),
     );

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { killSilently } from '@coterie/test-support';
 import type { Network } from './network.js';
-import { threadStates } from './thread-states.js';
+import { hasEnded, threadStates } from './thread-states.js';
 import { TrafficClient } from './traffic-client.js';
 import { until } from './until.js';
 
@@ -144,9 +144,11 @@ export abstract class ClusterNode {
     const child = this.end('SIGTERM');
     const patience = LEAVE_PATIENCE * this.place.slowness;
     const timer = setTimeout(() => {
-      const threads = child === undefined ? 'none' : threadStates(child.pid!);
+      // Timers run before I/O: if this process was held up, the daemon may have ended long ago.
+      if (child === undefined || hasEnded(child.pid!)) return;
+      const threads = threadStates(child.pid!);
       this.crash = `node ${this.id} (${this.kind}) had not ended ${patience} ms after SIGTERM: its threads are ${threads}`;
-      child?.kill('SIGKILL');
+      child.kill('SIGKILL');
     }, patience);
     await this.ended;
     clearTimeout(timer);

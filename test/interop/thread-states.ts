@@ -11,6 +11,11 @@ export function threadStates(pid: number): string {
   }
 }
 
+/** Whether a child has ended, also if this process has not yet noticed: then it is a zombie without other threads. */
+export function hasEnded(pid: number): boolean {
+  return /^[^,]* Z( \S+)?$/.test(threadStates(pid));
+}
+
 function threadState(folder: string): string {
   const stat = readFileSync(`${folder}/stat`, 'latin1');
   // The name of the thread is in parentheses, and may have some itself.

@@ -1,4 +1,4 @@
-import { setTimeout as delay } from 'node:timers/promises';
+import { setImmediate, setTimeout as delay } from 'node:timers/promises';
 
 export { delay };
 
@@ -18,10 +18,13 @@ export async function until(
   check: () => string | undefined | Promise<string | undefined>,
 ): Promise<void> {
   const deadline = now() + patience;
-  for (;;) {
+  // The last look follows a poll for I/O, because this process may have been held up with the news unread.
+  for (let last = false; ;) {
     const missing = await check();
     if (missing === undefined) return;
-    if (now() > deadline) throw new Error(`${what}: after ${patience} ms ${missing}`);
+    if (last) throw new Error(`${what}: after ${patience} ms ${missing}`);
+    last = now() > deadline;
     await delay(20);
+    if (last) await setImmediate();
   }
 }

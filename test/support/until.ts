@@ -12,9 +12,11 @@ export async function until(
   patience = 20_000,
 ): Promise<void> {
   const deadline = performance.now() + patience;
-  while (!(await condition())) {
-    if (performance.now() > deadline)
-      assert.fail(`not within ${patience} ms: ${typeof what === 'string' ? what : what()}`);
+  // The last look follows a poll for I/O, because this process may have been held up with the news unread.
+  for (let last = false; !(await condition());) {
+    if (last) assert.fail(`not within ${patience} ms: ${typeof what === 'string' ? what : what()}`);
+    last = performance.now() > deadline;
     await new Promise((resolve) => setTimeout(resolve, 5));
+    if (last) await new Promise((resolve) => setImmediate(resolve));
   }
 }
