@@ -7,8 +7,8 @@ import {
   type TraceEvent,
 } from '@coterie/testkit';
 
-/** One schedule in so many is part of every run of the tests; `coterie sim --exhaustive` runs all. */
-const SHARE = 449;
+/** One schedule in so many is part of every run of the tests. */
+const SHARE = 150;
 
 async function names(scenario: string): Promise<string[]> {
   const all: string[] = [];

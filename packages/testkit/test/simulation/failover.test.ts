@@ -52,15 +52,11 @@ async function p99(world: SimulatedCluster, count: number): Promise<number> {
   return latencies.sort((a, b) => a - b)[Math.floor(0.99 * count)]!;
 }
 
-/** The fault must cost no member within `watched` milliseconds. */
-async function survives(
-  world: SimulatedCluster,
-  watched: number,
-  fault: () => Promise<void> | void,
-): Promise<void> {
+/** The fault must cost no member. */
+async function survives(world: SimulatedCluster, fault: () => Promise<void> | void): Promise<void> {
   const since = world.trace.events.length;
   await fault();
-  await world.run(watched);
+  await world.run(40_000);
   const rings = world.trace.events.slice(since).flatMap((e) => (e.kind === 'regular' ? [e.members] : []));
   assert.deepEqual(
     rings.filter((members) => members.length < world.ids.length),
@@ -93,8 +89,8 @@ for (const transport of ['udpu', 'knet'] as const) {
 
       it(`keeps one of ${nodes} through a pause or an outage that is shorter than the failure timeout`, async () => {
         const world = await new Meter(nodes, transport, FAILURE).start();
-        for (const id of [1, 2]) await survives(world, 12_000, () => world.node(id).process.pause(2800));
-        await survives(world, 12_000, async () => {
+        for (const id of [1, 2]) await survives(world, () => world.node(id).process.pause(2800));
+        await survives(world, async () => {
           world.partition();
           await world.run(2400);
           world.heal();
@@ -104,7 +100,7 @@ for (const transport of ['udpu', 'knet'] as const) {
 
     it('keeps all members through a long pause of all, with a failure timeout', async () => {
       const world = await new Meter(5, transport, FAILURE).start();
-      await survives(world, 40_000, () => {
+      await survives(world, () => {
         for (const { id, process } of world.nodes) process.pause(20_000 + 200 * id);
       });
     });
@@ -113,7 +109,7 @@ for (const transport of ['udpu', 'knet'] as const) {
       const meter = new Meter(16, transport, FAILURE);
       meter.world.write({ totem: { failure_timeout: 0 } }, 9);
       const world = await meter.start();
-      await survives(world, 40_000, () => world.node(2).process.pause(23_000));
+      await survives(world, () => world.node(2).process.pause(23_000));
     });
 
     it('splits and merges 32 nodes with few datagrams', async () => {
