@@ -83,6 +83,8 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
       await settled(all(), [1, 2, 3, 1001]);
       await remove(old, 'SIGTERM');
       await settled(all(), [1, 2, 3]);
+      // Otherwise the ring has stood still until the spare's former id timed out.
+      for (const { said } of all()) assert.doesNotMatch(said, /without a clean shutdown:.* 1001/);
     }
     await write(running.get(6)!, 'c', 'a b c');
   });
@@ -127,6 +129,8 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     await settled(all, [1, 2, 3, 4, 5]);
     await write(all[0]!, 'b', 'a b');
     await rollOut(3);
+    // A spare is ready also before it has moved up.
+    await site.app.until(() => [1, 2, 3].every((id) => all.map(readyAs).includes(id)), 'three voters');
     // Two of the three voters are enough again.
     const [first, second, ...others] = all.toSorted((a, b) => readyAs(a) - readyAs(b));
     for (const other of others) other.child.kill('SIGKILL');

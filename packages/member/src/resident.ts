@@ -125,6 +125,7 @@ export class Resident {
     this.events.running(true);
     try {
       while (!signal.aborted) {
+        discovery.vacate();
         const { id } = discovery;
         if (id === undefined) {
           await once(discovery, 'change', { signal }).catch(() => undefined);

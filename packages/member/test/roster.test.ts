@@ -11,6 +11,8 @@ class Deployment {
   readonly replicas = new Map<number, Roster>();
   /** The hosts that are cut off from the others. */
   apart: readonly number[] = [];
+  /** The hosts whose nodes are slow to stop. */
+  stopping: readonly number[] = [];
   private now = 0;
   private started = 0;
 
@@ -21,6 +23,12 @@ class Deployment {
 
   ids(hosts: readonly number[] = [...this.replicas.keys()]): number[] {
     return hosts.flatMap((host) => this.replicas.get(host)?.id ?? []).sort((a, b) => a - b);
+  }
+
+  /** The id that a host lists for the address of another. */
+  listedAs(host: number, other: number): number | undefined {
+    const list = [...this.replicas.get(host)!.addresses(this.now)];
+    return list.find(([, address]) => address === `10.0.0.${other}`)?.[0];
   }
 
   /** The ids of the replicas on a host's side that are in its list with their addresses. */
@@ -44,6 +52,7 @@ class Deployment {
         roster.listed = [...this.replicas.keys()].map((each) => `10.0.0.${each}`);
         roster.quorate = this.isQuorate(host) ? this.ringOf(host) : [];
         roster.step(this.now, this.now);
+        if (!this.stopping.includes(host)) roster.vacate();
       }
       const reports = [...this.replicas].map(([host, { report }]) => [host, report] as const);
       for (const [host, report] of reports)
@@ -74,6 +83,20 @@ describe('the agreement on node ids', function () {
     assert.deepEqual(running(1, 2, 3, 4, 5).ids(), [1, 2, 3, FIRST_SPARE, FIRST_SPARE + 1]);
   });
 
+  it('lists a spare that moves up under its former id until that node has stopped, and keeps the new id for it', () => {
+    const deployment = running(1, 2, 3, 4);
+    deployment.replicas.delete(1);
+    deployment.stopping = [4];
+    deployment.run(SILENCE);
+    deployment.start(5);
+    deployment.run(2 * SILENCE);
+    assert.deepEqual([deployment.ids([4]), deployment.ids([5])], [[1], [FIRST_SPARE + 1]]);
+    assert.equal(deployment.listedAs(2, 4), FIRST_SPARE);
+    deployment.stopping = [];
+    deployment.run(TICK);
+    assert.equal(deployment.listedAs(2, 4), 1);
+  });
+
   it('gives no vote to spares behind a partition, even if they are the most', () => {
     const deployment = running(1, 2, 3, 4, 5);
     deployment.apart = [3, 4, 5];
@@ -100,7 +123,7 @@ describe('the agreement on node ids', function () {
   it('never has a majority on both sides, and settles after any starts, crashes and partitions', () => {
     const host = fc.integer({ min: 1, max: 6 });
     const event = fc.tuple(
-      fc.constantFrom('start', 'crash', 'cut'),
+      fc.constantFrom('start', 'crash', 'cut', 'slow'),
       host,
       fc.uniqueArray(host),
       fc.nat(8000),
@@ -110,13 +133,14 @@ describe('the agreement on node ids', function () {
       for (const [kind, at, side, pause] of events) {
         if (kind === 'start') deployment.start(at);
         else if (kind === 'crash') deployment.replicas.delete(at);
+        else if (kind === 'slow') deployment.stopping = side;
         else deployment.apart = side;
         deployment.run(pause, () => {
           const quorate = [...deployment.replicas.keys()].filter((each) => deployment.isQuorate(each));
           assert.ok(new Set(quorate.map((each) => deployment.apart.includes(each))).size <= 1);
         });
       }
-      deployment.apart = [];
+      deployment.apart = deployment.stopping = [];
       deployment.run(4 * SILENCE);
       const { size } = deployment.replicas;
       const ids = deployment.ids();

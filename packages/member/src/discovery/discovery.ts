@@ -120,6 +120,12 @@ export class Discovery extends EventEmitter<{ change: [] }> {
     return () => (this.node = undefined);
   }
 
+  /** No node of this replica runs, so the others may stop listening to its former id. */
+  vacate(): void {
+    this.roster.vacate();
+    this.stepSoon();
+  }
+
   /** Gives the id back. The node has to have left. */
   async close(): Promise<void> {
     this.closing.abort();

@@ -54,6 +54,8 @@ export class Roster {
   private readonly peers = new Map<string, { readonly report: Report; readonly at: number }>();
   private held: Claim | undefined;
   private wanted: Claim | undefined;
+  /** The claim of a spare that has moved up, until {@link vacate}. */
+  private former: Claim | undefined;
   private lastStep: number;
   /** Since when this replica has listened without a pause. */
   private awake: number;
@@ -98,7 +100,7 @@ export class Roster {
         ? claim.id === this.id
         : !this.hasEnded(claim, now) && (claim.id <= this.size || !this.isSilent(claim, now)),
     );
-    // A spare that moves up has two claims for a moment, and a former holder may have had the same address.
+    // A spare that moves up is listed as a spare until it vacates that id, and a former holder may have had the same address.
     const best = present
       .sort((a, b) => Number(this.speaks(b)) - Number(this.speaks(a)) || b.id - a.id)
       .filter(({ address }, i) => present.findIndex((other) => other.address === address) === i);
@@ -133,12 +135,19 @@ export class Roster {
     }
     const { wanted } = this;
     if (!this.live(now).every(({ claims }) => claims.some((claim) => isSame(claim, wanted)))) return;
-    this.giveBack(this.held);
+    this.former ??= this.held;
     [this.held, this.wanted] = [wanted, undefined];
+  }
+
+  /** Gives back the id of a spare that has moved up. Its node has to have left: the others drop packets from an id that is not listed. */
+  vacate(): void {
+    if (this.stands(this.former)) this.giveBack(this.former);
+    this.former = undefined;
   }
 
   /** Gives back all ids. */
   release(): void {
+    this.vacate();
     this.giveBack(this.held);
     this.giveBack(this.wanted);
     this.held = this.wanted = undefined;
