@@ -2,8 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import Mocha from 'mocha';
 
-/** The number of lines of a reason, because traces are long. */
-const MOST_LINES = 30;
+/** The lines that are kept from the start and from the end of a reason, because traces are long. A log's cause is at its end. */
+const HEAD = 20;
+const TAIL = 40;
 
 export default class AccountingReporter extends Mocha.reporters.Spec {
   constructor(runner, options) {
@@ -11,7 +12,9 @@ export default class AccountingReporter extends Mocha.reporters.Spec {
     const { EVENT_RUN_END, EVENT_TEST_FAIL } = Mocha.Runner.constants;
     const failed = [];
     runner.on(EVENT_TEST_FAIL, (test, error) => {
-      const reason = (error.stack ?? String(error)).split('\n').slice(0, MOST_LINES);
+      const reason = (error.stack ?? String(error)).split('\n');
+      const omitted = reason.length - HEAD - TAIL;
+      if (omitted > 1) reason.splice(HEAD, omitted, `[${omitted} lines omitted]`);
       failed.push([test.titlePath().join(' > '), ...reason].join('\n  '));
     });
     runner.once(EVENT_RUN_END, () => {
