@@ -47,6 +47,7 @@ import * as wire from './wire.js';
 import { DeviceOperation, Fn, Parameter } from './wire.js';
 
 const CANCEL_WAIT_FOR_ALL = 'quorum.cancel_wait_for_all';
+const EXPECTED_VOTES = 'quorum.expected_votes';
 /** Each reload changes this key. The settings are read again after each reload, whether or not it has changed them, as in corosync. */
 const RELOAD = 'config.totemconfig_reload_in_progress';
 
@@ -341,11 +342,14 @@ export class VotequorumEngine implements Engine {
       this.database.set(CANCEL_WAIT_FOR_ALL, value.u8(0));
       this.tell(Parameter.cancelWaitForAll, 0);
     }
-    if (keys.size > 1 || !keys.has(CANCEL_WAIT_FOR_ALL)) this.reconfigure();
+    if (keys.size > 1 || !keys.has(CANCEL_WAIT_FOR_ALL)) this.reconfigure(keys.has(EXPECTED_VOTES));
   }
 
-  /** Applies a changed configuration, and tells the members, which then all count again (votequorum_refresh_config). */
-  private reconfigure(): void {
+  /**
+   * Applies a changed configuration, and tells the members, which then all count again (votequorum_refresh_config).
+   * @param expected whether to send the expected votes in any case. Only that lowers a quorum that a former member has raised
+   */
+  private reconfigure(expected: boolean): void {
     const settings = settingsOf(this.database, this.nodelist);
     const { rules, conflicts } = readRules(settings, this.fixed, this.device.registered);
     for (const { message } of conflicts) this.logger.error(message);
@@ -357,7 +361,8 @@ export class VotequorumEngine implements Engine {
     this.introduction.self();
     this.introduction.device();
     if (self.votes !== before.votes) this.tell(Parameter.nodeVotes, self.votes);
-    if (self.expectedVotes !== before.expectedVotes) this.tell(Parameter.expectedVotes, self.expectedVotes);
+    if (expected || self.expectedVotes !== before.expectedVotes)
+      this.tell(Parameter.expectedVotes, self.expectedVotes);
   }
 
   private tell(parameter: number, value: number): void {

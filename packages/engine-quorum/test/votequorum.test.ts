@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { CsError, value, type Codec } from '@coterie/sdk';
 import { until, type FakeClient } from '@coterie/test-support';
+import { NodeFlag } from '../dist/nodes.js';
 import { Track } from '../dist/quorum-wire.js';
 import * as lib from '../dist/votequorum-wire.js';
 import { InfoFlag, VoteRequest } from '../dist/votequorum-wire.js';
-import { Lab, LabNode } from './lab.js';
+import * as wire from '../dist/wire.js';
+import { Lab, LabNode, encode } from './lab.js';
 import { FakeStorage } from './ports.js';
 
 const on = value.u8(1);
@@ -217,6 +219,24 @@ describe('votequorum', () => {
     node.reload();
     lab.settle();
     assert.equal(highest(), 7);
+  });
+
+  it('lowers a quorum that a former member has raised when expected_votes is set, but not at any reload', () => {
+    const lab = new Lab({ votes: [1, 1, 1] });
+    lab.form([1, 2, 3]);
+    // Its report of five expected votes is the last one, as when several nodes reload at once.
+    const body = encode(wire.NodeInfo, { nodeId: 3, votes: 1, expectedVotes: 5, flags: NodeFlag.quorate });
+    lab.node(3).ring!.queue.push({ service: 5, fn: wire.Fn.nodeInfo, from: 3, body });
+    lab.settle();
+    lab.boot(3);
+    lab.form([1, 2, 3]);
+    const quorums = (): number[] => [1, 2].map((id) => lab.node(id).dump().quorum);
+    lab.node(1).reload();
+    lab.settle();
+    assert.deepEqual([lab.node(1).dump().highestExpected, quorums()], [3, [3, 3]]);
+    lab.node(1).database.set('quorum.expected_votes', value.u32(3));
+    lab.settle();
+    assert.deepEqual(quorums(), [2, 2]);
   });
 
   it('does not let clients change settings that need a restart', () => {

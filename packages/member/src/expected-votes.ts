@@ -1,4 +1,12 @@
-import { value, type Cluster, type Database, type Timer, type Timers, type Votes } from '@coterie/sdk';
+import {
+  value,
+  type Cluster,
+  type Database,
+  type Nodelist,
+  type Timer,
+  type Timers,
+  type Votes,
+} from '@coterie/sdk';
 
 const VOTERS = 'runtime.services.checkpoints.voters';
 const EXPECTED = 'quorum.expected_votes';
@@ -12,6 +20,7 @@ export class ExpectedVotes {
 
   constructor(
     private readonly cluster: Cluster,
+    private readonly nodelist: Nodelist,
     private readonly database: Database,
     private readonly votes: Votes,
     timers: Timers,
@@ -28,9 +37,12 @@ export class ExpectedVotes {
     const { cluster, database } = this;
     const count = this.votes.count();
     if (cluster.synchronising || count?.byMajority !== true || database.get(EXPECTED) !== undefined) return;
-    const listed = (cluster.nodes ?? []).toSorted((a, b) => a - b);
+    const voters = this.nodelist.nodes.filter(({ votes }) => votes > 0);
+    const listed = voters.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
     const agreed = database.get(VOTERS)?.value === listed.join(' ');
-    if (!agreed || count.expected <= count.total || !listed.every((node) => count.members.has(node))) return;
+    // The quorum stays high after a member with the longer list has left, even if the others never expected its votes.
+    const excessive = count.expected > count.total || count.needed > Math.floor(count.total / 2) + 1;
+    if (!agreed || !excessive || !listed.every((node) => count.members.has(node))) return;
     // votequorum takes a changed setting as a reload, and tells all members. It never expects fewer votes than are present.
     database.set(EXPECTED, value.u32(listed.length));
     database.delete(EXPECTED);
