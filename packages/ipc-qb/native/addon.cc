@@ -179,21 +179,37 @@ Napi::Value PeerOf(const Napi::CallbackInfo& info) {
   return answer;
 }
 
+#ifdef __GLIBC__
+/** Bytes that glibc has free, and that the process has resident. */
+struct Memory {
+  size_t free = 0;
+  size_t resident = 0;
+
+  static Memory Now() {
+    // mallinfo2, which counts beyond 4 GiB, needs glibc 2.33.
+    Memory memory{static_cast<unsigned>(mallinfo().fordblks)};
+    uv_resident_set_memory(&memory.resident);
+    return memory;
+  }
+};
+#endif
+
 /**
  * Returns free memory to the system, if there is much more than after the last time. glibc keeps up to 64 MiB for itself, for example
  * what the start of the daemon needed, or messages for a program that did not read.
  */
 void ReleaseMemory(const Napi::CallbackInfo&) {
 #ifdef __GLIBC__
-  constexpr unsigned kMuch = 4 * 1024 * 1024;
-  // Free memory between pieces in use counts on after it was returned.
-  static unsigned returned = 0;
-  // mallinfo2, which counts beyond 4 GiB, needs glibc 2.33.
-  const auto free = static_cast<unsigned>(mallinfo().fordblks);
-  returned = std::min(returned, free);
-  if (free - returned < kMuch) return;
+  constexpr size_t kMuch = 4 * 1024 * 1024;
+  // glibc counts memory between pieces in use as free, returned or not. So only the resident size shows that returned memory was
+  // used and freed again since the last call.
+  static Memory lowest;
+  const Memory now = Memory::Now();
+  lowest = {std::min(lowest.free, now.free), std::min(lowest.resident, now.resident)};
+  const bool grown = now.free - lowest.free >= kMuch || now.resident - lowest.resident >= kMuch;
+  if (now.free < kMuch || !grown) return;
   malloc_trim(0);
-  returned = static_cast<unsigned>(mallinfo().fordblks);
+  lowest = Memory::Now();
 #endif
 }
 

@@ -11,18 +11,26 @@ import { loadAddon } from '../dist/addon.js';
 
 const folder = fileURLToPath(new URL('..', import.meta.url));
 
-/** Frees 10 MB in pieces that are too small for glibc to return them by itself, and prints the resident memory before and after. */
+/**
+ * Three times, uses and frees 20 MB in pieces that are too small for glibc to return them by itself. Prints the resident memory
+ * before and after each release.
+ */
 const KEEP_AND_RELEASE = `
   import { loadAddon } from ${JSON.stringify(new URL('../dist/addon.js', import.meta.url))};
   const { releaseMemory } = loadAddon();
-  let pieces = Array.from({ length: 200 }, () => Buffer.allocUnsafeSlow(50_000).fill(1));
-  // The last piece keeps what is below it from being given back by itself.
-  pieces = pieces.slice(-1);
-  gc();
-  await new Promise((resolve) => setTimeout(resolve, 100));
-  const before = process.memoryUsage.rss();
-  releaseMemory();
-  console.log(JSON.stringify([before, process.memoryUsage.rss(), pieces.length]));
+  const rounds = [];
+  let last;
+  for (const count of [420, 400, 400]) {
+    let pieces = Array.from({ length: count }, () => Buffer.allocUnsafeSlow(50_000).fill(1));
+    // The last piece of the first round keeps what is below it from being given back by itself.
+    last ??= pieces.at(-1);
+    pieces = [];
+    gc();
+    const before = process.memoryUsage.rss();
+    releaseMemory();
+    rounds.push([before, process.memoryUsage.rss()]);
+  }
+  console.log(JSON.stringify({ rounds, kept: last.length }));
 `;
 
 describeWith([prebuilds], 'the addon', () => {
@@ -48,16 +56,12 @@ describeWith([prebuilds], 'the addon', () => {
     }
   });
 
-  it('returns memory to the system that glibc keeps for itself', () => {
-    const held = execFileSync(
-      process.execPath,
-      ['--expose-gc', '--input-type=module', '-e', KEEP_AND_RELEASE],
-      {
-        encoding: 'utf8',
-      },
-    );
-    const [before, after] = JSON.parse(held) as [number, number];
-    assert.ok(after < before - 5e6, `${before} bytes before, ${after} after`);
+  it('returns memory to the system that glibc keeps for itself, also when the same memory was used again', () => {
+    const flags = ['--expose-gc', '--no-concurrent-array-buffer-sweeping', '--input-type=module'];
+    const output = execFileSync(process.execPath, [...flags, '-e', KEEP_AND_RELEASE], { encoding: 'utf8' });
+    const { rounds } = JSON.parse(output) as { rounds: [number, number][] };
+    const returned = rounds.map(([before, after]) => after < before - 10e6);
+    assert.deepEqual(returned, [true, true, true], output);
   });
 
   it('loads without libqb', () => {
