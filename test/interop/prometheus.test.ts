@@ -59,9 +59,10 @@ describeWith(needs, 'Prometheus with a corosync and a coteried that have the sec
     return started;
   };
 
-  /** Asks from the host of a node. */
+  /** Asks from the host of a node. Returns nothing while the server starts: it refuses connections, and then answers 503. */
   const get = async (id: number, url: string): Promise<string> => {
-    const script = 'fetch(process.argv[1]).then(async (got) => process.stdout.write(await got.text()))';
+    const script =
+      'fetch(process.argv[1]).then(async (got) => got.status === 503 || process.stdout.write(await got.text()))';
     const { code, output } = await cluster.node(id).run(process.execPath, '-e', script, url);
     return code === 0 ? output : '';
   };
