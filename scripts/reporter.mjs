@@ -9,13 +9,18 @@ const TAIL = 40;
 export default class AccountingReporter extends Mocha.reporters.Spec {
   constructor(runner, options) {
     super(runner, options);
-    const { EVENT_RUN_END, EVENT_TEST_FAIL } = Mocha.Runner.constants;
+    const { EVENT_RUN_END, EVENT_TEST_FAIL, EVENT_TEST_PASS } = Mocha.Runner.constants;
     const failed = [];
     runner.on(EVENT_TEST_FAIL, (test, error) => {
       const reason = (error.stack ?? String(error)).split('\n');
       const omitted = reason.length - HEAD - TAIL;
       if (omitted > 1) reason.splice(HEAD, omitted, `[${omitted} lines omitted]`);
       failed.push([test.titlePath().join(' > '), ...reason].join('\n  '));
+    });
+    runner.on(EVENT_TEST_PASS, (test) => {
+      const timeout = test.timeout();
+      if (timeout > 0 && test.duration > timeout / 2)
+        console.log(`      warning: that took over half of its timeout of ${timeout} ms`);
     });
     runner.once(EVENT_RUN_END, () => {
       const { passes, failures, pending } = this.stats;

@@ -31,13 +31,12 @@ export const suites = {
   install: ['test/dist-test/install/**/*.test.js'],
 };
 
-const { simulation, e2e, interop, faults } = suites;
+const { e2e, interop, faults } = suites;
 const [tutorial, rings, daemons, users, packaging, author] = e2e;
 const [mixedRings, programs] = interop;
 
-/** Those of `npm run test:slow`. The tests of programs and rings mostly wait, so they run while others compute, and short suites come last. */
-export const slow = [
-  ...simulation,
-  ...faults,
-  ...[programs, daemons, mixedRings, author, users, tutorial, rings, packaging],
-];
+/** Their daemons keep all CPUs busy at a high priority, and would starve the processes of another suite. So they run alone. */
+export const saturating = [...faults, mixedRings];
+
+/** What `npm run test:slow` runs beside the simulations. Short suites come last, so that all end at about the same time. */
+export const slow = [...saturating, users, programs, author, packaging, daemons, rings, tutorial];
