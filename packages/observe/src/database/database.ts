@@ -140,7 +140,8 @@ export class MemoryDatabase implements Database {
 
   private changed(change: DatabaseChange): void {
     const trackers = (this.tracking ??= [...this.trackers]);
-    if (trackers.length > 0) {
+    // Most changes are those of the statistics, which nobody listens to.
+    if (trackers.some((tracker) => concerns(tracker, change.key))) {
       this.notify(() => {
         for (const tracker of trackers) {
           if (tracker.active && concerns(tracker, change.key)) this.call(() => tracker.listener(change));
@@ -148,16 +149,15 @@ export class MemoryDatabase implements Database {
       });
     }
     if (this.changing !== undefined) this.changing.add(change.key);
-    else if (this.followers.length > 0) this.completed(new Set([change.key]));
+    else if (this.followers.some((follower) => follows(follower, change.key)))
+      this.completed(new Set([change.key]));
   }
 
   private completed(keys: ReadonlySet<string>): void {
     const { followers } = this;
     this.notify(() => {
       for (const follower of followers) {
-        const own = new Set(
-          [...keys].filter((key) => follower.prefixes.some((prefix) => key.startsWith(prefix))),
-        );
+        const own = new Set([...keys].filter((key) => follows(follower, key)));
         if (follower.active && own.size > 0) this.call(() => follower.listener(own));
       }
     });
@@ -182,6 +182,10 @@ export class MemoryDatabase implements Database {
 
 function concerns(tracker: Tracker, key: string): boolean {
   return tracker.prefix ? key.startsWith(tracker.key) : key === tracker.key;
+}
+
+function follows({ prefixes }: Follower, key: string): boolean {
+  return prefixes.some((prefix) => key.startsWith(prefix));
 }
 
 /** Copies binary values, because the caller may use its buffer again. */

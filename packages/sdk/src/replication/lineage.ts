@@ -349,14 +349,16 @@ export class Lineage implements Custodian {
   }
 
   private verdict(succession: Succession): Omit<CustodyVerdict, 'voters'> {
-    const { standing, ground, writable, mixed, absent, unsaved } = succession;
+    const { standing, ground, writable, mixed } = succession;
     if (writable || mixed) return { kind: 'writable', reason: '' };
     if (ground !== undefined)
       return {
         kind: this.disksAreLate ? 'waiting' : 'pending',
-        reason: `waits for the disk of ${named(unsaved)}`,
+        reason: `waits for the disk of ${named(succession.unsaved)}`,
       };
     if (!succession.some(Flag.quorate)) return { kind: 'pending', reason: 'waits for quorum' };
+    // This reads the nodelist of every member, which is too slow for each report of a large ring.
+    const { absent } = succession;
     if (absent.length === 0)
       return { kind: 'waiting', code: 'absentNodes', reason: 'waits for a node whose files are not damaged' };
     const why = standing === undefined ? 'a state already' : 'a later state';
