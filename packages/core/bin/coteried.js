@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 import { setTimeout } from 'node:timers/promises';
+import { letOptimize, stopOptimizing } from '@coterie/platform/tiering';
 import { letHeapGrow } from '../dist/adapters/heap.js';
-import { otherThreadsWork, stopOptimizing } from '../dist/adapters/threads.js';
+import { otherThreadsWork } from '../dist/adapters/threads.js';
 
 /** Milliseconds in which what V8 optimises on other threads comes to its end: it may need this thread. */
 const SETTLING = 50;
@@ -9,6 +10,8 @@ const SETTLING = 50;
 const LONGEST = 2000;
 
 letHeapGrow(false);
+// Until the plugins are loaded, V8 would only optimise the module loader, for a fifth of the start's CPU time.
+letOptimize(false);
 const { main } = await import('../dist/adapters/daemon.js');
 const code = await main(process.argv.slice(2), process.argv[1]);
 // At once, Node.js could wait for those threads, and they for it, without end (nodejs/node#54918).

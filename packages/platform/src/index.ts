@@ -8,7 +8,6 @@ export { processName } from './processes/accounts.js';
 export { IdleVisits } from './processes/idle-visits.js';
 export { takePriority } from './processes/priority.js';
 export { takeRealtime } from './processes/realtime.js';
-export { optimizeEarly } from './processes/tiering.js';
 export { systemProcesses } from './processes/processes.js';
 export { systemdNotifier } from './processes/service-manager.js';
 export { systemRandom } from './random.js';

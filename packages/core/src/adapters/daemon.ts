@@ -8,7 +8,6 @@ import {
   FileStorage,
   IdleVisits,
   Logging,
-  optimizeEarly,
   processName,
   ReservedRingIds,
   SharedFolders,
@@ -25,6 +24,7 @@ import {
   TraceFile,
   UnixListener,
 } from '@coterie/platform';
+import { letOptimize, optimizeEarly, optimizeOnStableRings } from '@coterie/platform/tiering';
 import { LOOP, defaultStateDir } from '@coterie/sdk/internal';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';
@@ -171,6 +171,7 @@ class Daemon {
       uid: process.getuid?.() ?? -1,
       processName,
       observer: this.trace ?? idleVisits,
+      follow: optimizeOnStableRings,
       supervisor: new SystemSupervisor(this.log, this.plan.order),
       recentLog: this.logging.recent,
     });
@@ -180,6 +181,8 @@ class Daemon {
     file.attach(executive);
     this.handleSignals(executive, file);
     if (signals > 0) return ExitCode.LEFT;
+    // Engines may have a large state to load.
+    letOptimize(true);
     await executive.start();
     const pidFile = join(this.line.runDir, 'coteried.pid');
     try {

@@ -1,5 +1,3 @@
-import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { until } from '@coterie/test-support';
@@ -16,19 +14,5 @@ describe('the other threads of a process', () => {
     Atomics.store(stop, 0, 1);
     await once(worker, 'exit');
     await until(() => !otherThreadsWork(), 'threads at rest');
-  });
-
-  it('get nothing to optimise after the request to stop', () => {
-    const threads = new URL('../../dist/adapters/threads.js', import.meta.url).href;
-    const optimised = (first: string): boolean => {
-      const program = `import { stopOptimizing } from ${JSON.stringify(threads)}; ${first}
-        const often = (sum) => { for (let i = 0; i < 2000; i++) sum += i % 7; return sum; };
-        for (let i = 0; i < 3000; i++) often(i);`;
-      const { stdout } = spawnSync(process.execPath, ['--trace-opt', '--input-type=module', '-e', program], {
-        encoding: 'utf8',
-      });
-      return /completed optimizing .*often/.test(stdout);
-    };
-    assert.deepEqual([optimised(''), optimised('stopOptimizing();')], [true, false]);
   });
 });
