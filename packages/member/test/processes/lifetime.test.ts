@@ -50,7 +50,7 @@ describe('a member that has been closed', function () {
     for (let i = 0; i < CYCLES; i++) await cycle('program');
     const growth = (await used()) - before;
     assert.ok(growth < CODE + CYCLES * ALLOWANCE, `${growth} bytes more after ${CYCLES} times`);
-  }).timeout((FIRST + CYCLES) * 4000);
+  });
 
   it('can come from a CommonJS program', () => {
     const require = createRequire(import.meta.url);
