@@ -5,7 +5,7 @@ import type { Timer } from './runtime.js';
 export interface Audit {
   timer(expire: () => void): Timer;
   /** The members' states differ as described. Undefined: they are equal again. */
-  diverged(how: string | undefined): void;
+  diverged(how: string | undefined, outvoted?: boolean): void;
   /** The state is no longer compared on this node. */
   skipped(why: string): void;
   /** The SDK has caught and logged an exception of the engine's code, which the status should show. */

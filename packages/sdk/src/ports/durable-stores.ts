@@ -24,10 +24,20 @@ export interface StoreBatch {
 
 /** The key-value store of one engine on one node. */
 export interface DurableStore {
-  /** Call it once, before the first batch. @throws CoterieError COTERIE_E_STATE_READ if another process has the store */
+  /**
+   * Call it once, before the first batch.
+   * @throws CoterieError COTERIE_E_STATE_READ if another process has the store, COTERIE_E_STATE_IO if a later attempt may succeed
+   */
   load(): Promise<StoreContents>;
-  /** Begin a batch only when the one before is done. */
-  batch(): StoreBatch;
+  /**
+   * Begin a batch only when the one before is done.
+   * @param whole true: it replaces all records. If its commit fails, the next batch has to be whole, too
+   */
+  batch(whole?: boolean): StoreBatch;
+  /** True: its files were deleted or replaced since it has opened them. Only a whole batch can be committed then. */
+  lost?(): boolean;
+  /** Writes these records of the engine to a file of the state folder, as a backup. It replaces a file of that name atomically. */
+  setAside?(file: string, records: Iterable<StoreRecord>, done: (error?: Error) => void): void;
   /** Waits for a commit that is underway. */
   close(): Promise<void>;
 }
@@ -38,6 +48,9 @@ export type CurrentRecords = () => Iterable<StoreRecord> | undefined;
 /**
  * Where durable state lives. A plugin such as `@coterie/store-leveldb` provides this (`scope: daemon`). Engines do not use it
  * themselves: they pass `durable: true` to `replicate` or `replicateEntries`.
+ *
+ * In the state folder a store is named `ENGINE_NODE.store`, or `ENGINE.store` from a restore until a node takes it over. By
+ * these names the executive finds data that it would ignore.
  */
 export interface DurableStores {
   /** Touches no file yet. Undefined: this node has no state folder. */

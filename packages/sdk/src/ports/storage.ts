@@ -7,6 +7,8 @@ import { token } from './token.js';
 export interface Storage {
   /** Its path, for a plugin with files of its own. Undefined: this node has no folder, and the files end with its process. */
   readonly folder?: string;
+  /** The names in the folder. @throws CoterieError COTERIE_E_STATE_READ */
+  list?(): readonly string[];
   /** The bytes of the file. Undefined: there is no such file. @throws CoterieError COTERIE_E_STATE_READ */
   read(name: string): Uint8Array | undefined;
   /** Replaces the file and returns when it is on the disk. @throws CoterieError COTERIE_E_STATE_WRITE */

@@ -178,7 +178,10 @@ export class Comparison<T> {
     );
     if (groups.length > 1) {
       this.suspects = nodes;
-      audit.diverged(groups.map((group) => `{${group.join(' ')}}`).join(' vs '));
+      const { nodeId, view } = this.cluster;
+      const own = groups.find((group) => group.includes(nodeId));
+      const outvoted = own && 2 * (nodes.length - own.length) >= view.members.length;
+      audit.diverged(groups.map((group) => `{${group.join(' ')}}`).join(' vs '), outvoted);
     } else if (suspects.length > 0) {
       if (suspects.some((node) => !digests.has(node) && this.cluster.view.members.includes(node))) return;
       this.suspects = [];

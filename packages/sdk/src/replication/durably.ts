@@ -20,6 +20,11 @@ export interface ReplicationOptions {
 export interface StateSynchroniser extends Synchroniser {
   /** For durable state. Refuse changes while it is `failing`, because none would be acknowledged. */
   readonly disks?: DiskHealth;
+  /**
+   * For durable state, in a delivery handler: no program relies on what this message changes, as with the end of a session. Two
+   * sides of a partition that differ only by such messages merge without an operator.
+   */
+  housekeeping?(): void;
 }
 
 /** Lets a durable state follow a replication. */
