@@ -22,19 +22,30 @@ export async function ready(...folders) {
 }
 
 /** Builds what has changed, and checks its types. What was built without that check counts as changed. */
-export async function build(...folders) {
-  if (!(await compile('-b', '.', ...folders))) return false;
-  for (const { path } of read('tsconfig.json').references)
+export function build(...folders) {
+  return buildOnly('.', ...folders);
+}
+
+/** The same for some folders, and for the plugins, which a daemon loads without importing them. */
+export async function buildOnly(...folders) {
+  if (!(await compile('-b', ...folders, ...pluginFolders()))) return false;
+  for (const path of projects())
     prune(join(root, path, read(join(path, 'tsconfig.json')).compilerOptions.outDir));
   return true;
 }
 
 /** Builds the packages for users, without a check of types. */
 export function buildPlugins() {
-  const { dependencies } = read('package.json');
-  const plugins = Object.keys(dependencies).map((name) => name.replace('@coterie/', 'packages/'));
-  const folders = [...plugins, 'src'];
-  return compile('-b', '--noCheck', ...folders);
+  return compile('-b', '--noCheck', ...pluginFolders(), 'src');
+}
+
+/** The folders that a whole build compiles. */
+export function projects() {
+  return read('tsconfig.json').references.map(({ path }) => path);
+}
+
+function pluginFolders() {
+  return Object.keys(read('package.json').dependencies).map((name) => name.replace('@coterie/', 'packages/'));
 }
 
 async function compile(...options) {

@@ -1,30 +1,66 @@
-/** Prints mocha's spec report, and writes the results to the file of the option `account` for scripts/verdict.mjs. */
+/** Prints the result of each test file as it ends, and writes all to the file of the option `account` for scripts/verdict.mjs. */
 import { writeFileSync } from 'node:fs';
 import Mocha from 'mocha';
+import { sourceOf } from './plan.mjs';
 
 /** The lines that are kept from the start and from the end of a reason, because traces are long. A log's cause is at its end. */
 const HEAD = 20;
 const TAIL = 40;
 
-export default class AccountingReporter extends Mocha.reporters.Spec {
+const { EVENT_RUN_END, EVENT_SUITE_BEGIN, EVENT_TEST_FAIL, EVENT_TEST_PASS, EVENT_TEST_PENDING } =
+  Mocha.Runner.constants;
+
+export default class FileReporter extends Mocha.reporters.Base {
   constructor(runner, options) {
     super(runner, options);
-    const { EVENT_RUN_END, EVENT_TEST_FAIL, EVENT_TEST_PASS } = Mocha.Runner.constants;
+    // Tests may replace console.log and the clock.
+    const print = Mocha.reporters.Base.consoleLog;
+    const now = performance.now.bind(performance);
     const failed = [];
+    const durationsMs = {};
+    let file;
+    let before = { passes: 0, failures: 0, pending: 0, at: now() };
+
+    const turnTo = (next) => {
+      if (next === file) return;
+      if (file !== undefined) {
+        const [passes, failures, pending] = ['passes', 'failures', 'pending'].map(
+          (count) => this.stats[count] - before[count],
+        );
+        durationsMs[file] = Math.round(now() - before.at);
+        const seconds = (durationsMs[file] / 1000).toFixed(1).padStart(6);
+        const tests = `${passes} of ${passes + failures + pending}`;
+        print(`${failures > 0 ? 'FAIL' : pending > 0 ? 'skip' : 'ok  '} ${seconds} s  ${file} (${tests})`);
+      }
+      file = next;
+      before = { ...this.stats, at: now() };
+    };
+
+    runner.on(EVENT_SUITE_BEGIN, (suite) => {
+      if (suite.parent?.root) turnTo(sourceOf(suite.file));
+    });
     runner.on(EVENT_TEST_FAIL, (test, error) => {
       const reason = (error.stack ?? String(error)).split('\n');
       const omitted = reason.length - HEAD - TAIL;
       if (omitted > 1) reason.splice(HEAD, omitted, `[${omitted} lines omitted]`);
-      failed.push([test.titlePath().join(' > '), ...reason].join('\n  '));
+      failed.push([`${file ?? 'mocha'}: ${titleOf(test)}`, ...reason].join('\n  '));
+      print(failed.at(-1));
     });
+    runner.on(EVENT_TEST_PENDING, (test) => print(`skipped: ${titleOf(test)}`));
     runner.on(EVENT_TEST_PASS, (test) => {
       const timeout = test.timeout();
       if (timeout > 0 && test.duration > timeout / 2)
-        console.log(`      warning: that took over half of its timeout of ${timeout} ms`);
+        print(`warning: over half of its timeout of ${timeout} ms: ${titleOf(test)}`);
     });
     runner.once(EVENT_RUN_END, () => {
+      turnTo(undefined);
       const { passes, failures, pending } = this.stats;
-      writeFileSync(options.reporterOptions.account, JSON.stringify({ passes, failures, pending, failed }));
+      const account = { passes, failures, pending, failed, durationsMs };
+      writeFileSync(options.reporterOptions.account, JSON.stringify(account));
     });
   }
+}
+
+function titleOf(test) {
+  return test.titlePath().join(' > ');
 }

@@ -1,35 +1,40 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { root } from './ready.mjs';
 
 /** Leaves a session about a third of a core on a saturated machine with two. */
 const BACKGROUND_NICE = 6;
 
-/** Runs a program, and prints its output when it has ended. Returns the exit code. */
-export async function runProgram([program, ...args], { background = false } = {}) {
-  const child = spawn(program, args, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'], detached: background });
-  const chunks = [];
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => chunks.push(chunk));
-  const closed = new Promise((resolve) => child.once('close', resolve));
-  const release = background ? await demote(child.pid) : undefined;
-  const code = await closed;
-  release?.();
-  process.stdout.write(Buffer.concat(chunks));
-  return code;
+/**
+ * Runs a program with the output of this process, and ends it if this process ends first.
+ *
+ * @param {readonly string[]} command
+ * @param {{ background?: boolean, env?: NodeJS.ProcessEnv }} [how]
+ * @returns {Promise<number>} the exit code
+ */
+export async function runProgram([program, ...args], { background = false, env } = {}) {
+  // A new clone has no packages yet when this module is loaded.
+  const { onExit } = await import('signal-exit');
+  // Pipes, so that tests behave the same with and without a terminal.
+  const stdio = ['ignore', 'pipe', 'pipe'];
+  const child = spawn(program, args, { cwd: root, env, stdio, detached: background });
+  child.stdout.on('data', (chunk) => process.stdout.write(chunk));
+  child.stderr.on('data', (chunk) => process.stderr.write(chunk));
+  if (background) demote(child.pid);
+  const release = onExit(() => void (background ? process.kill(-child.pid) : child.kill()));
+  const [code] = await once(child, 'close').finally(release);
+  return code ?? 1;
 }
 
 /**
  * Lowers the priority of a session. Linux shares the CPUs among sessions first, so it keeps its share beside any number of daemons,
- * which would starve a process with a nice value. Returns what to call when the session has ended.
+ * which would starve a process with a nice value.
  */
-async function demote(session) {
+function demote(session) {
   try {
     writeFileSync(`/proc/${session}/autogroup`, `${BACKGROUND_NICE}`);
   } catch {
     // Without autogroups it competes like any other process.
   }
-  // A new clone has no packages yet when this module is loaded.
-  const { onExit } = await import('signal-exit');
-  // Ctrl-C does not reach another session.
-  return onExit(() => void process.kill(-session));
 }

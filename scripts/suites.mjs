@@ -1,42 +1,73 @@
 /**
- * The suites of `npm test` and `npm run test:NAME`: patterns of test files, with a mocha process for each. A test's
- * folder decides its suite. In a package, `test/simulation/` is for long runs of the simulated cluster,
- * `test/processes/` for tests that start daemons and other processes, and all else belongs to `npm test`.
+ * Which tests run when. A test's folder decides its suite. In a package, `test/simulation/` is for long runs of the
+ * simulated cluster, `test/processes/` for tests that start daemons and other processes, and all else belongs to `npm test`.
  */
-const quick = '{*.test.js,!(simulation|processes)/**/*.test.js}';
 
-export const suites = {
-  test: [
-    `packages/{core,engine-*,testkit}/dist-test/${quick}`,
-    `{packages/!(core|engine-*|testkit),examples/*}/dist-test/${quick}`,
-    'test/dist-test/!(interop|faults|e2e|author|known-bugs|model|packaging|planted|simulation|install)/**/*.test.js',
-  ],
-  simulation: [
-    '{packages,examples}/*/dist-test/simulation/**/*.test.js',
-    'test/dist-test/{known-bugs,model,planted,simulation}/**/*.test.js',
-  ],
-  e2e: [
-    'test/dist-test/e2e/tutorial.test.js',
-    'test/dist-test/e2e/rings.test.js',
-    '{packages,examples}/*/dist-test/processes/**/*.test.js',
-    'test/dist-test/e2e/!(rings|tutorial).test.js',
-    'test/dist-test/packaging/*.test.js',
-    'test/dist-test/author/**/*.test.js',
-  ],
-  interop: [
-    'test/dist-test/interop/@(interop|knet|knet-tools|mixed-ring).test.js',
-    'test/dist-test/interop/!(interop|knet|knet-tools|mixed-ring).test.js',
-  ],
-  faults: ['test/dist-test/faults/*.test.js'],
-  install: ['test/dist-test/install/**/*.test.js'],
+/**
+ * What `.ci/run` runs after `npm test`: the fixed part of the real-process suites. With `titles`, only the scenarios or
+ * tests of a file whose titles contain one of them. An entry or a title that matches nothing is a failure.
+ *
+ * @type {readonly import('./plan.mjs').Selection[]}
+ */
+export const FIXED_PART = [
+  { path: 'test/faults/crashes.test.ts' },
+  { path: 'test/faults/failover.test.ts' },
+  { path: 'test/faults/members.test.ts' },
+  { path: 'test/faults/rollouts.test.ts', titles: ['release 64e02ad5 is upgraded'] },
+  { path: 'test/faults/released-clients.test.ts', titles: ['release 64e02ad5'] },
+
+  { path: 'test/interop/knet.test.ts', titles: ['with coteried in the middle, encrypted'] },
+  { path: 'test/interop/mixed-ring.test.ts' },
+  { path: 'test/interop/pacemaker.test.ts' },
+  { path: 'test/interop/tools.test.ts' },
+
+  { path: 'test/e2e/daemon.test.ts' },
+  { path: 'test/e2e/durable.test.ts' },
+  { path: 'test/e2e/locks.test.ts' },
+  { path: 'test/author/compositions.test.ts' },
+  { path: 'test/author/containment-member.test.ts' },
+  { path: 'test/packaging/prebuilds.test.ts' },
+  { path: 'packages/core/test/processes/coteried.test.ts' },
+  { path: 'packages/member/test/processes/member.test.ts' },
+];
+
+/**
+ * @typedef {object} Group Test files that share a mocha process.
+ * @property {string} suite
+ * @property {RegExp} files
+ * @property {boolean} [alone] its daemons keep all CPUs busy at a high priority, and would starve another group
+ */
+
+/**
+ * A file belongs to the first group that matches its path. Short groups come last, so that all end at about the same time.
+ *
+ * @type {readonly Group[]}
+ */
+export const GROUPS = [
+  { suite: 'faults', files: /^test\/faults\//, alone: true },
+  { suite: 'faults', files: /^test\/survival\/processes\//, alone: true },
+  { suite: 'interop', files: /^test\/interop\/(interop|knet|knet-tools|mixed-ring)\./, alone: true },
+  { suite: 'e2e', files: /^test\/e2e\/(?!(rings|tutorial)\.)/ },
+  { suite: 'interop', files: /^test\/interop\// },
+  { suite: 'e2e', files: /^test\/author\// },
+  { suite: 'e2e', files: /^test\/packaging\// },
+  { suite: 'e2e', files: /\/test\/processes\// },
+  { suite: 'e2e', files: /^test\/e2e\/rings\./ },
+  { suite: 'e2e', files: /^test\/e2e\/tutorial\./ },
+  { suite: 'simulation', files: /^test\/survival\/simulation\// },
+  { suite: 'simulation', files: /\/test\/simulation\// },
+  { suite: 'simulation', files: /^test\/(known-bugs|model|planted|simulation)\// },
+  { suite: 'install', files: /^test\/install\// },
+  { suite: 'quick', files: /^packages\/(core|engine-[^/]+|testkit)\// },
+  { suite: 'quick', files: /^(packages|examples)\// },
+  { suite: 'quick', files: /^test\// },
+];
+
+const slow = ['simulation', 'e2e', 'interop', 'faults'];
+
+/** Names for several suites. `fixed` is {@link FIXED_PART}, and scripts/infiniband.mjs has `infiniband`. */
+export const TIERS = {
+  ci: ['lint', 'quick', 'fixed'],
+  slow,
+  all: ['lint', 'quick', ...slow, 'install', 'infiniband'],
 };
-
-const { e2e, interop, faults } = suites;
-const [tutorial, rings, daemons, users, packaging, author] = e2e;
-const [mixedRings, programs] = interop;
-
-/** Their daemons keep all CPUs busy at a high priority, and would starve the processes of another suite. So they run alone. */
-export const saturating = [...faults, mixedRings];
-
-/** What `npm run test:slow` runs beside the simulations. Short suites come last, so that all end at about the same time. */
-export const slow = [...saturating, users, programs, author, packaging, daemons, rings, tutorial];

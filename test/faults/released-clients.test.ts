@@ -9,7 +9,7 @@ import { pathToFileURL } from 'node:url';
 import type * as Cpg from '@coterie/engine-cpg/client';
 import { freeUdpPort } from '@coterie/test-support';
 import { project } from '../interop/nodes.js';
-import { releasedProject } from './replicas/released.js';
+import { releasedProject, RELEASES } from './replicas/released.js';
 
 /** About 26 MB, in sizes below and above those of the buffers on the way. The last size is sent in fragments. */
 const SIZES = [1, 3000, 16_200, 40_000, 40_000, 200_000, 1_000_000, 1_300_000];
@@ -72,16 +72,17 @@ async function exchange(roots: readonly string[], runDir: string): Promise<void>
   }
 }
 
-describe("clients of release 8205474 and today's in one group", function () {
-  // The first test that needs the release builds it.
-  this.timeout(900_000);
+for (const release of RELEASES)
+  describe(`clients of release ${release} and today's in one group`, function () {
+    // The first test that needs the release builds it.
+    this.timeout(900_000);
 
-  for (const daemon of ['released', 'current']) {
-    it(`get all messages intact from the ${daemon} daemon`, async () => {
-      const released = await releasedProject('8205474');
-      await withDaemon(daemon === 'released' ? released : project, (runDir) =>
-        exchange([released, project], runDir),
-      );
-    });
-  }
-});
+    for (const daemon of ['released', 'current']) {
+      it(`get all messages intact from the ${daemon} daemon`, async () => {
+        const released = await releasedProject(release);
+        await withDaemon(daemon === 'released' ? released : project, (runDir) =>
+          exchange([released, project], runDir),
+        );
+      });
+    }
+  });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { delay } from '../interop/until.js';
 import { Deployment, range } from './replicas/deployment.js';
-import { releasedProject } from './replicas/released.js';
+import { releasedProject, RELEASES } from './replicas/released.js';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
 
@@ -158,12 +158,9 @@ function fullRestarts(size: number): Scenario {
   );
 }
 
-const upgrade = scenario(
-  'release 8205474 is upgraded node by node with its tables and locks',
-  3,
-  3,
-  async (members) => {
-    const project = await releasedProject('8205474');
+const upgrade = (release: string) =>
+  scenario(`release ${release} is upgraded node by node with its tables and locks`, 3, 3, async (members) => {
+    const project = await releasedProject(release);
     const replace = async (id: number): Promise<void> => {
       await members.stop([id]);
       members.start(id);
@@ -180,14 +177,13 @@ const upgrade = scenario(
     assert.equal(members.replica(3).lostLock, false);
     await replace(3);
     assert.equal(await hold(1), true, 'the lock has ended with its holder');
-  },
-);
+  });
 
 // A single member has no peer to pause, and its second process cannot know of the first.
 describeScenarios(
   'Deployments of members keep acknowledged writes, linearizability and growing fencing tokens',
   [
-    upgrade,
+    ...RELEASES.map(upgrade),
     ...[3, 5, 2, 1].flatMap((size) => [
       rollingRestart(size),
       growth(size),

@@ -32,7 +32,7 @@ const WITHOUT_PEER_FAILURES = '(?<!corosync fails\\))$';
 const selected = new RegExp(process.env['SCENARIO'] ?? WITHOUT_PEER_FAILURES);
 
 /** The runs of all files that have not begun. */
-const waiting: (() => Promise<unknown>)[] = [];
+const waiting: { readonly test: Mocha.Test; run(): Promise<unknown> }[] = [];
 
 /** Makes a test of each scenario on each daemon. */
 export function describeScenarios(topic: string, scenarios: readonly Scenario[]): void {
@@ -44,30 +44,34 @@ export function describeScenarios(topic: string, scenarios: readonly Scenario[])
         const expected = kind === 'corosync' ? scenario.corosync : undefined;
         const title = `${scenario.title} (${kind}${expected ? ' fails' : ''})`;
         if (expected === 'cannot' || !selected.test(title)) continue;
-        it(title, enqueue(scenario, kind, expected));
+        enqueue(title, () => play(scenario, kind, expected));
       }
     }
   });
 }
 
-/** Returns a function that waits for the outcome. */
-function enqueue(scenario: Scenario, kind: Kind, failure: RegExp | undefined): () => Promise<void> {
-  let outcome: Promise<void> | undefined;
-  const begin = (): Promise<void> => (outcome ??= play(scenario, kind, failure));
-  const begun = new Promise<void>((resolve) => {
-    waiting.push(() => {
-      resolve();
+/** Makes a test that waits for the outcome. */
+function enqueue(title: string, begin: () => Promise<void>): void {
+  let settle: (outcome: Promise<void>) => void;
+  const outcome = new Promise<void>((resolve) => (settle = resolve));
+  waiting.push({
+    test: it(title, () => outcome),
+    run() {
+      settle(begin());
       // The test reports the failure.
-      return begin().catch(() => undefined);
-    });
+      return outcome.catch(() => undefined);
+    },
   });
-  return () => begun.then(begin);
 }
 
 function startWorkers(): void {
-  const runs = waiting.splice(0).values();
+  // scripts/select.mjs has removed the tests that are not selected from their suites.
+  const runs = waiting
+    .splice(0)
+    .filter(({ test }) => test.parent!.tests.includes(test))
+    .values();
   const work = async (): Promise<void> => {
-    for (const run of runs) await run();
+    for (const each of runs) await each.run();
   };
   for (let i = 0; i < AT_A_TIME; i++) void work();
 }

@@ -24,18 +24,6 @@ describe('The repository', function () {
     assert.deepEqual(marked, ['test/interop/describe-trials.ts', 'test/support/needs.ts']);
   });
 
-  it('runs every test file, and each in one suite', async () => {
-    const load = (path: string): Promise<unknown> => import(pathToFileURL(join(root, path)).href);
-    const { suites } = (await load('scripts/suites.mjs')) as { suites: Record<string, readonly string[]> };
-    // What mocha itself makes of a pattern.
-    const { lookupFiles } = (await load('node_modules/mocha/lib/cli/lookup-files.js')) as {
-      lookupFiles(pattern: string, extensions: readonly string[]): readonly string[];
-    };
-    const of = (patterns: readonly string[]) => patterns.flatMap((pattern) => lookupFiles(pattern, ['js']));
-    const all = of(['{packages,examples}/*/dist-test/**/*.test.js', 'test/dist-test/**/*.test.js']);
-    assert.deepEqual(of(Object.values(suites).flat()).sort(), [...all].sort());
-  });
-
   it('has a README for every package', () => {
     const silent = files(/^(packages|examples)\/[^/]+\/package\.json$/)
       .map((path) => join(path, '..', 'README.md'))

@@ -1,8 +1,11 @@
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, renameSync } from 'node:fs';
+import { existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { project } from '../../interop/nodes.js';
+
+/** The commits of earlier releases that tests run beside today's code. */
+export const RELEASES = ['8205474', '64e02ad5'] as const;
 
 /** Scenarios run in the background, so two tests can ask for a release while it is being built. */
 const builds = new Map<string, Promise<string>>();
@@ -21,7 +24,12 @@ async function build(commit: string): Promise<string> {
   const folder = join((await run('git rev-parse --absolute-git-dir')).trim(), `release-${commit}`);
   if (existsSync(folder)) return folder;
   const draft = mkdtempSync(`${folder}-`);
-  await run('git archive "$0" | tar -x -C "$1"; cd "$1"; npm run build', commit, draft);
-  renameSync(draft, folder);
+  try {
+    await run('git archive "$0" | tar -x -C "$1"; cd "$1"; npm run build', commit, draft);
+    // Another test process may have built it meanwhile.
+    if (!existsSync(folder)) renameSync(draft, folder);
+  } finally {
+    rmSync(draft, { recursive: true, force: true });
+  }
   return folder;
 }

@@ -1,0 +1,86 @@
+/** Builds, and runs tests in an order that suits a machine with two cores. */
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { runInfiniband } from './infiniband.mjs';
+import { mainRuntime, ownRuntime } from './main-runtime.mjs';
+import { compiledOf, plan, projectOf } from './plan.mjs';
+import { build, buildOnly, install, root } from './ready.mjs';
+import { runProgram } from './run-program.mjs';
+import { Verdict } from './verdict.mjs';
+
+/**
+ * @param {readonly string[]} targets `lint`, `infiniband`, and what scripts/plan.mjs takes
+ * @param {string} [title] selects the tests whose titles contain it
+ * @returns {Promise<Verdict>}
+ */
+export async function runTests(targets, title) {
+  const verdict = new Verdict();
+  try {
+    await runStages(targets, title, verdict);
+  } catch (error) {
+    verdict.fail(error.message);
+  }
+  return verdict;
+}
+
+async function runStages(targets, title, verdict) {
+  const jobs = plan(targets.filter((target) => target !== 'lint' && target !== 'infiniband'));
+  const of = (...suites) => jobs.filter(({ suite }) => suites.includes(suite));
+  const infiniband = targets.includes('infiniband');
+  const runtime = infiniband || of('quick').length < jobs.length ? mainRuntime() : ownRuntime;
+
+  if (!(await install({ tools: true }))) throw new Error('the installation');
+  // Lint reads the sources of all packages, so it need not wait for the build.
+  const linted = targets.includes('lint') ? lint(verdict) : Promise.resolve();
+  const projects = new Set(jobs.flatMap(({ files }) => files.map(({ path }) => projectOf(path))));
+  if (!(await (infiniband || projects.has('test') ? build() : buildOnly(...projects)))) {
+    await linted;
+    throw new Error('the build');
+  }
+
+  const inTurn = async (waiting, background = false) => {
+    for (const job of waiting)
+      await mocha(job, title, { ...(job.suite === 'quick' ? ownRuntime : runtime), background }, verdict);
+  };
+  // More would compete for the processors of a small machine, and rings of daemons have to answer in time.
+  const twoAtATime = (waiting) => Promise.all([inTurn(waiting), linted.then(() => inTurn(waiting))]);
+
+  await twoAtATime(of('quick').values());
+  // Simulations do not depend on real time, so they take what the real processes leave of the CPUs.
+  const simulations = of('simulation').values();
+  const background = inTurn(simulations, true);
+  const real = of('faults', 'interop', 'e2e');
+  await inTurn(real.filter(({ alone }) => alone));
+  await twoAtATime(real.filter(({ alone }) => !alone).values());
+  await inTurn(of('install'));
+  await Promise.all([background, inTurn(simulations)]);
+  if (infiniband) await runInfiniband(runtime.env, verdict);
+  if (jobs.length > 0 && verdict.passes + verdict.failures + verdict.pending === 0)
+    throw new Error('No test has such a title.');
+}
+
+async function lint(verdict) {
+  if ((await runProgram(['npm', 'run', '--silent', 'lint'])) !== 0) verdict.fail('lint');
+}
+
+async function mocha({ files }, title, { node, env, background }, verdict) {
+  const folder = mkdtempSync(join(tmpdir(), 'coterie-test-'));
+  const file = join(folder, 'account.json');
+  const script = (name) => join(root, 'scripts', name);
+  const code = await runProgram(
+    [
+      ...[node, join(root, 'node_modules', 'mocha', 'bin', 'mocha.js')],
+      ...['--require', script('seed.mjs'), '--require', script('select.mjs')],
+      ...['--reporter', script('reporter.mjs'), '--reporter-option', `account=${file}`],
+      ...files.map(({ path }) => compiledOf(path)),
+    ],
+    { background, env: { ...env, TEST_SELECTION: JSON.stringify({ files, title }) } },
+  );
+  const account = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : undefined;
+  rmSync(folder, { recursive: true, force: true });
+  const name = `The mocha process that began with ${files[0].path}`;
+  if (account === undefined) verdict.fail(`${name} ended without its account.`);
+  else verdict.add(account);
+  if (code !== 0 && account?.failures === 0) verdict.fail(`${name} ended with code ${code}.`);
+}
