@@ -51,6 +51,10 @@ class ComposedTotem implements Totem {
     return queued;
   }
 
+  requestToken(): void {
+    this.protocol.messageQueued();
+  }
+
   get deliversSafe(): boolean {
     return this.protocol.context.deliversSafe;
   }

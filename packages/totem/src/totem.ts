@@ -102,6 +102,8 @@ export interface Totem {
    * @param safe marks the message for its receivers: see {@link deliversSafe}. The ring itself delivers all messages alike.
    */
   multicast(group: string, header: Uint8Array, tail?: Uint8Array, safe?: boolean): boolean;
+  /** Ends a hold of the token, as a queued message does. */
+  requestToken(): void;
   /** While a message is delivered: its sender wants safe delivery. */
   readonly deliversSafe: boolean;
   /** While a message is delivered: its number on the ring. The upcall `stable` tells when every member has it. */

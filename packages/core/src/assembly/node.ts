@@ -33,6 +33,7 @@ import {
 } from '@coterie/totem';
 import { ClusterState } from '../engines/cluster-state.js';
 import type { EngineOutbox } from '../engines/engine-outbox.js';
+import { runTokenHooks } from '../engines/engine-token-hook.js';
 import { HandlerWatch } from '../engines/handler-watch.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { onDemand, StateKeys } from '../engines/state-keys.js';
@@ -70,6 +71,7 @@ export class NodeParts {
   /** Called when the ring has forwarded the token. Undefined: nothing waits for that. */
   tokenSeen: (() => void) | undefined;
   private readonly outboxes = new Set<EngineOutbox>();
+  private readonly tokenHooks = new Set<() => void>();
   private readonly tokens: TokenKeys;
   private readonly synchronisation: Synchronisation;
   private readonly stable: StableMessages;
@@ -124,6 +126,7 @@ export class NodeParts {
       ...{ ...offer, ...events, clientRouter, observations, stable, totem, nodelist, stateKeys, containers },
       engineRouter: router,
       outboxes: this.outboxes,
+      tokenHooks: this.tokenHooks,
       disable: (running, reason) => this.disable(running, reason),
       gather: () => this.gather('engineRestarted'),
     };
@@ -201,6 +204,7 @@ export class NodeParts {
       {
         configuration: (change) => this.ringChanged(change),
         stable: (seq) => this.stable.reached(seq),
+        tokenArrived: () => runTokenHooks(this.tokenHooks),
         tokenForwarded: () => {
           observations.tokenForwarded();
           this.synchronisation.tokenForwarded();

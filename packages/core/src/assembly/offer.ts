@@ -29,6 +29,8 @@ export interface EngineOffer extends PluginOffer {
   readonly totem: Totem;
   /** The outboxes in which messages wait. */
   readonly outboxes: Set<EngineOutbox>;
+  /** What waits for the arrival of the token. */
+  readonly tokenHooks: Set<() => void>;
   readonly nodelist: Nodelist;
   readonly stateKeys: StateKeys;
   readonly containers: PluginContainers;

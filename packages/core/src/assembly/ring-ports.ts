@@ -8,6 +8,7 @@ import { EngineSafeDelivery } from '../engines/engine-safe-delivery.js';
 import { EngineSessions } from '../engines/engine-sessions.js';
 import { EngineStability } from '../engines/engine-stability.js';
 import { EngineTime } from '../engines/engine-time.js';
+import { EngineTokenHook } from '../engines/engine-token-hook.js';
 import type { Instance } from '../engines/instance.js';
 import type { RingFollower } from '../engines/ring-follower.js';
 import { FIRST_FOREIGN_SERVICE, FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
@@ -26,12 +27,14 @@ export function ringPorts(instance: Instance): { ports: Ports; followers: readon
   if (identity.service < FIRST_FOREIGN_SERVICE) return { ports, followers: [outbox, stability] };
   const sessions = new EngineSessions(cluster, outbox, guard, instance.random);
   const time = new EngineTime(cluster, outbox, guard, instance.clock, timers);
+  const hook = new EngineTokenHook(instance);
+  ports.set(Outbox, Object.assign(outbox, { atToken: hook.atToken }));
   ports.set(Sessions, sessions);
   ports.set(AgreedTime, time);
   // Without a quorum provider, every ring accepts writes.
   const custody = database.get('quorum.provider') && new EngineCustody(instance, stability);
   const durability = new EngineDurability(instance, time);
-  const followers = [outbox, stability, sessions, time, durability, ...(custody ? [custody] : [])];
+  const followers = [outbox, hook, stability, sessions, time, durability, ...(custody ? [custody] : [])];
   const audit = identity.service < FIRST_FREE_SERVICE ? undefined : new EngineAudit(instance);
   cluster.agreement = new EngineAgreement(instance, followers, time, durability, custody, audit);
   return { ports, followers };

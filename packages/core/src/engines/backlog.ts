@@ -14,8 +14,9 @@ export function copyOf(bytes: DataView, offset: number, length: number): DataVie
   return new DataView(bytes.buffer.slice(start, start + length));
 }
 
-/** Messages that are delivered between two pauses, in which the token can move. */
+/** Messages, and bytes of them, that are delivered between two pauses, in which the token can move. */
 const AT_ONCE = 500;
+const BYTES_AT_ONCE = 64 * 1024;
 
 /**
  * Keeps the messages to an engine that gets its state later than the other members. Then it delivers them in their order, which
@@ -38,8 +39,13 @@ export class Backlog {
 
   /** Delivers some messages. True: more wait. */
   deliverSome(): boolean {
-    for (let left = AT_ONCE; left > 0 && this.next < this.kept.length; left--)
-      this.deliver(this.kept[this.next++]!);
+    for (let left = AT_ONCE, bytes = 0; left > 0 && bytes < BYTES_AT_ONCE; left--) {
+      const message = this.kept[this.next];
+      if (message === undefined) break;
+      this.next++;
+      bytes += message.view.byteLength;
+      this.deliver(message);
+    }
     if (this.next < this.kept.length) return true;
     this.kept = [];
     this.next = 0;

@@ -24,9 +24,10 @@ export interface Instance extends ExecutivePorts {
   readonly stateKeys: StateKeys;
   readonly nodelist: Nodelist;
   readonly outboxes: Set<EngineOutbox>;
+  readonly tokenHooks: Set<() => void>;
   readonly containers: Pick<PluginContainers, 'provided'>;
   readonly stable: Pick<StableMessages, 'wait'>;
-  readonly totem: Pick<Totem, 'deliversSafe'>;
+  readonly totem: Pick<Totem, 'deliversSafe' | 'requestToken'>;
   readonly engineRouter: { deliverKept(message: KeptMessage): void };
   readonly clientRouter: { resume(): void };
   /** The engine gets its state later than the others, or has it now. */

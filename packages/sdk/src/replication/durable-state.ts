@@ -43,7 +43,9 @@ export interface DurableData<T> {
   /** True: the state is merged, so a ring needs no majority. */
   readonly merged: boolean;
   /** Undefined: each delivery may change any entry. */
-  readonly track?: ((changed: (key: string, entry: T | undefined) => void) => void) | undefined;
+  readonly track?:
+    | ((changed: (key: string, entry: T | undefined) => void, rescan: () => void) => void)
+    | undefined;
   readonly partial?: (() => boolean) | undefined;
 }
 
@@ -113,10 +115,16 @@ export class DurableState<T> implements Keeper {
       else this.flushing.push({ position, then });
     };
     cluster.onQuorum((quorate) => quorate || this.acks.fail());
-    this.data.track?.((key, entry) => {
-      this.changes.set(key, entry);
-      this.changed();
-    });
+    this.data.track?.(
+      (key, entry) => {
+        this.changes.set(key, entry);
+        this.changed();
+      },
+      () => {
+        this.replaced = true;
+        this.changed();
+      },
+    );
   }
 
   async load(): Promise<void> {

@@ -1,3 +1,4 @@
+import { isGeneratorObject } from 'node:util/types';
 import type { Codec } from '../codec/codec.js';
 import type { Cluster } from '../ports/cluster.js';
 import type { RingId } from '../ring.js';
@@ -18,6 +19,11 @@ const BYTES_AT_ONCE = 256 * 1024;
 /** Ranges in one message. */
 const MOST_RANGES = 4000;
 
+/** The work that `ReplicatedEntries.add` has left to do. */
+export function stepsOf(added: unknown): Iterable<undefined> {
+  return isGeneratorObject(added) ? (added as Generator<undefined>) : [];
+}
+
 /** Collects the entries of another member, and puts them into the state in their order. */
 export class EntryReceiver<T> {
   /** By number, the entries that this node has. */
@@ -37,7 +43,7 @@ export class EntryReceiver<T> {
     private readonly ring: RingId,
     private readonly codec: Codec<T>,
     private readonly own: readonly T[],
-    private readonly add: (entry: T) => void,
+    private readonly add: (entry: T) => unknown,
   ) {}
 
   takeDigests({ count, first, digests }: Digests): void {
@@ -66,9 +72,11 @@ export class EntryReceiver<T> {
     while (this.count === undefined) yield;
     for (let added = 0; added < this.count; yield) {
       const end = Math.min(this.count, added + AT_ONCE);
-      for (let next = this.entries[added]; added < end && next !== undefined; next = this.entries[added]) {
-        this.add(next);
-        added++;
+      for (let bytes = 0; added < end && bytes < BYTES_AT_ONCE; added++) {
+        const next = this.entries[added];
+        if (next === undefined) break;
+        bytes += this.codec.size(next);
+        yield* stepsOf(this.add(next));
       }
     }
   }

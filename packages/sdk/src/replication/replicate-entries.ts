@@ -4,7 +4,7 @@ import { Comparison } from './comparison.js';
 import { DurableState } from './durable-state.js';
 import { durably, type ReplicationOptions, type StateSynchroniser } from './durably.js';
 import { Announcement, Complete, Digests, MessageId, Missing, Parts, framed } from './entry-messages.js';
-import { EntryReceiver } from './entry-receiver.js';
+import { EntryReceiver, stepsOf } from './entry-receiver.js';
 import { EntrySender } from './entry-sender.js';
 import { Lineage } from './lineage.js';
 import { betterByQuorum, betterByStamp, sameSide, type Side } from './sides.js';
@@ -17,8 +17,11 @@ export interface ReplicatedEntries<T> {
   entries(): Iterable<T>;
   /** Removes all entries, because those of another node follow. */
   clear(): void;
-  /** Adds an entry. They come in the order in which the other node returns them. */
-  add(entry: T): void;
+  /**
+   * Adds an entry. They come in the order in which the other node returns them. For an entry that takes long, it may return a
+   * generator, between whose steps the daemon can do its other work.
+   */
+  add(entry: T): unknown;
   /**
    * Required for durable state: the entries that go to the disk, each with a key of its own. After a restart, `add` gets them in
    * the order of these keys.
@@ -26,9 +29,10 @@ export interface ReplicatedEntries<T> {
   keyed?(): Iterable<readonly [key: string, entry: T]>;
   /**
    * Without it, each commit compares all {@link keyed} entries with the last one. With it, the engine calls `changed` for each key
-   * that it sets or deletes, except in `clear` and `add`.
+   * that it sets or deletes, except in `clear` and `add`, or `rescan` to have the next commit compare all entries. All members
+   * make the same number of calls.
    */
-  track?(changed: (key: string, entry: T | undefined) => void): void;
+  track?(changed: (key: string, entry: T | undefined) => void, rescan: () => void): void;
   /** True: {@link keyed} leaves out entries. After a restart, a ring then waits a while for nodes that may still have them. */
   partial?(): boolean;
 }
@@ -148,7 +152,7 @@ class EntryReplication<T> implements Synchroniser {
       keyed: () => state.keyed!(),
       load: (entries) => {
         state.clear();
-        for (const entry of entries) state.add(entry);
+        for (const entry of entries) Array.from(stepsOf(state.add(entry)));
         this.changed = true;
         this.together = [this.cluster.nodeId];
       },

@@ -20,6 +20,7 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
   }
   // Messages sent before this token may still wait in another socket: this node takes them first.
   r.ports.transport.drain();
+  const tokenLast = r.state === 'operational' && !r.left && r.upcalls.tokenArrived?.() === true;
   if (ignoresTokens(r)) return;
 
   r.counters.orf_token_rx++;
@@ -40,7 +41,7 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
   requestMissing(r, token);
   if (r.settings.cancelTokenHoldOnRetransmit && (token.rtrCount > 0 || retransmitted > 0))
     r.token.held = false;
-  const sent = sendMessages(r, token, withinSortQueue(r, token, allowed));
+  const sent = sendMessages(r, token, withinSortQueue(r, token, allowed), tokenLast);
   accountSent(r, token, retransmitted + sent);
   updateTokenAru(r, token);
   r.progress.visited(token, lastAru);
@@ -181,7 +182,7 @@ function aheadOfToken({ recovery, settings }: RingContext, count: number): numbe
 }
 
 /** Gives the next packets their places in the order and sends them. */
-function sendMessages(r: RingContext, token: OrfToken, allowed: number): number {
+function sendMessages(r: RingContext, token: OrfToken, allowed: number, tokenLast: boolean): number {
   const { order, recovery } = r;
   const { outgoing: header, packet } = r.scratch;
   const source = sendQueueOf(r);
@@ -189,7 +190,7 @@ function sendMessages(r: RingContext, token: OrfToken, allowed: number): number 
   header.representative = r.ring.representative;
   header.ringSequence = r.ring.sequence;
   header.encapsulated = recovery === undefined ? MCAST_PLAIN : MCAST_ENCAPSULATED;
-  const ahead = aheadOfToken(r, Math.min(allowed, source.length));
+  const ahead = tokenLast ? allowed : aheadOfToken(r, Math.min(allowed, source.length));
   let sent = 0;
   while (sent < allowed && source.shift(packet)) {
     const { offset, length } = packet;
