@@ -13,6 +13,7 @@ export const FIXED_PART = [
   { path: 'test/faults/crashes.test.ts' },
   { path: 'test/faults/failover.test.ts' },
   { path: 'test/faults/members.test.ts' },
+  { path: 'test/faults/versions.test.ts' },
   { path: 'test/faults/rollouts.test.ts', titles: ['release 64e02ad5 is upgraded'] },
   { path: 'test/faults/released-clients.test.ts', titles: ['release 64e02ad5'] },
 

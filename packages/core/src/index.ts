@@ -1,5 +1,5 @@
 export { defaultStateDir } from '@coterie/sdk/internal';
-export { hostSdk, readPlugins } from './adapters/installation.js';
+export { hostSdk, publishVersion, readPlugins } from './adapters/installation.js';
 export { packageFiles, projectAround } from './adapters/project.js';
 export { SESSIONS_ENDED } from './engines/engine-sessions.js';
 export { Executive } from './executive.js';

@@ -7,6 +7,7 @@ import { slowFindings } from './slow-findings.js';
 import type { NodeStatus, Snapshot } from './snapshot.js';
 import { stallFindings } from './stall-findings.js';
 import { stateFindings } from './state-findings.js';
+import { versionFindings } from './version-findings.js';
 
 export type { Finding };
 
@@ -53,6 +54,7 @@ export function findings(now: Snapshot): Finding[] {
       hint: 'Add it to corosync.conf on every node, or stop it.',
     });
   }
+  found.push(...versionFindings(now));
   if (now.exposed) {
     found.push({
       severity: 'warning',

@@ -142,6 +142,8 @@ export interface Snapshot {
   readonly nodes: readonly NodeStatus[];
   /** The members that run corosync. */
   readonly corosync?: readonly number[];
+  /** The release of each member that runs Coterie, by node id; `unknown` for releases that do not tell. */
+  readonly versions?: Readonly<Record<string, string>>;
   readonly plugins: readonly PluginStatus[];
   readonly links: readonly LinkStatus[];
   /** Broken connections between any two nodes, as far as the members of the ring have noticed them. */
@@ -188,6 +190,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     corosync: words(text(keys, 'runtime.ring.corosync'))
       .map(Number)
       .filter((id) => ring.members.includes(id)),
+    versions: versions(keys, ring.members),
     plugins: plugins(keys),
     links: links(keys),
     broken: broken(keys),
@@ -238,6 +241,15 @@ export function nodes(keys: Keys, members: readonly number[]): NodeStatus[] {
     listed.push({ nodeId, name: undefined, address, member: true, votes: undefined, since: since(nodeId) });
   }
   return listed.sort((a, b) => a.nodeId - b.nodeId);
+}
+
+function versions(keys: Keys, members: readonly number[]): Record<string, string> {
+  return Object.fromEntries(
+    members.flatMap((node) => {
+      const version = text(keys, `runtime.ring.versions.${node}`);
+      return version === undefined ? [] : [[node, version] as const];
+    }),
+  );
 }
 
 function changes(keys: Keys): RingChange[] {

@@ -39,7 +39,7 @@ import { DaemonConfigurationFile } from './configuration-file.js';
 import { letHeapGrow } from './heap.js';
 import { runDetached, tellParent } from './detach.js';
 import { ExitCode, exitCodeAfter, exitCodeOf } from './exit-codes.js';
-import { readPlugins } from './installation.js';
+import { publishVersion, readPlugins } from './installation.js';
 import { packageFiles } from './package-files.js';
 import { rehearse } from './rehearsal.js';
 
@@ -177,6 +177,7 @@ class Daemon {
     });
     for (const [key, entry] of reportKeys(reportPlugins(this.plan, [], importTimes)))
       executive.database.set(key, entry);
+    publishVersion(executive.database);
     refuse(executive.check());
     file.attach(executive);
     this.handleSignals(executive, file);

@@ -2,8 +2,10 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
 import type { Place } from '@coterie/config';
+import { value, type Database } from '@coterie/sdk';
 import type { HostSdk } from '../plugins/compatibility.js';
 import { planPlugins, type PluginPlan } from '../plugins/plan.js';
+import { OWN_VERSION } from '../sync/token-keys.js';
 import { packageFiles } from './package-files.js';
 
 /** Finds the installed plugins. None of their code runs. */
@@ -16,4 +18,9 @@ export function hostSdk(): HostSdk {
   const file = createRequire(import.meta.url).resolve('@coterie/sdk/package.json');
   const { version } = JSON.parse(readFileSync(file, 'utf8')) as { version: string };
   return { version, directory: realpathSync(dirname(file)) };
+}
+
+/** Makes a node tell the others which release it runs. All packages of a release have one version. */
+export function publishVersion(database: Pick<Database, 'set'>): void {
+  database.set(OWN_VERSION, value.string(hostSdk().version));
 }

@@ -31,13 +31,21 @@ const OFFERS = 40;
 const TOKEN = 36;
 const OFFER_SIZE = 8;
 const MAX_OFFERS = 1024;
+/** After the entries come a u8 length and the sender's release. Earlier releases neither send nor read them. */
+const RELEASE = /^[\dA-Za-z.+-]{1,64}$/;
 
 export type SyncMessage =
   | { readonly kind: 'barrier'; readonly ring: RingId }
   | { readonly kind: 'quorum'; readonly ring: RingId }
   | { readonly kind: 'stable'; readonly ring: RingId; readonly line: StableLine }
   | { readonly kind: 'services'; readonly ring: RingId; readonly services: readonly number[] }
-  | { readonly kind: 'wire'; readonly ring: RingId; readonly offers: WireOffers; readonly token?: number };
+  | {
+      readonly kind: 'wire';
+      readonly ring: RingId;
+      readonly offers: WireOffers;
+      readonly token?: number;
+      readonly release?: string;
+    };
 
 /** For each service, the versions of its messages that a node speaks. */
 export type WireOffers = ReadonlyMap<number, WireOffer>;
@@ -72,8 +80,14 @@ export function encodeServices(ring: RingId, services: readonly number[]): Uint8
 }
 
 /** Names the versions that the engines of this node speak. @param token its token timeout in milliseconds; 0 tells none */
-export function encodeWire(ring: RingId, offers: WireOffers, token: number = 0): Uint8Array {
-  const { bytes, view } = header(WIRE, OFFERS + OFFER_SIZE * offers.size, ring);
+export function encodeWire(
+  ring: RingId,
+  offers: WireOffers,
+  token: number = 0,
+  release: string = '',
+): Uint8Array {
+  const trailer = RELEASE.test(release) ? [release.length, ...new TextEncoder().encode(release)] : [];
+  const { bytes, view } = header(WIRE, OFFERS + OFFER_SIZE * offers.size + trailer.length, ring);
   view.setUint32(COUNT, offers.size, true);
   view.setUint32(TOKEN, token, true);
   let at = OFFERS;
@@ -84,6 +98,7 @@ export function encodeWire(ring: RingId, offers: WireOffers, token: number = 0):
     view.setUint8(at + 6, active ? 1 : 0);
     at += OFFER_SIZE;
   }
+  bytes.set(trailer, at);
   return bytes;
 }
 
@@ -121,7 +136,17 @@ function decodeWire(bytes: DataView, offset: number, length: number, ring: RingI
     offers.set(bytes.getUint32(at, true), { min, max, active: bytes.getUint8(at + 6) !== 0 });
   }
   const token = bytes.getUint32(offset + TOKEN, true);
-  return { kind: 'wire', ring, offers, ...(token > 0 && { token }) };
+  const release = readRelease(bytes, offset + OFFERS + OFFER_SIZE * count, offset + length);
+  return { kind: 'wire', ring, offers, ...(token > 0 && { token }), ...(release && { release }) };
+}
+
+/** It is only shown, so an invalid one does not cost the message. */
+function readRelease(bytes: DataView, at: number, end: number): string | undefined {
+  if (at === end || at + 1 + bytes.getUint8(at) > end) return undefined;
+  const text = String.fromCharCode(
+    ...new Uint8Array(bytes.buffer, bytes.byteOffset + at + 1, bytes.getUint8(at)),
+  );
+  return RELEASE.test(text) ? text : undefined;
 }
 
 function header(id: number, size: number, ring: RingId) {

@@ -135,8 +135,8 @@ export class Synchronisation {
   private unsent: { group: string; bytes: Uint8Array }[] = [];
   /** Ignored messages: those of another ring, those from nodes that are not members, and invalid ones. */
   readonly ignored = { ring: 0, sender: 0, malformed: 0 };
-  /** Exchanges the token timeouts of the members. */
-  tokens: Pick<TokenKeys, 'own' | 'heard' | 'corosync'> | undefined;
+  /** Exchanges the token timeouts and releases of the members. */
+  tokens: Pick<TokenKeys, 'own' | 'release' | 'heard' | 'corosync'> | undefined;
 
   constructor(
     private readonly totem: Pick<Totem, 'join' | 'multicast' | 'contributed' | 'synchronised'>,
@@ -242,7 +242,7 @@ export class Synchronisation {
       const offers = this.foreign.filter(({ participation }) => !participation.disabled);
       for (const { participation } of offers) round.offered.add(participation);
       const versions = new Map([[EXECUTIVE, OWN_OFFER], ...offers.map(offerOf)]);
-      this.send(FOREIGN_SYNC_GROUP, encodeWire(ring, versions, this.tokens?.own()));
+      this.send(FOREIGN_SYNC_GROUP, encodeWire(ring, versions, this.tokens?.own(), this.tokens?.release));
       this.send(FOREIGN_SYNC_GROUP, encodeServices(ring, services.filter(isForeignService)));
     }
     const gate = this.foreign.length > 0 ? [FOREIGN_GATE] : [];
@@ -294,7 +294,7 @@ export class Synchronisation {
     const before = position(round);
     if (message.kind === 'wire') {
       if (foreign && round.list === undefined) round.offers.set(from, message.offers);
-      if (foreign && message.token !== undefined) this.tokens?.heard(from, message.token);
+      if (foreign) this.tokens?.heard(from, message);
     } else if (message.kind === 'services') this.announced(round, foreign, from, message.services);
     else if (foreign) round.foreignList?.barrier(from);
     else this.barrier(round, from);

@@ -2,8 +2,11 @@ import { value, type Database, type NodeId } from '@coterie/sdk';
 
 const PREFIX = 'runtime.ring.token.';
 const COROSYNC = 'runtime.ring.corosync';
+const VERSIONS = 'runtime.ring.versions.';
+/** This node's release. A simulated node has none, so that a seed gives the same packets after a release. */
+export const OWN_VERSION = 'runtime.ring.version';
 
-/** Shows the token timeout that each member had when the ring formed. corosync nodes do not tell theirs. */
+/** Shows the token timeout and the release that each member had when the ring formed. corosync nodes do not tell theirs. */
 export class TokenKeys {
   /** @param own this node's timeout in milliseconds */
   constructor(
@@ -11,8 +14,14 @@ export class TokenKeys {
     readonly own: () => number,
   ) {}
 
-  heard(from: NodeId, token: number): void {
-    this.database.set(`${PREFIX}${from}`, value.u32(token));
+  get release(): string | undefined {
+    const held = this.database.get(OWN_VERSION)?.value;
+    return typeof held === 'string' ? held : undefined;
+  }
+
+  heard(from: NodeId, { token, release = 'unknown' }: { token?: number; release?: string }): void {
+    if (token !== undefined) this.database.set(`${PREFIX}${from}`, value.u32(token));
+    if (this.release !== undefined) this.database.set(`${VERSIONS}${from}`, value.string(release));
   }
 
   /** Shows the members that have none but corosync's services. */
@@ -22,6 +31,7 @@ export class TokenKeys {
   }
 
   left(nodes: readonly NodeId[]): void {
-    for (const node of nodes) this.database.delete(`${PREFIX}${node}`);
+    for (const node of nodes)
+      for (const prefix of [PREFIX, VERSIONS]) this.database.delete(`${prefix}${node}`);
   }
 }

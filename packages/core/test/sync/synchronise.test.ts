@@ -450,6 +450,16 @@ describe('messages of synchronisation', () => {
     assert.equal(decode(), '3 versions');
   });
 
+  it('carry the release, and drop one that is truncated or no plain text', () => {
+    const plain = { kind: 'wire', ring, offers: new Map() };
+    const bytes = encodeWire(ring, plain.offers, 0, '0.1.12');
+    const decode = (length: number) => decodeSync(new DataView(bytes.buffer), 0, length);
+    assert.deepEqual(decode(bytes.length), { ...plain, release: '0.1.12' });
+    assert.deepEqual(decode(bytes.length - 1), plain);
+    bytes[41] = 0x1b;
+    assert.deepEqual(decode(bytes.length), plain);
+  });
+
   it('carry which messages of the former ring are stable', () => {
     const line = { ring: { representative: 7, sequence: 2 ** 33 + 4 }, seq: 0xfffffff0 };
     const bytes = encodeStable(ring, line);
