@@ -18,6 +18,7 @@ export type { SimulatedHttp } from './simulation/http.js';
 export { QuorumProgram } from './simulation/quorum-program.js';
 export type { SectionSettings, Settings } from './simulation/configuration.js';
 export type { RingIdDamage, SimulatedDisk } from './simulation/disk.js';
+export type { SimulatedBackup, SimulatedFolder } from './simulation/folder.js';
 export type { Loss, PacketKind, SimulatedNetwork } from './simulation/network.js';
 export type { SocketTransport, TransportPorts } from './simulation/socket-transport.js';
 export { SimulatedSealer } from './simulation/sealer.js';

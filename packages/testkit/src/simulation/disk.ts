@@ -1,5 +1,6 @@
 import { CoterieError, type NodeId, type Storage } from '@coterie/sdk';
 import { getOrCreate } from '../get-or-create.js';
+import { copyFolder, emptyFolder, type SimulatedBackup, type SimulatedFolder } from './folder.js';
 import type { Prng } from './prng.js';
 import { SimulatedStore } from './stores.js';
 
@@ -11,8 +12,12 @@ const NOTED = 10_000;
 
 /** A node's state folder, which survives its processes. */
 export class SimulatedDisk implements Storage {
-  /** Every write fails. */
+  /** Every write fails, as on a read-only disk, and no store can be opened. */
   full = false;
+  /** As {@link full}, but the small files that exist can be replaced, because a daemon reserves room for them. */
+  noSpace = false;
+  /** The number of files and commits that have reached the disk. */
+  writes = 0;
   /** Every sync fails: the bytes may have been written or not. */
   syncFails = false;
   /** Milliseconds that the ring waits until the disk has its next id, and that a commit of durable state takes. */
@@ -21,7 +26,8 @@ export class SimulatedDisk implements Storage {
   readonly history: string[] = [];
   /** Damages the file with the ring sequence. Ring ids may repeat afterwards. */
   damaged = false;
-  private readonly files = new Map<string, Uint8Array>();
+  /** What the folder has now. A test may change it, also under a running node. */
+  contents: SimulatedFolder = emptyFolder();
   private readonly stores = new Map<string, SimulatedStore>();
   private readonly earlier = new Map<string, Uint8Array>();
 
@@ -30,17 +36,33 @@ export class SimulatedDisk implements Storage {
     private readonly random: Prng,
   ) {}
 
+  /** Why no store can be opened or written now. @internal */
+  get refusal(): string | undefined {
+    return this.full || this.noSpace ? 'no space left' : undefined;
+  }
+
+  private get files(): Map<string, Uint8Array> {
+    return this.contents.files;
+  }
+
+  list(): readonly string[] {
+    const { files, stores, backups } = this.contents;
+    return [...files.keys(), ...stores.keys(), ...backups.keys()].sort();
+  }
+
   read(name: string): Uint8Array | undefined {
     return this.files.get(name);
   }
 
   write(name: string, bytes: Uint8Array): void {
-    if (this.full) throw new CoterieError('COTERIE_E_STATE_WRITE', `no space left for ${name}`);
+    if (this.full || (this.noSpace && !this.files.has(name)))
+      throw new CoterieError('COTERIE_E_STATE_WRITE', `no space left for ${name}`);
     const lost = this.syncFails && this.random.chance(0.5);
     const before = this.files.get(name);
     if (!lost) {
       if (before !== undefined) this.earlier.set(name, before);
       this.files.set(name, bytes.slice());
+      this.writes++;
     }
     if (this.syncFails) throw new CoterieError('COTERIE_E_STATE_WRITE', `fsync of ${name} failed`);
   }
@@ -51,12 +73,45 @@ export class SimulatedDisk implements Storage {
 
   /** The durable state of the engine with this name. */
   store(name: string): SimulatedStore {
-    return getOrCreate(this.stores, name, () => new SimulatedStore(this, this.random));
+    return getOrCreate(
+      this.stores,
+      name,
+      () => new SimulatedStore(this, this.random, name, `${name}_${this.node}.store`),
+    );
+  }
+
+  /** A snapshot of the folder, for {@link replace} on any disk. */
+  copy(): SimulatedFolder {
+    return copyFolder(this.contents);
+  }
+
+  /** Puts a copy of `folder` in the place of all files. A running node loses its stores. */
+  replace(folder: SimulatedFolder): void {
+    this.contents = copyFolder(folder);
+    this.earlier.clear();
+    this.damaged = true;
+  }
+
+  /** Deletes all files. */
+  wipe(): void {
+    this.replace(emptyFolder());
+  }
+
+  /** Empties the folder, and fills it as `coterie restore` does. */
+  restore(backup: SimulatedBackup): void {
+    this.wipe();
+    for (const [engine, records] of backup)
+      this.contents.stores.set(`${engine}.store`, { records: new Map(records), damaged: false });
+  }
+
+  /** The node has ended. @internal */
+  losePower(): void {
+    for (const store of this.stores.values()) store.losePower();
   }
 
   /** Adds a line to {@link history}, as a daemon does. @internal */
   note(line: string): void {
-    if (this.full) return;
+    if (this.refusal !== undefined) return;
     this.history.push(line);
     if (this.history.length > 2 * NOTED) this.history.splice(0, NOTED);
   }

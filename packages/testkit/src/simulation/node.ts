@@ -11,11 +11,13 @@ import { hashPacket } from '@coterie/observe';
 import {
   History,
   definePlugin,
+  type CurrentRecords,
   type Injectable,
   type KeyChange,
   type Logger,
   type NodeId,
   type Plugin,
+  type StoreRecord,
   type View,
 } from '@coterie/sdk';
 import { loggerOf } from '@coterie/sdk/internal';
@@ -24,6 +26,7 @@ import type { Coverage } from '../trace/coverage.js';
 import type { Happening } from '../trace/event.js';
 import { DeterminismWatch } from './determinism.js';
 import { SimulatedDisk } from './disk.js';
+import type { SimulatedBackup } from './folder.js';
 import { loaded, type SimulatedPlugin } from './plugins.js';
 import type { Prng } from './prng.js';
 import type { SimulatedProcess } from './process.js';
@@ -31,7 +34,7 @@ import type { SimulatedPrograms } from './programs.js';
 import { SimulatedConfigurationFile } from './configuration-file.js';
 import { SimulatedHttp } from './http.js';
 import { SimulatedClient } from './client.js';
-import { storesPlugin } from './stores.js';
+import { copyRecords, storesPlugin } from './stores.js';
 import { simulatedPlugin, type Socket } from './transport.js';
 
 /** The parts of a node. */
@@ -81,6 +84,7 @@ export class SimulatedNode {
   readonly nondeterminism: ReadonlySet<string> = this.determinism.found;
   private readonly file: SimulatedConfigurationFile;
   private readonly recent: RecentLines;
+  private readonly sources = new Map<string, CurrentRecords>();
 
   constructor(private readonly parts: NodeParts) {
     const { id, life, process, disk, socket, random, plugins, configuration } = parts;
@@ -91,7 +95,7 @@ export class SimulatedNode {
     const inForce = configuration();
     this.file = new SimulatedConfigurationFile(inForce, configuration);
     const log = this.logger();
-    const { provides } = storesPlugin((name) => disk.store(name), process);
+    const { provides } = storesPlugin(disk, process, this.sources);
     // Every node records its history, also one without the engine that shows it to others.
     const records = plugins.some(({ plugin }) => plugin.provides.some(({ token }) => token === History));
     const recorder = records ? definePlugin({}) : recording;
@@ -180,6 +184,18 @@ export class SimulatedNode {
     return engine;
   }
 
+  /** What `coterie backup` would write. Undefined: this node cannot know that it has the latest state. */
+  backup(): SimulatedBackup | undefined {
+    const backup = new Map<string, StoreRecord[]>();
+    for (const [engine, current] of this.sources) {
+      const records = current();
+      if (records === undefined) return undefined;
+      const copy = copyRecords(records);
+      if (copy.length > 0) backup.set(engine, copy);
+    }
+    return backup;
+  }
+
   /** Reloads corosync.conf, or takes `next` instead. @throws TypeError for a file that a running daemon would refuse */
   reload(next?: Configuration): void {
     const { errors } = this.file.plan(next).report;
@@ -257,6 +273,7 @@ export class SimulatedNode {
   private over(how: string): void {
     if (!this.alive) return;
     this.process.kill();
+    this.parts.disk.losePower();
     this.parts.record({ kind: 'fail', how });
     for (const client of [...this.clients]) client.lost();
   }

@@ -2,106 +2,164 @@ import {
   CoterieError,
   DurableStores,
   definePlugin,
+  type CurrentRecords,
   type DurableStore,
   type Plugin,
   type StoreBatch,
   type StoreContents,
+  type StoreRecord,
   type Timers,
 } from '@coterie/sdk';
+import type { SimulatedDisk } from './disk.js';
+import type { StoreFiles } from './folder.js';
 import type { Prng } from './prng.js';
 
-/** Milliseconds that an fsync takes at least. */
-const FSYNC = 0.5;
+/** The least time that an fsync takes. */
+const FSYNC_MS = 0.5;
 
-type Changes = Map<string, Uint8Array | undefined>;
+type Done = (error?: Error) => void;
 
-/** What the stores need to know of their disk. */
-interface Conditions {
-  readonly full: boolean;
-  readonly syncFails: boolean;
-  readonly latency: number;
+interface Commit {
+  readonly whole: boolean;
+  readonly changes: Map<string, Uint8Array | undefined>;
 }
 
-/** The files of one store. Each end of its process counts as a power loss: a commit that was not synced may be gone. */
+/** The store of one engine on one node. Each end of its process counts as a power loss: a commit that was not synced may be gone. */
 export class SimulatedStore {
-  private readonly records = new Map<string, Uint8Array>();
-  private unsynced: Changes | undefined;
-  private damaged = false;
+  private unsynced: Commit | undefined;
+  /** The files that the node has open. */
+  private opened: StoreFiles | undefined;
+  /** They were found damaged, so the next commit replaces them. */
+  private replace = false;
   /** The number of commits that were synced. */
   commits = 0;
 
+  /** @internal */
   constructor(
-    private readonly disk: Conditions,
+    private readonly disk: SimulatedDisk,
     private readonly random: Prng,
+    private readonly engine: string,
+    private readonly name: string,
   ) {}
 
   /** Nothing can be read any more. The node notices it at its next start. */
   damage(): void {
-    this.damaged = this.commits > 0;
+    if (this.files !== undefined) this.files.damaged = true;
   }
 
   /** The store as one life of a node uses it. @internal */
   open(timers: Timers): DurableStore {
-    let replace = false;
     return {
-      load: () => {
-        if (this.unsynced !== undefined && this.random.chance(0.5)) this.apply(this.unsynced);
-        this.unsynced = undefined;
-        replace = this.damaged;
-        return Promise.resolve(this.contents());
-      },
-      batch: () => {
-        if (replace) this.records.clear();
-        return this.batch(timers, () => {
-          if (replace) this.damaged = replace = false;
-        });
-      },
+      load: async () => this.load(),
+      batch: (whole = false) => this.batch(timers, whole),
+      lost: () => this.lost,
+      setAside: (file, records, done) => this.setAside(timers, file, records, done),
       close: () => Promise.resolve(),
     };
   }
 
-  private contents(): StoreContents {
-    if (this.damaged) return { records: [], damage: 'its checksum is wrong' };
-    return { records: [...this.records].sort(([a], [b]) => (a < b ? -1 : 1)) };
+  /** Decides whether the commit that was underway has reached the disk. @internal */
+  losePower(): void {
+    if (this.unsynced !== undefined && this.random.chance(0.5) && !this.lost) this.apply(this.unsynced);
+    this.unsynced = undefined;
   }
 
-  private batch(timers: Timers, synced: () => void): StoreBatch {
-    const changes: Changes = new Map();
+  private get files(): StoreFiles | undefined {
+    return this.disk.contents.stores.get(this.name);
+  }
+
+  private get lost(): boolean {
+    return this.opened !== this.files;
+  }
+
+  private load(): StoreContents {
+    this.losePower();
+    const { stores } = this.disk.contents;
+    const restored = `${this.engine}.store`;
+    const files = this.files ?? stores.get(restored);
+    const { refusal } = this.disk;
+    if (files !== undefined && refusal !== undefined)
+      throw new CoterieError('COTERIE_E_STATE_IO', `cannot open ${this.name}: ${refusal}`);
+    this.opened = files;
+    if (files === undefined) return { records: [] };
+    if (this.files === undefined) stores.set(this.name, files).delete(restored);
+    this.replace = files.damaged;
+    if (files.damaged) return { records: [], damage: 'its checksum is wrong' };
+    return { records: [...files.records].sort(([a], [b]) => (a < b ? -1 : 1)) };
+  }
+
+  private batch(timers: Timers, whole: boolean): StoreBatch {
+    const commit: Commit = { whole, changes: new Map() };
     return {
-      put: (key, value) => void changes.set(key, new Uint8Array(value)),
-      delete: (key) => void changes.set(key, undefined),
-      commit: (done) => {
-        const { full, syncFails, latency } = this.disk;
-        this.unsynced = full ? undefined : changes;
-        const finish = () => {
-          // A later instance of the engine has loaded the store meanwhile.
-          if (!full && this.unsynced !== changes) return;
-          this.unsynced = undefined;
-          if (!full && (!syncFails || this.random.chance(0.5))) this.apply(changes);
-          if (full || syncFails)
-            return done(new CoterieError('COTERIE_E_STATE_WRITE', full ? 'no space left' : 'fsync failed'));
-          this.commits++;
-          synced();
-          done();
-        };
-        timers.timer(finish).start(FSYNC + latency);
-      },
+      put: (key, value) => void commit.changes.set(key, new Uint8Array(value)),
+      delete: (key) => void commit.changes.set(key, undefined),
+      commit: (done) => this.commit(timers, commit, done),
     };
   }
 
-  private apply(changes: Changes): void {
-    for (const [key, value] of changes) {
-      if (value === undefined) this.records.delete(key);
-      else this.records.set(key, value);
+  private commit(timers: Timers, commit: Commit, done: Done): void {
+    const { refusal, syncFails } = this.disk;
+    this.unsynced = refusal === undefined ? commit : undefined;
+    this.afterSync(timers, () => {
+      if (refusal !== undefined) return done(writeError(refusal));
+      // A later instance of the engine has loaded the store meanwhile.
+      if (this.unsynced !== commit) return;
+      this.unsynced = undefined;
+      if (this.lost && !commit.whole) return done(writeError(`${this.name} was deleted or replaced`));
+      if (!syncFails || this.random.chance(0.5)) this.apply(commit);
+      if (syncFails) return done(writeError('fsync failed'));
+      this.commits++;
+      done();
+    });
+  }
+
+  private setAside(timers: Timers, file: string, records: Iterable<StoreRecord>, done: Done): void {
+    const copy = copyRecords(records);
+    this.afterSync(timers, () => {
+      const { refusal, syncFails, contents } = this.disk;
+      if (refusal !== undefined || syncFails) return done(writeError(refusal ?? 'fsync failed'));
+      contents.backups.set(file, new Map([[this.engine, copy]]));
+      this.disk.writes++;
+      done();
+    });
+  }
+
+  private afterSync(timers: Timers, run: () => void): void {
+    timers.timer(run).start(FSYNC_MS + this.disk.latency);
+  }
+
+  private apply({ whole, changes }: Commit): void {
+    if (whole || this.replace || this.opened === undefined) {
+      this.opened = { records: new Map(), damaged: false };
+      this.disk.contents.stores.set(this.name, this.opened);
+      this.replace = false;
     }
+    for (const [key, value] of changes) {
+      if (value === undefined) this.opened.records.delete(key);
+      else this.opened.records.set(key, value);
+    }
+    this.disk.writes++;
   }
 }
 
+function writeError(why: string): CoterieError {
+  return new CoterieError('COTERIE_E_STATE_WRITE', why);
+}
+
+export function copyRecords(records: Iterable<StoreRecord>): StoreRecord[] {
+  return Array.from(records, ([key, value]) => [key, new Uint8Array(value)]);
+}
+
 /** Provides the stores of a simulated disk, as `@coterie/store-leveldb` does those of a real one. */
-export function storesPlugin(store: (name: string) => SimulatedStore, timers: Timers): Plugin {
+export function storesPlugin(
+  disk: SimulatedDisk,
+  timers: Timers,
+  sources: Map<string, CurrentRecords>,
+): Plugin {
   class SimulatedStores implements DurableStores {
-    open(name: string): DurableStore {
-      return store(name).open(timers);
+    open(name: string, _node: number, current: CurrentRecords): DurableStore {
+      sources.set(name, current);
+      return disk.store(name).open(timers);
     }
   }
   return definePlugin({ provides: [{ token: DurableStores, useClass: SimulatedStores, scope: 'daemon' }] });
