@@ -7,9 +7,20 @@ export const errors = declareErrors({
     remedy:
       'Remove Math.random, Date.now and local data from the handlers; the lint and the testkit name the line. A node that you restart takes the state of the others.',
   },
+  COTERIE_E_STATE_CONFLICT: {
+    meaning:
+      'Members have acknowledged durable writes in different histories: a folder is foreign or was rolled back, or two partitions had quorum. This node keeps its files, and the engine is suspended here.',
+    remedy:
+      'Start any absent nodes. Then run `coterie force` on each node whose state you give up: it becomes a backup, and the node takes the state of the others.',
+  },
+  COTERIE_E_ENGINE_MISSING: {
+    meaning:
+      'This node lacks an engine whose data is in its state folder, or that the other members expect of it. It is not ready, and has no vote for that engine.',
+    remedy: 'Install the engine. If you remove it on purpose, name it in `quorum.retired_engines`.',
+  },
   COTERIE_W_STATE_WAITS: {
     meaning:
-      'The ring has quorum, but cannot know that it has the latest state of an engine. The engine refuses writes until the named nodes are back.',
+      'The ring has quorum, but cannot know that it has the latest state of an engine. The engine refuses writes until the named nodes are back with their engines and files.',
     remedy:
       'Start these nodes. If they are lost for good, run `coterie force`, and give up what only they had.',
   },
@@ -21,12 +32,13 @@ export const errors = declareErrors({
   },
   COTERIE_E_STATE_DISCARDED: {
     meaning:
-      'Split brain: two partitions have accepted writes without knowing of each other, and the state of this node has lost.',
+      'An operator has given up the state of this node with `coterie force`, or two partitions have written to state in memory, and that of this node has lost.',
     remedy:
-      'Write again what is missing: the message names the copy in the state folder. `quorum.founding_timeout: 0` prevents a second founding.',
+      'Write again what is missing: the message names the copy in the state folder. `coterie restore` takes one that ends in `.backup`. `quorum.founding_timeout: 0` prevents a second founding.',
   },
   COTERIE_W_STATE_HANDOVER: {
-    meaning: 'The node has stopped while another member was still getting the replicated state from it.',
+    meaning:
+      'The node has stopped while another member was still getting the replicated state from it, or with what may have been the last copy.',
     remedy: 'Wait until a node is ready before you stop the next one, or raise `quorum.handover_timeout`.',
   },
 });

@@ -40,6 +40,8 @@ export interface ExecutivePorts {
   readonly storage: Storage;
   /** True: `storage` ends with the process. */
   readonly volatile?: boolean | undefined;
+  /** Passes replicated states, by engine, to the next executive of this process. `wanted` says whether one follows. */
+  readonly carryOver?: { readonly states: Map<string, unknown>; wanted(): boolean } | undefined;
   /** Undefined: this daemon cannot start programs, and refuses an engine that needs to. */
   readonly processes?: Processes | undefined;
   /** Undefined: programs cannot share memory with an engine. */

@@ -3,7 +3,7 @@ import { describeNode, type MemoryDatabase } from '@coterie/observe';
 import { CoterieError, CsError, formatRing, value, type Injectable, type Transport } from '@coterie/sdk';
 import './errors.js';
 import { NodeParts } from './assembly/node.js';
-import { closeFollowers, loadFollowers } from './engines/running-engine.js';
+import { closeFollowers } from './engines/running-engine.js';
 import { START_TIMEOUT, STOP_TIMEOUT, within } from './plugins/load.js';
 import type { Ending, ExecutivePorts } from './executive-ports.js';
 import type { LoadedPlugin } from './plugins/plugin-package.js';
@@ -71,9 +71,9 @@ export class Executive {
       for (const running of engines.all) {
         const { name } = running.identity;
         await this.begin(`the store of ${name}`, { stop: () => closeFollowers(running) });
-        if (!state.leaving) await loadFollowers(running);
+        const loaded = !state.leaving && (await plugins.load(running));
         await this.begin(`engine ${name}`, {
-          start: running.guard.enclose('start', () => running.engine.start?.(), false),
+          start: running.guard.enclose('start', () => loaded && running.engine.start?.(), false),
           stop: () => (running.participation.disabled ? undefined : running.engine.stop?.()),
         });
       }
@@ -87,6 +87,7 @@ export class Executive {
     observations.emit({ kind: 'start' });
     monitor.start();
     progress.start();
+    this.node.stateKeys.start();
     this.node.silentMembers.start();
     totem.start();
   }
@@ -235,6 +236,7 @@ export class Executive {
   /** Stops the parts that were started. */
   private async undo(): Promise<void> {
     this.node.plugins.end();
+    this.node.stateKeys.stop();
     while (this.started.length > 0) await this.stopLast();
   }
 

@@ -67,10 +67,14 @@ export class LocksEngine implements Engine, ClaimListener {
     @inject(Logger) log: Logger,
   ) {
     this.fences = new HybridClock({ name: 'locks', since: 2, cluster, clock, storage, log });
-    const replication = replicate(State, {
-      snapshot: () => this.table.snapshot(),
-      restore: (state) => this.table.restore(state),
-    });
+    const replication = replicate(
+      State,
+      {
+        snapshot: () => this.table.snapshot(),
+        restore: (state) => this.table.restore(state),
+      },
+      { ephemeral: true },
+    );
     const sync = this.fences.around(replication);
     // Every member renumbers when they have agreed, before any message comes.
     const activate = (): void => {

@@ -3,6 +3,7 @@ import {
   Executive,
   SESSIONS_ENDED,
   loadPlugins,
+  publishVersion,
   type Ending,
   type ExecutivePorts,
   type StreamListener,
@@ -66,6 +67,7 @@ export class MemberNode {
     node: string | undefined,
     listener: StreamListener,
     log: Log,
+    carryOver?: ExecutivePorts['carryOver'],
   ): Promise<MemberNode> {
     const plan = await planOf(options);
     const { configuration, read } = await configure(options, node, plan, log);
@@ -95,6 +97,7 @@ export class MemberNode {
       random: systemRandom,
       storage,
       volatile: options.folder === undefined,
+      carryOver,
       logs,
       processes: systemProcesses,
       httpListener: new Monitoring(options.listens ? new SystemHttpListener() : undefined),
@@ -105,6 +108,7 @@ export class MemberNode {
       hostPorts: new Map([[HistoryStore, history]]),
       recentLog,
     });
+    publishVersion(executive.database);
     const wrong = executive.check().filter(({ severity }) => severity === 'error');
     if (wrong.length > 0) throw refused(wrong.map(({ message }) => message).join('\n'));
     const stopWatching = watchSharedNames(options.nodes, logs('main'));

@@ -45,6 +45,8 @@ export class Resident {
   /** Hands a client to the node. False: that does not listen now. */
   private serve: ((stream: PortStream) => boolean | Promise<boolean>) | undefined;
   private over = false;
+  /** The replicated states, while discovery gives this replica another id. */
+  private readonly states = new Map<string, unknown>();
 
   constructor(
     private readonly options: MemberConfiguration,
@@ -167,7 +169,8 @@ export class Resident {
     const own = (folder: string | undefined): string | undefined => folder && folderOf(options, folder, id);
     const listener = new PortListener(runFolder && join(runFolder, SOCKET_NAME));
     const folders = { folder: own(options.folder), history: own(options.history) };
-    const node = await MemberNode.build({ ...options, ...folders, nodes }, id, listener, this.log);
+    const carryOver = { states: this.states, wanted: () => leaving.aborted && !this.leaving.signal.aborted };
+    const node = await MemberNode.build({ ...options, ...folders, nodes }, id, listener, this.log, carryOver);
     this.events.running(true);
     const starting = node.start();
     onAbort(leaving, () => node.leave(leaving.reason as string));

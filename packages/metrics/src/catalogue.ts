@@ -279,6 +279,17 @@ export const catalogue: readonly Metric[] = [
       for (const { name, serving } of engines) give(serving ? 0 : 1, name);
     },
   ),
+  gauge(
+    'coterie_engine_problem',
+    ['engine', 'kind'],
+    '1: the replicated state of the engine needs an operator; `coterie status` says what to do',
+    ({ engines }, give) => {
+      for (const { name, problems } of engines) for (const kind of new Set(problems)) give(1, name, kind);
+    },
+  ),
+  gauge('coterie_ready', [], '1: every replicated engine serves on this node', ({ engines }, give) =>
+    give(Number(engines.every(({ waiting }) => waiting === undefined))),
+  ),
   gauge('coterie_clients', ['service'], 'Connected clients', ({ engines }, give) => {
     for (const { name, clients } of engines) give(clients, name);
   }),

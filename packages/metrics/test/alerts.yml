@@ -40,6 +40,8 @@ tests:
         values: 0x30
       - series: 'coterie_member{job="shop", instance="a", node_id="3", node="c"}'
         values: 0x30
+      - series: 'coterie_ready{job="shop", instance="a"}'
+        values: 1x30
       - series: 'coterie_engine_held{job="shop", instance="a", engine="cpg"}'
         values: 0x30
       - series: 'coterie_engine_failures_total{job="shop", instance="a", engine="cpg"}'
@@ -121,6 +123,10 @@ tests:
         values: 1x30
       - series: 'coterie_engine_held{job="shop", instance="a", engine="cpg"}'
         values: 1x30
+      - series: 'coterie_engine_problem{job="shop", instance="a", engine="locks", kind="failed"}'
+        values: 1x30
+      - series: 'coterie_ready{job="shop", instance="a"}'
+        values: 0x30
       - series: 'coterie_engine_failures_total{job="shop", instance="a", engine="cpg"}'
         values: 0+1x30
       - series: 'coterie_clients_disconnected_total{job="shop", instance="a", reason="behind"}'
@@ -152,6 +158,8 @@ tests:
           - { labels: '{alertname="LinkLosesPackets"}', value: 1 }
           - { labels: '{alertname="BrokenConnection"}', value: 1 }
           - { labels: '{alertname="EngineHeld"}', value: 1 }
+          - { labels: '{alertname="EngineProblem"}', value: 1 }
+          - { labels: '{alertname="NotReady"}', value: 1 }
           - { labels: '{alertname="EngineFailing"}', value: 1 }
           - { labels: '{alertname="ClientsBehind"}', value: 1 }
           - { labels: '{alertname="ConfigurationDiffers"}', value: 1 }

@@ -78,7 +78,13 @@ export {
 } from './ports/http-listener.js';
 export { History, type KeptLines, type LinePage, type LinesWanted, RecentLog } from './ports/kept-lines.js';
 export type { NodeEvent, StallCause, TokenTrail } from './ports/node-events.js';
-export { Observations, type ObservedEngine, type RingStall, type RingWatcher } from './ports/observations.js';
+export {
+  Observations,
+  type EngineProblem,
+  type ObservedEngine,
+  type RingStall,
+  type RingWatcher,
+} from './ports/observations.js';
 export { Outbox } from './ports/outbox.js';
 export {
   CHANNEL_FD,

@@ -4,7 +4,14 @@ export { loggerOf } from './ports/runtime.js';
 export { makeFolder, makeFolderSync } from './make-folder.js';
 export { createAjv, notPrecompiled, precompiled, schemaKey, validatorOf } from './schema-validators.js';
 export type { Durability, DurableAgreement, Keeper } from './ports/durability.js';
-export type { CustodialAgreement, Custodian, Custody, CustodyVerdict } from './ports/custody.js';
+export type {
+  CustodialAgreement,
+  Custodian,
+  Custody,
+  CustodyVerdict,
+  Peers,
+  Recovery,
+} from './ports/custody.js';
 export { checkValue, integerRange, isDatabaseKey, sameValue, stepped } from './database-values.js';
 export { defaultStateDir } from './state-dir.js';
 export type { ByteStream, ByteStreamEvents, StreamListener } from './ports/stream.js';

@@ -1,5 +1,6 @@
+import { createInterface } from 'node:readline/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DaemonCommand, NOT_QUORATE, printable } from '@coterie/cli-kit';
+import { DaemonCommand, Flags, NOT_QUORATE, printable } from '@coterie/cli-kit';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { readRing } from '@coterie/engine-quorum/internal';
 import { value } from '@coterie/sdk';
@@ -7,14 +8,20 @@ import { explainRefusal } from '@coterie/engine-confdb/internal';
 
 const FORCE = 'runtime.force_state';
 const WAITING = 'runtime.state.waiting';
-/** Milliseconds that the command waits for the effect, and between two looks. */
-const PATIENCE = 10_000;
-const LOOK = 50;
+const EFFECT = 'runtime.state.force';
+const CODE = 'runtime.state.code';
+const TIMEOUT_MS = 10_000;
+const POLL_MS = 50;
 
 export default class Force extends DaemonCommand {
-  static override summary = 'Make replicated state writable again without nodes that are permanently lost';
+  static override summary =
+    'Give up data that is permanently lost or in conflict, so that replicated state is writable again';
   static override description =
-    'The ring of this node accepts writes again, with the best state that its members have. Writes that only the absent nodes have are lost. Make sure that these nodes are down. Exit code 2: the ring has no quorum, or still waits.';
+    'It first says what it gives up, and on a terminal it asks. A ring that waits goes on with the best state that its members have: make sure that the absent nodes are down. A node whose history conflicts with that of others sets its own state aside as a backup, and takes theirs. Exit code 2: the ring has no quorum, or still waits.';
+  static override flags = {
+    yes: Flags.boolean({ char: 'y', description: 'Do not ask' }),
+    'dry-run': Flags.boolean({ description: 'Only say what would be given up' }),
+  };
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Force);
@@ -27,21 +34,40 @@ export default class Force extends DaemonCommand {
       );
     }
     await using database = await ConfdbClient.connect({ runDir });
-    const waiting = async (): Promise<string> =>
-      printable(String((await database.get(WAITING))?.value ?? ''));
-    const before = await waiting();
+    const read = async (key: string): Promise<string> => String((await database.get(key))?.value ?? '');
+    const [before, effect, code] = [await read(WAITING), await read(EFFECT), await read(CODE)];
     if (before === '') return this.log('No replicated state is blocked on this node: nothing was changed.');
+    if (code === '')
+      return this.refuse(`A force does not help here, so nothing was changed: ${printable(before)}.`);
+    // A daemon of an earlier release does not tell the effect.
+    for (const line of (effect || before).split('\n')) this.log(`The engine ${printable(line)}.`);
+    if (flags['dry-run']) return this.log('Nothing was changed.');
+    if (!flags.yes && !(await confirmed())) return this.refuse('Nothing was changed.');
+    if ((await read(EFFECT)) !== effect)
+      return this.refuse('The cluster has changed meanwhile, so nothing was given up.');
     await explainRefusal(FORCE, database.set(FORCE, value.string('yes')));
-    const deadline = performance.now() + PATIENCE;
-    for (let now = before; now !== ''; now = await waiting()) {
-      if (performance.now() > deadline) return this.refuse(`The state is not ready yet: ${now}.`);
-      await sleep(LOOK);
+    const deadline = performance.now() + TIMEOUT_MS;
+    for (let now = before; now !== ''; now = await read(WAITING)) {
+      if (performance.now() > deadline) return this.refuse(`The state is not ready yet: ${printable(now)}.`);
+      await sleep(POLL_MS);
     }
-    this.log('The ring accepts writes again. Replace the lost nodes, or remove them from the nodelist.');
+    if (code === 'conflict')
+      this.log('This node has the state of the others. "coterie status" names the backup of its own.');
+    else if (code === 'lostFiles') this.log('The ring accepts writes again.');
+    else this.log('The ring accepts writes again. Replace the lost nodes, or remove them from the nodelist.');
   }
 
   private refuse(why: string): void {
     this.logToStderr(why);
     process.exitCode = NOT_QUORATE;
   }
+}
+
+/** Scripts are not asked. */
+async function confirmed(): Promise<boolean> {
+  if (!process.stdin.isTTY || !process.stdout.isTTY) return true;
+  const terminal = createInterface({ input: process.stdin, output: process.stdout });
+  const answer = await terminal.question('Go on? [y/N] ').catch(() => '');
+  terminal.close();
+  return /^y(es)?$/i.test(answer.trim());
 }

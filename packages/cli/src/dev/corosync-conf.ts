@@ -9,7 +9,12 @@ export interface NetworkOptions {
   readonly key: string | undefined;
 }
 
-export function corosyncConf(places: readonly NodePlace[], { transport, key }: NetworkOptions): string {
+/** @param stored the engines with data from earlier runs, which this run may not have */
+export function corosyncConf(
+  places: readonly NodePlace[],
+  { transport, key }: NetworkOptions,
+  stored: readonly string[] = [],
+): string {
   const nodes = places.map(
     ({ nodeId, ports }) => `  node {
     nodeid: ${nodeId}
@@ -35,7 +40,8 @@ nodelist {
 ${nodes.join('')}}
 quorum {
   provider: corosync_votequorum
-}
+  handover_timeout: 1000
+${stored.length > 0 ? `  retired_engines: ${stored.join(' ')}\n` : ''}}
 logging {
   to_stderr: yes
   to_syslog: no

@@ -78,7 +78,7 @@ export class DevCluster {
       rmSync(key, { force: true });
       writeKey(key);
     }
-    writeFileSync(this.configuration, corosyncConf(places, { transport, key }));
+    writeFileSync(this.configuration, corosyncConf(places, { transport, key }, storedEngines(places)));
     this.nodes = places.map((place) => new NodeProcess(place, plugins, this.configuration, onDeath));
   }
 
@@ -93,6 +93,11 @@ export class DevCluster {
     this.ports.release();
     rmSync(this.runs, { recursive: true, force: true });
   }
+}
+
+function storedEngines(places: readonly NodePlace[]): readonly string[] {
+  const files = places.flatMap(({ stateDir }) => (existsSync(stateDir) ? readdirSync(stateDir) : []));
+  return [...new Set(files.flatMap((file) => /^([\w-]+)_\d+\.store$/.exec(file)?.[1] ?? []))];
 }
 
 /** Nodes that remember more voters than there are now would wait for the others, which never start. */

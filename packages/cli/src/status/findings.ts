@@ -6,7 +6,7 @@ import { programFindings } from './program-findings.js';
 import { slowFindings } from './slow-findings.js';
 import type { NodeStatus, Snapshot } from './snapshot.js';
 import { stallFindings } from './stall-findings.js';
-import { stateFindings } from './state-findings.js';
+import { explainsSuspension, stateFindings } from './state-findings.js';
 import { versionFindings } from './version-findings.js';
 
 export type { Finding };
@@ -31,6 +31,7 @@ export function findings(now: Snapshot): Finding[] {
     });
   }
   for (const { engine, reason } of now.aside) {
+    if (explainsSuspension(now, engine)) continue;
     found.push({
       severity: 'error',
       what: `The engine ${engine} is suspended on this node: ${reason}.`,

@@ -120,6 +120,12 @@ export interface FailingProgram {
   readonly supervisor?: string | undefined;
 }
 
+export interface StateProblem {
+  readonly engine: string;
+  readonly kind: string;
+  readonly text: string;
+}
+
 /** The state of a node and its ring, as `coterie status --json` prints it. */
 export interface Snapshot {
   /** The id of this node; undefined without a nodelist. */
@@ -159,6 +165,8 @@ export interface Snapshot {
   readonly waiting: string | undefined;
   /** `absentNodes`: only other nodes, or `coterie force`, can end the wait. */
   readonly waitingCode: string | undefined;
+  /** What `runtime.state.problem.*` says. */
+  readonly problems?: readonly StateProblem[];
   /** The last replicated state that this node has lost or discarded. */
   readonly discarded: string | undefined;
   readonly aside: readonly SuspendedEngine[];
@@ -200,6 +208,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     ready: keys.has('runtime.state.ready') ? number(keys.get('runtime.state.ready')) === 1 : undefined,
     waiting: text(keys, 'runtime.state.waiting'),
     waitingCode: text(keys, 'runtime.state.code'),
+    problems: stateProblems(keys),
     discarded: text(keys, 'runtime.state.discarded')?.replace(/^\d+: /, ''),
     aside: suspendedEngines(keys),
     bugs: engineBugs(keys),
@@ -368,6 +377,14 @@ function suspendedEngines(keys: Keys): SuspendedEngine[] {
   return positions(keys, 'runtime.services.').flatMap((engine) => {
     const reason = text(keys, `runtime.services.${engine}.held`);
     return reason === undefined ? [] : [{ engine, reason }];
+  });
+}
+
+function stateProblems(keys: Keys): StateProblem[] {
+  const prefix = 'runtime.state.problem.';
+  return [...keys.keys()].flatMap((key) => {
+    const [engine, kind] = key.startsWith(prefix) ? key.slice(prefix.length).split('.') : [];
+    return engine && kind ? [{ engine, kind, text: text(keys, key) ?? '' }] : [];
   });
 }
 

@@ -1,17 +1,45 @@
 import type { Finding } from './findings.js';
 import type { Snapshot } from './snapshot.js';
 
-/** Finds replicated state that is not ready although the ring has quorum, or that was lost. */
-export function stateFindings({ quorate, waiting, waitingCode, discarded, stall }: Snapshot): Finding[] {
-  const found: Finding[] = [];
-  if (quorate && waiting !== undefined && stall === undefined) {
-    const forNodes = waitingCode === 'absentNodes';
+/** By the kind of a problem. Failed and diverged engines have findings of their own. */
+const REMEDIES: Readonly<Record<string, string>> = {
+  missing:
+    'This node is no copy of its data. Do not restart another node without the engine, unless you retire it.',
+  foreign: 'The files are untouched. The engine starts by itself when they are out of the way.',
+  conflict: 'Start any absent nodes. Then, on each node whose state you give up, run: coterie force',
+  unreadable: 'The files are untouched. Remove the cause, and the engine starts by itself.',
+  unwritable: 'Remove the cause, and the node writes again by itself. Do not stop another node until then.',
+};
+
+/** By `runtime.state.code`. */
+const WAITS: Readonly<Record<string, string>> = {
+  absentNodes:
+    'Writes are refused until these nodes are back. If they are permanently lost, run: coterie force',
+  lostFiles: 'Put their folders back, or restore a backup. To go on with what is left, run: coterie force',
+};
+
+/** True: {@link stateFindings} says why this engine is suspended. */
+export function explainsSuspension({ problems = [] }: Snapshot, name: string): boolean {
+  return problems.some(({ engine, kind }) => engine === name && kind in REMEDIES);
+}
+
+/** Finds replicated state that needs an operator, that is not ready although the ring has quorum, or that was lost. */
+export function stateFindings(now: Snapshot): Finding[] {
+  const { quorate, waitingCode = '', discarded, stall, problems = [] } = now;
+  const found: Finding[] = problems.flatMap(({ engine, kind, text }) => {
+    const hint = REMEDIES[kind];
+    return hint === undefined ? [] : { severity: 'error', what: `The engine ${engine} ${text}.`, hint };
+  });
+  const unexplained = problems.reduce(
+    (rest, { engine, text }) => rest.replace(`; ${engine} ${text}`, ''),
+    `; ${now.waiting ?? ''}`,
+  );
+  const waiting = unexplained.slice(2);
+  if (quorate && waiting !== '' && stall === undefined) {
     found.push({
-      severity: forNodes ? 'error' : 'warning',
+      severity: waitingCode in WAITS ? 'error' : 'warning',
       what: `Not ready: ${waiting}.`,
-      hint: forNodes
-        ? 'Writes are refused until these nodes are back. If they are permanently lost, run: coterie force'
-        : 'Wait until this node is ready before you stop another one.',
+      hint: WAITS[waitingCode] ?? 'Wait until this node is ready before you stop another one.',
     });
   }
   if (discarded !== undefined) {

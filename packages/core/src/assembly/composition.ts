@@ -47,7 +47,7 @@ export class Composition {
   readonly containers: PluginContainers;
   readonly transport: Transport;
   readonly frontEnds: FrontEnd[] = [];
-  private readonly hosts: EngineHost[] = [];
+  private readonly hosts = new Map<RunningEngine, EngineHost>();
   private readonly all: readonly OpenPlugin[];
 
   /**
@@ -111,12 +111,17 @@ export class Composition {
         const host = new EngineHost(type, container, offer, range);
         const running = host.open();
         if (running === undefined) continue;
-        this.hosts.push(host);
+        this.hosts.set(running, host);
         engines.push(running);
       }
       for (const type of plugin.frontEnds) this.frontEnds.push(container.construct(type, new Map()));
     }
     return engines;
+  }
+
+  /** See {@link EngineHost.load}. */
+  load(running: RunningEngine): Promise<boolean> {
+    return this.hosts.get(running)!.load(running);
   }
 
   /** Tells plugins about a reload, each what has changed for it. */
@@ -128,7 +133,7 @@ export class Composition {
   /** Stops the timers of all plugins and engines, and removes the engines' listeners. */
   end(): void {
     for (const { timers } of this.all) timers.end();
-    for (const host of this.hosts) host.end();
+    for (const host of this.hosts.values()) host.end();
   }
 
   private constructTransport(configuration: Configuration): Transport {

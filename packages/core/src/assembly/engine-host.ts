@@ -9,6 +9,7 @@ import {
   type Engine,
   type EngineOptions,
   type Injectable,
+  type Timer,
 } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
 import { FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
@@ -35,6 +36,12 @@ const HANDLER_TIMEOUT = 10_000;
 /** After so many restarts within so many milliseconds an engine is disabled. */
 const MOST_RESTARTS = 3;
 const RESTART_PERIOD = 60_000;
+const LOAD_RETRY_MS = 1000;
+/** The errors of a load that an operator can mend while the node runs. */
+const UNLOADED: Readonly<Record<string, Participation['unloaded']>> = {
+  COTERIE_E_STATE_FOREIGN: 'foreign',
+  COTERIE_E_STATE_IO: 'unreadable',
+};
 
 /**
  * Makes the instances of one engine, one at a time, as its `FailurePolicy` asks. Each has ports of its own, which end
@@ -48,6 +55,7 @@ export class EngineHost {
   private followers: readonly RingFollower[] = [];
   /** The times of the recent restarts, in milliseconds of the clock. */
   private restarts: readonly number[] = [];
+  private loadRetry: Timer | undefined;
 
   /** @param range the versions of its messages that the engine speaks */
   constructor(
@@ -89,6 +97,7 @@ export class EngineHost {
     if (banned !== undefined) {
       guard.log.warn(`${identity.name} is suspended: ${banned}`, { code: 'COTERIE_W_ENGINE_HELD' });
       describeBug(offer.database, identity, 'held', banned);
+      offer.inventory.banned.set(identity.name, banned);
       return undefined;
     }
     const participation = new Participation(this.range);
@@ -107,8 +116,21 @@ export class EngineHost {
     return this.running;
   }
 
+  /** Loads the files of the instance. False: it is suspended, and a new one starts when they can be loaded. */
+  async load(running: RunningEngine): Promise<boolean> {
+    try {
+      await loadFollowers(running);
+      return true;
+    } catch (error) {
+      if (!this.awaitFiles(running, error)) throw error;
+      await closeFollowers(running);
+      return false;
+    }
+  }
+
   /** Ends the timers and listeners of the instance. */
   end(): void {
+    this.loadRetry?.stop();
     for (const follower of this.followers) follower.end?.();
   }
 
@@ -126,8 +148,39 @@ export class EngineHost {
       return this.disable(running, `${cause}, after ${MOST_RESTARTS} restarts within a minute`);
     this.restarts = [...lately, now];
     this.offer.counters.at(`stats.${identity.name}.restarts`).value++;
+    this.restart(running, cause);
+  }
+
+  private restart(running: RunningEngine, cause: string): void {
+    if (running.participation.disabled) return;
     this.retire(running, `${cause}, so it is started again`);
-    this.later(() => this.startAgain(running));
+    this.later(() => this.stop(running).then(() => this.startAgain(running)));
+  }
+
+  /** False: waiting does not help against this error. */
+  private awaitFiles(running: RunningEngine, error: unknown): boolean {
+    const { participation } = running;
+    const kind = error instanceof CoterieError ? UNLOADED[error.code] : undefined;
+    if (kind === undefined) return false;
+    // The text may differ at each attempt.
+    if (kind !== participation.unloaded) {
+      const { message, code } = error as CoterieError;
+      participation.unloaded = kind;
+      this.guard.log.error(message, { code });
+      this.retire(running, message);
+    }
+    this.loadRetry ??= this.offer.timers.timer(() => void this.probe(running));
+    if (!this.offer.state.leaving) this.loadRetry.start(LOAD_RETRY_MS);
+    return true;
+  }
+
+  private async probe(running: RunningEngine): Promise<void> {
+    try {
+      for (const follower of running.followers) await follower.probeStore?.();
+    } catch (error) {
+      if (this.awaitFiles(running, error)) return;
+    }
+    await this.startAgain(running);
   }
 
   private disable(running: RunningEngine, reason: string): void {
@@ -152,12 +205,11 @@ export class EngineHost {
   /** Starts another instance of a retired engine. If it cannot be started, the engine stays disabled. */
   private async startAgain(running: RunningEngine): Promise<void> {
     const { offer, identity, guard } = this;
-    await this.stop(running);
     if (offer.state.leaving) return;
     const old = running.engine;
     try {
       this.renew(running);
-      await loadFollowers(running);
+      if (!(await this.load(running))) return offer.gather();
       const started = Promise.resolve(guard.enclose('start', () => running.engine.start?.(), false)());
       await within(START_TIMEOUT, offer.timers, `starting engine ${identity.name}`, started);
     } catch (error) {
@@ -201,7 +253,11 @@ export class EngineHost {
     const cluster = new EngineCluster(identity, participation, state, engineRouter, shutdown);
     const timers = new EngineTimers(offer.timers, guard);
     const incomplete = (is: boolean) => this.incomplete(is);
-    const instance = { ...offer, identity, cluster, participation, guard, timers, incomplete };
+    const instance = {
+      ...{ ...offer, identity, cluster, participation, guard, timers, incomplete },
+      showParticipation: () => offer.participationChanged(this.running!),
+      restart: (reason: string) => this.restart(this.running!, reason),
+    };
     const { ports, followers } = ringPorts(instance);
     const shown = () => offer.stateKeys.update();
     this.followers = [cluster, timers, ...followers, { viewChanged: shown, synchronised: shown }];

@@ -83,7 +83,9 @@ export class EngineSet {
   participationChanged({ identity, participation }: RunningEngine): void {
     const { name, service } = identity;
     describeBug(this.offer.database, identity, 'held', participation.obstacle);
+    this.offer.stateKeys.update();
     if (participation.suspended === undefined) {
+      if (participation.excluded !== undefined) return;
       this.log.info(`${name} takes part again, in version ${participation.wire} of its messages`);
       return;
     }

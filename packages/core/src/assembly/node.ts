@@ -35,6 +35,7 @@ import { ClusterState } from '../engines/cluster-state.js';
 import type { EngineOutbox } from '../engines/engine-outbox.js';
 import { runTokenHooks } from '../engines/engine-token-hook.js';
 import { HandlerWatch } from '../engines/handler-watch.js';
+import { Inventory } from '../engines/inventory.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { onDemand, StateKeys } from '../engines/state-keys.js';
 import type { ExecutivePorts, RingObserver } from '../executive-ports.js';
@@ -65,6 +66,7 @@ export class NodeParts {
   readonly engineRouter: EngineRouter;
   readonly clientRouter: LocalClientRouter;
   readonly engines: EngineSet;
+  readonly stateKeys: StateKeys;
   readonly monitor: Monitor;
   readonly progress: ProgressWatch;
   readonly silentMembers: SilentMembers;
@@ -117,18 +119,25 @@ export class NodeParts {
       room: (bytes) => router.room(bytes),
       sent: () => router.bytesSent,
       connections,
+      absent: () => this.stateKeys.absent,
       watch,
       log: logs('ipc'),
     }));
 
-    const stateKeys = new StateKeys(database, state);
+    const inventory = new Inventory(nodeId, database, nodelist, ports.storage);
+    const stateKeys = (this.stateKeys = new StateKeys(database, state, inventory, timers, log));
     const engineOffer: EngineOffer = {
       ...{ ...offer, ...events, clientRouter, observations, stable, totem, nodelist, stateKeys, containers },
       engineRouter: router,
       outboxes: this.outboxes,
       tokenHooks: this.tokenHooks,
       disable: (running, reason) => this.disable(running, reason),
-      gather: () => this.gather('engineRestarted'),
+      inventory,
+      participationChanged: (running) => this.engines.participationChanged(running),
+      gather: () => {
+        // Otherwise the first ring is still to come.
+        if (state.view.ring.sequence > 0) this.gather('engineRestarted');
+      },
     };
     const running = this.plugins.constructServices(engineOffer);
     stateKeys.watch(running);
@@ -142,6 +151,7 @@ export class NodeParts {
     };
     const synchronisation = new Synchronisation(totem, nodeId, running, logs('sync'), told, stable);
     this.synchronisation = synchronisation;
+    synchronisation.inventory = inventory;
     this.tokens = synchronisation.tokens = new TokenKeys(database, () => settings().token);
     state.quorumFound = () => synchronisation.tellQuorum(state.view.ring);
 
@@ -261,6 +271,7 @@ export class NodeParts {
       this.log.info('synchronised: ready for clients');
       this.events.ready();
     }
+    this.stateKeys.findAbsent();
     this.engines.synchronised();
     this.clientRouter.resume();
     observations.synchronisationEnded();

@@ -4,6 +4,7 @@ import type { Cluster, Database, Nodelist } from '@coterie/sdk';
 import type { Totem } from '@coterie/totem';
 import type { ClusterState } from '../engines/cluster-state.js';
 import type { EngineOutbox } from '../engines/engine-outbox.js';
+import type { Inventory } from '../engines/inventory.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import type { StateKeys } from '../engines/state-keys.js';
 import type { ExecutivePorts } from '../executive-ports.js';
@@ -33,12 +34,14 @@ export interface EngineOffer extends PluginOffer {
   readonly tokenHooks: Set<() => void>;
   readonly nodelist: Nodelist;
   readonly stateKeys: StateKeys;
+  readonly inventory: Inventory;
   readonly containers: PluginContainers;
   readonly shutdown: Cluster['shutdown'];
   /** The node cannot go on. */
   fail(error: unknown): void;
   /** Suspends a failed engine, disconnects its clients, and takes it out of synchronisation. */
   disable(running: RunningEngine, reason: string): void;
+  participationChanged(running: RunningEngine): void;
   /** Makes the members form a new ring. In its synchronisation they learn which engines take part. */
   gather(): void;
 }

@@ -33,8 +33,16 @@ export function ringPorts(instance: Instance): { ports: Ports; followers: readon
   ports.set(AgreedTime, time);
   // Without a quorum provider, every ring accepts writes.
   const custody = database.get('quorum.provider') && new EngineCustody(instance, stability);
-  const durability = new EngineDurability(instance, time);
-  const followers = [outbox, hook, stability, sessions, time, durability, ...(custody ? [custody] : [])];
+  const durability = new EngineDurability(instance, time, stability);
+  const followers = [
+    outbox,
+    hook,
+    stability,
+    sessions,
+    time,
+    durability,
+    ...(custody ? [custody, custody.recovery] : []),
+  ];
   const audit = identity.service < FIRST_FREE_SERVICE ? undefined : new EngineAudit(instance);
   cluster.agreement = new EngineAgreement(instance, followers, time, durability, custody, audit);
   return { ports, followers };

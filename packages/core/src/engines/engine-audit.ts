@@ -7,6 +7,7 @@ import type { Instance } from './instance.js';
 /** The SDK's `Audit` for one instance of an engine. */
 export class EngineAudit implements Audit {
   private differs = false;
+  private outvoted = false;
   private readonly divergences: Counter;
 
   constructor(private readonly instance: Instance) {
@@ -19,8 +20,8 @@ export class EngineAudit implements Audit {
     return this.instance.timers.timer(expire);
   }
 
-  diverged(how: string | undefined): void {
-    const { database, identity, guard } = this.instance;
+  diverged(how: string | undefined, outvoted?: boolean): void {
+    const { database, identity, guard, stateKeys, participation } = this.instance;
     const { log } = guard;
     describeBug(database, identity, 'diverged', how);
     if (how === undefined) log.info('the replicated state is the same on all members again');
@@ -29,6 +30,10 @@ export class EngineAudit implements Audit {
       log.error(`the replicated state has diverged: nodes ${how}`, { code: 'COTERIE_E_STATE_DIVERGED' });
     }
     this.differs = how !== undefined;
+    // The digests of a round come one by one, and readiness must not flap meanwhile.
+    this.outvoted = this.differs && (this.outvoted || outvoted === true);
+    const problem = { kind: 'diverged', text: `has diverged: nodes ${how}`, serves: !this.outvoted } as const;
+    stateKeys.report(participation, this, this.differs ? problem : undefined);
   }
 
   skipped(why: string): void {

@@ -1,28 +1,34 @@
 import { Votes, type NodeId, type Timer } from '@coterie/sdk';
 import type { Custodian, Custody, CustodyVerdict } from '@coterie/sdk/internal';
+import { EngineRecovery } from './engine-recovery.js';
 import type { EngineStability } from './engine-stability.js';
 import type { Instance } from './instance.js';
 import type { RingFollower } from './ring-follower.js';
+import { fileOf, readOrRetry } from './state-folder.js';
 
 /** The defaults of `quorum.founding_timeout` and `quorum.handover_timeout`, in milliseconds. */
 const FOUNDING_TIMEOUT = 10_000;
 const HANDOVER_TIMEOUT = 20_000;
+const HANDOVER_NOTICE_MS = 1000;
 /** Milliseconds between two looks at a hand-over, and between two steps of a copy. */
 const LOOK = 5;
 const COPIED_AT_ONCE = 1024 * 1024;
 
 /** The SDK's `Custody` for one instance of an engine. */
 export class EngineCustody implements Custody, RingFollower {
-  private custodian: Custodian | undefined;
+  readonly recovery: EngineRecovery;
+  /** Why the file could not be read when the engine was constructed. */
+  private unreadable: Error | undefined;
   private readonly removers: (() => void)[] = [];
-  private failing = false;
   private ended = false;
   private handedOver: () => void = () => undefined;
 
   constructor(
     private readonly instance: Instance,
     private readonly stability: EngineStability,
-  ) {}
+  ) {
+    this.recovery = new EngineRecovery(instance);
+  }
 
   get listed(): readonly NodeId[] {
     const voting = this.instance.nodelist.nodes.filter(({ votes }) => votes > 0);
@@ -63,31 +69,39 @@ export class EngineCustody implements Custody, RingFollower {
 
   load(): Uint8Array | undefined {
     try {
-      return this.instance.storage.read(this.file('standing'));
+      return this.read();
     } catch (error) {
-      this.instance.guard.log.error(`cannot read its voters: ${String(error)}`);
+      this.unreadable = error as Error;
       return undefined;
     }
   }
 
+  loadStore(): undefined {
+    if (this.unreadable !== undefined) throw this.unreadable;
+  }
+
+  probeStore(): undefined {
+    this.read();
+  }
+
   save(bytes: Uint8Array, then: (saved: boolean) => void): void {
-    const { storage, guard } = this.instance;
-    const done = (saved: boolean) => {
-      this.failing = !saved;
-      if (!this.ended) guard.runReplicated('saving the voters', () => then(saved), undefined);
+    const { storage, guard, stateKeys, participation } = this.instance;
+    const done = (text: string | undefined): void => {
+      if (this.ended) return;
+      if (text && !participation.problems.has(this) && !participation.custodian?.dormant)
+        guard.log.error(text);
+      stateKeys.report(participation, this, text ? { kind: 'unwritable', text, serves: true } : undefined);
+      guard.runReplicated('saving the voters', () => then(text === undefined), undefined);
     };
     storage.save(this.file('standing'), bytes).then(
-      () => done(true),
-      (error: unknown) => {
-        if (!this.failing) guard.log.error(`cannot save its voters, so it does not vote: ${String(error)}`);
-        done(false);
-      },
+      () => done(undefined),
+      (error: unknown) => done(`cannot save its voters, so it does not vote: ${String(error)}`),
     );
   }
 
   follow(custodian: Custodian): void {
     const { state, nodelist, stateKeys, participation } = this.instance;
-    this.custodian = custodian;
+    participation.custodian = custodian;
     participation.verdict = undecided([]);
     state.onSet(() => {
       if (this.ended) return;
@@ -107,24 +121,23 @@ export class EngineCustody implements Custody, RingFollower {
     const sameVoters = before?.voters.join() === voters.join();
     if (before?.kind === kind && before.reason === reason && sameVoters) return;
     participation.verdict = verdict;
-    if (kind === 'waiting')
+    const matters = participation.custodian?.dormant !== true;
+    if (matters && kind === 'waiting' && verdict.code !== 'conflict')
       guard.log.warn(`accepts no writes: it ${reason}`, { code: 'COTERIE_W_STATE_WAITS' });
-    if (!sameVoters && voters.length > 0) guard.log.info(`voters: ${voters.join(' ')}`);
+    if (matters && !sameVoters && voters.length > 0) guard.log.info(`voters: ${voters.join(' ')}`);
     this.judged();
   }
 
   lost(reason: string): void {
+    if (this.instance.participation.custodian?.dormant) return;
     this.instance.guard.log.warn(reason, { code: 'COTERIE_W_STATE_LOST' });
     this.instance.stateKeys.discarded(this.instance.identity.name, reason);
   }
 
   discarded(reason: string, copy: Iterable<Uint8Array>): void {
-    const { guard, stateKeys, identity } = this.instance;
     const file = this.volatile ? undefined : this.file(`discarded-${Math.floor(this.wall())}`);
     const kept = file === undefined ? 'there is no folder for a copy' : `a copy goes to the file ${file}`;
-    const message = `this node discards its state, because ${reason}; ${kept}`;
-    guard.log.error(message, { code: 'COTERIE_E_STATE_DISCARDED' });
-    stateKeys.discarded(identity.name, message);
+    this.recovery.discarded(reason, kept);
     if (file !== undefined) this.keep(file, copy[Symbol.iterator]());
   }
 
@@ -142,10 +155,17 @@ export class EngineCustody implements Custody, RingFollower {
     const { clock, guard } = this.instance;
     const limit = this.setting('handover_timeout') ?? HANDOVER_TIMEOUT;
     const deadline = clock.now() + limit;
+    let noticeAt = clock.now() + HANDOVER_NOTICE_MS;
     return new Promise((resolve) => {
       this.handedOver = resolve;
       const timer = this.timer(() => {
         if (this.ask('handOver')) return resolve();
+        if (clock.now() > noticeAt) {
+          noticeAt = Infinity;
+          guard.log.info(
+            `stays until another node has its state, for at most ${limit} ms (quorum.handover_timeout)`,
+          );
+        }
         if (clock.now() < deadline) return timer.start(LOOK);
         guard.log.warn(`leaves before it has handed over its state: ${limit} ms have passed`, {
           code: 'COTERIE_W_STATE_HANDOVER',
@@ -158,7 +178,6 @@ export class EngineCustody implements Custody, RingFollower {
 
   end(): void {
     this.ended = true;
-    this.custodian = undefined;
     for (const remove of this.removers.splice(0)) remove();
     this.handedOver();
   }
@@ -178,9 +197,10 @@ export class EngineCustody implements Custody, RingFollower {
     return Number.isFinite(found) ? found : undefined;
   }
 
-  private ask(what: keyof Custodian): boolean {
-    const { custodian } = this;
-    if (custodian === undefined || this.instance.participation.suspended !== undefined) return true;
+  private ask(what: 'changed' | 'force' | 'handOver'): boolean {
+    const { custodian, suspended, excluded } = this.instance.participation;
+    const takesPart = what === 'force' ? suspended === excluded : (suspended ?? excluded) === undefined;
+    if (custodian === undefined || this.ended || !takesPart) return true;
     return this.instance.guard.runReplicated(
       `replication (${what})`,
       () => custodian[what]() !== false,
@@ -188,9 +208,12 @@ export class EngineCustody implements Custody, RingFollower {
     );
   }
 
-  /** With the node id, as the file with the ring id: several nodes may share a folder. */
-  private file(kind: string): string {
-    return `${this.instance.identity.name.replace(/[^\w-]/g, '_')}_${this.instance.state.nodeId}.${kind}`;
+  private read(): Uint8Array | undefined {
+    return readOrRetry(() => this.instance.storage.read(this.file('standing')));
+  }
+
+  private file(suffix: string): string {
+    return fileOf(this.instance.identity.name, this.instance.state.nodeId, suffix);
   }
 
   private keep(file: string, copy: Iterator<Uint8Array>): void {

@@ -1,7 +1,15 @@
-import { DurableStores, type AgreedTime, type DurableStore, type Logger, type Timer } from '@coterie/sdk';
+import {
+  DurableStores,
+  type AgreedTime,
+  type DurableStore,
+  type Logger,
+  type Stability,
+  type Timer,
+} from '@coterie/sdk';
 import type { Durability, Keeper } from '@coterie/sdk/internal';
 import type { Instance } from './instance.js';
 import type { RingFollower } from './ring-follower.js';
+import { FolderClaim, fileOf } from './state-folder.js';
 
 /** The SDK's `Durability` for one instance of an engine. */
 export class EngineDurability implements Durability, RingFollower {
@@ -12,6 +20,7 @@ export class EngineDurability implements Durability, RingFollower {
   constructor(
     private readonly instance: Instance,
     private readonly agreedTime: AgreedTime,
+    private readonly stability: Stability,
   ) {}
 
   get log(): Logger {
@@ -27,19 +36,38 @@ export class EngineDurability implements Durability, RingFollower {
   }
 
   keep(keeper: Keeper): DurableStore | undefined {
-    const { identity, state, containers, participation } = this.instance;
-    participation.keeper = keeper;
-    const current = () => (this.ended ? undefined : keeper.current());
-    return (this.store = containers.provided(DurableStores)?.open(identity.name, state.nodeId, current));
+    this.instance.participation.keeper = keeper;
+    return (this.store = this.open());
   }
 
   run(step: () => void): void {
     if (!this.ended) this.instance.guard.runReplicated('storing the state', step, undefined);
   }
 
-  loadStore(): Promise<void> | undefined {
-    const loading = this.instance.participation.keeper?.load();
-    return loading && Promise.race([loading, new Promise<void>((resolve) => (this.interrupt = resolve))]);
+  reached(listener: (acknowledged: boolean) => void): void {
+    this.stability.reached(listener);
+  }
+
+  file(suffix: string): string {
+    return fileOf(this.instance.identity.name, this.instance.state.nodeId, suffix);
+  }
+
+  unwritable(why: string | undefined, serves: boolean): void {
+    const { stateKeys, participation } = this.instance;
+    const text = why && `cannot store its durable state: ${why}`;
+    stateKeys.report(participation, this, text ? { kind: 'unwritable', text, serves } : undefined);
+  }
+
+  async loadStore(): Promise<void> {
+    await this.claimFolder();
+    const loading = this.ended ? undefined : this.instance.participation.keeper?.load();
+    await Promise.race([loading, new Promise<void>((resolve) => (this.interrupt = resolve))]);
+  }
+
+  async probeStore(): Promise<void> {
+    await this.claimFolder();
+    const store = (this.store &&= this.open());
+    await store?.load().finally(() => store.close());
   }
 
   closeStore(): Promise<void> | undefined {
@@ -49,5 +77,17 @@ export class EngineDurability implements Durability, RingFollower {
   end(): void {
     this.ended = true;
     this.interrupt?.();
+  }
+
+  private open(): DurableStore | undefined {
+    const { identity, state, containers, participation } = this.instance;
+    const current = () => (this.ended ? undefined : participation.keeper!.current());
+    return containers.provided(DurableStores)?.open(identity.name, state.nodeId, current);
+  }
+
+  private claimFolder(): Promise<void> {
+    const { storage, identity, state, database } = this.instance;
+    const cluster = String(database.get('totem.cluster_name')?.value ?? '');
+    return new FolderClaim(storage, identity.name, state.nodeId, cluster).check(this.store !== undefined);
   }
 }

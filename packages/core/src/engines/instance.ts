@@ -9,6 +9,7 @@ import type { ClusterState } from './cluster-state.js';
 import type { EngineCluster } from './engine-cluster.js';
 import type { EngineOutbox } from './engine-outbox.js';
 import type { Guard } from './guard.js';
+import type { Inventory } from './inventory.js';
 import type { Participation } from './participation.js';
 import type { StateKeys } from './state-keys.js';
 
@@ -22,6 +23,7 @@ export interface Instance extends ExecutivePorts {
   readonly counters: CounterRegistry;
   readonly state: ClusterState;
   readonly stateKeys: StateKeys;
+  readonly inventory: Inventory;
   readonly nodelist: Nodelist;
   readonly outboxes: Set<EngineOutbox>;
   readonly tokenHooks: Set<() => void>;
@@ -32,4 +34,8 @@ export interface Instance extends ExecutivePorts {
   readonly clientRouter: { resume(): void };
   /** The engine gets its state later than the others, or has it now. */
   incomplete(is: boolean): void;
+  /** The engine was suspended, or takes part again. */
+  showParticipation(): void;
+  /** Replaces this instance with a new one. */
+  restart(reason: string): void;
 }

@@ -1,9 +1,17 @@
-import type { NodeId } from '@coterie/sdk';
-import type { CustodyVerdict, Keeper } from '@coterie/sdk/internal';
+import type { EngineProblem, NodeId } from '@coterie/sdk';
+import type { Custodian, CustodyVerdict, Keeper } from '@coterie/sdk/internal';
 import type { Backlog } from './backlog.js';
 import type { Callers } from './callers.js';
 import { HeldSteps } from './held-steps.js';
 import type { WireRange } from './wire-range.js';
+
+export interface Problem {
+  readonly kind: EngineProblem;
+  /** Follows the name of the engine in a sentence. */
+  readonly text: string;
+  /** True: the node is ready all the same. */
+  readonly serves: boolean;
+}
 
 /** Whether an engine takes part in the cluster, and in which version it talks. Each synchronisation decides both again. */
 export class Participation {
@@ -17,12 +25,20 @@ export class Participation {
   suspended: string | undefined = undefined;
   /** True: it has failed. Synchronisation leaves it out until the engine or the daemon is started again. */
   disabled = false;
+  /** Set if it is disabled because its files cannot be loaded. */
+  unloaded: 'foreign' | 'unreadable' | undefined = undefined;
+  /** Why its state must not meet that of the others. It is suspended then, except during a synchronisation. */
+  excluded: string | undefined = undefined;
+  /** What is wrong while it takes part, by the port that has found it. */
+  readonly problems = new Map<object, Problem>();
   /** What waits while the engine gets its state, later than the other members. Undefined: it has everything. */
   backlog: Backlog | undefined = undefined;
   /** The members that run it, as of the last synchronisation. */
   speakers: readonly NodeId[] = [];
   /** Whether its replicated state accepts writes. Undefined: quorum alone decides that. */
   verdict: CustodyVerdict | undefined = undefined;
+  /** Undefined: it has no epochs. */
+  custodian: Custodian | undefined = undefined;
   /** Undefined: it has no durable state. */
   keeper: Keeper | undefined = undefined;
   /** Undefined for the engines of Coterie, which do not leave a caller waiting. */
@@ -36,6 +52,8 @@ export class Participation {
 
   /** Why it cannot serve programs. Undefined: it can. */
   get obstacle(): string | undefined {
-    return this.suspended ?? (this.backlog && 'it still gets its state from the other members');
+    return (
+      this.suspended ?? this.excluded ?? (this.backlog && 'it still gets its state from the other members')
+    );
   }
 }

@@ -6,6 +6,8 @@ export interface RingFollower {
   readonly deliveries?: readonly SyncDelivery[];
   /** Reads what it has on the disk, before the engine starts. That has no time limit. */
   loadStore?(): Promise<void> | undefined;
+  /** For an instance that has ended because `loadStore` has failed: throws as long as that would fail again. */
+  probeStore?(): Promise<void> | undefined;
   /** Releases its files, after the engine has stopped. */
   closeStore?(): Promise<void> | undefined;
   /** A regular configuration was installed. The engine hears it after this. */

@@ -1,8 +1,14 @@
-import { value, type Database } from '@coterie/sdk';
+import { value, type Database, type Logger, type Timer, type Timers } from '@coterie/sdk';
 import type { ClusterState } from './cluster-state.js';
+import { RETIRED, type Inventory } from './inventory.js';
+import type { Participation, Problem } from './participation.js';
+import { absentEngines, readinessOf, type Readiness } from './readiness.js';
 import type { RunningEngine } from './running-engine.js';
 
 const NO = value.string('no');
+const MAX_TEXT = 4000;
+/** How often a node looks whether data without an engine is still in its folder. */
+const FOLDER_INTERVAL_MS = 2000;
 
 /** Calls `act` when a client sets `key` to anything but "no", and resets the key (force_gather_notify_fn in main.c). */
 export function onDemand(database: Database, key: string, act: () => void): void {
@@ -16,21 +22,56 @@ export function onDemand(database: Database, key: string, act: () => void): void
 
 /** Shows whether replicated state is ready (`runtime.state.*`), and takes the order to force it on. */
 export class StateKeys {
-  private engines: readonly RunningEngine[] = [];
+  /** The engines that this node should run, and has no instance of. */
+  absent: readonly Readiness[] = [];
+  private problems = new Map<string, string>();
+  private readonly folderTimer: Timer;
   private readonly forced = new Set<() => void>();
   private discards = 0;
 
   constructor(
     private readonly database: Database,
     private readonly state: ClusterState,
-  ) {}
+    private readonly inventory: Inventory,
+    timers: Timers,
+    private readonly log: Logger,
+  ) {
+    this.folderTimer = timers.timer(() => this.start());
+  }
 
   watch(engines: readonly RunningEngine[]): void {
-    this.engines = engines;
+    this.inventory.engines = engines;
+    this.database.onChange([RETIRED], () => this.findAbsent());
     this.state.onSet(() => this.update());
     onDemand(this.database, 'runtime.force_state', () => {
       for (const listener of [...this.forced]) listener();
     });
+    this.update();
+  }
+
+  start(): void {
+    if (this.inventory.findOrphans()) this.folderTimer.start(FOLDER_INTERVAL_MS);
+    this.findAbsent();
+  }
+
+  stop(): void {
+    this.folderTimer.stop();
+  }
+
+  findAbsent(): void {
+    const known = [...this.absent.map(({ name }) => name), ...this.inventory.banned.keys()];
+    this.absent = absentEngines(this.inventory);
+    for (const { name, waiting } of this.absent)
+      if (!known.includes(name)) this.log.error(waiting!, { code: 'COTERIE_E_ENGINE_MISSING' });
+    this.update();
+  }
+
+  /** Shows what a port of an engine has found. Undefined: nothing any more. */
+  report({ problems }: Participation, port: object, problem: Problem | undefined): void {
+    const before = problems.get(port);
+    if (before?.text === problem?.text && before?.serves === problem?.serves) return;
+    if (problem === undefined) problems.delete(port);
+    else problems.set(port, problem);
     this.update();
   }
 
@@ -46,13 +87,19 @@ export class StateKeys {
   }
 
   update(): void {
-    const { database, state, engines } = this;
+    const { database, state } = this;
+    const { engines } = this.inventory;
+    const all = [...engines.map(readinessOf), ...this.absent];
     const ofRing = whyRingNotReady(state);
-    const reasons = ofRing === undefined ? engines.flatMap(whyNotReady) : [ofRing];
-    const codes = engines.flatMap(({ participation: { suspended, verdict } }) =>
-      ofRing === undefined && suspended === undefined ? (verdict?.code ?? []) : [],
+    const reasons = ofRing === undefined ? all.flatMap(({ waiting }) => waiting ?? []) : [ofRing];
+    const blocked = ofRing === undefined ? engines.filter(waitsForOperator) : [];
+    const effects = blocked.map(
+      ({ identity, participation }) =>
+        `${identity.name} ${participation.verdict!.force ?? 'gives up the writes that only absent nodes had'}`,
     );
-    this.show('runtime.state.code', codes[0] ?? '');
+    this.showProblems(all);
+    this.show('runtime.state.code', blocked[0]?.participation.verdict!.code ?? '');
+    this.show('runtime.state.force', effects.join('\n'));
     this.show('runtime.state.waiting', reasons.join('; '));
     database.set('runtime.state.ready', value.u8(Number(reasons.length === 0)));
     for (const { identity, participation } of engines)
@@ -61,7 +108,16 @@ export class StateKeys {
 
   private show(key: string, text: string): void {
     if (text === '') this.database.delete(key);
-    else this.database.set(key, value.string(text));
+    else this.database.set(key, value.string(text.replaceAll('\0', ' ').slice(0, MAX_TEXT)));
+  }
+
+  private showProblems(all: readonly Readiness[]): void {
+    const before = this.problems;
+    this.problems = new Map();
+    for (const { name, problems } of all)
+      for (const { kind, text } of problems) this.problems.set(`runtime.state.problem.${name}.${kind}`, text);
+    for (const key of [...before.keys(), ...this.problems.keys()])
+      this.show(key, this.problems.get(key) ?? '');
   }
 }
 
@@ -70,10 +126,7 @@ function whyRingNotReady({ synchronising, open, foundQuorate }: ClusterState): s
   return foundQuorate ? undefined : 'this part of the cluster has no quorum';
 }
 
-/** A suspended engine does not count: waiting does not help it, and the others work. */
-export function whyNotReady({ identity: { name }, participation }: RunningEngine): readonly string[] {
-  const { suspended, verdict, backlog } = participation;
-  if (suspended !== undefined) return [];
-  if (verdict !== undefined && verdict.kind !== 'writable') return [`${name} ${verdict.reason}`];
-  return backlog === undefined ? [] : [`${name} still gets its state from the other members`];
+function waitsForOperator({ participation }: RunningEngine): boolean {
+  const { verdict, suspended, excluded, custodian } = participation;
+  return verdict?.code !== undefined && suspended === excluded && custodian?.dormant !== true;
 }

@@ -18,7 +18,7 @@ import {
 import { type RequestHandler } from '@coterie/sdk/host';
 import type { HandlerWatch } from '../engines/handler-watch.js';
 import type { ClusterState } from '../engines/cluster-state.js';
-import { whyNotReady } from '../engines/state-keys.js';
+import { observed, readinessOf, type Readiness } from '../engines/readiness.js';
 import { Reserve } from './backlog.js';
 import { EngineClients, LocalClient } from './clients.js';
 import { method, type Handler, type RunningEngine } from '../engines/running-engine.js';
@@ -66,6 +66,8 @@ export interface ClientPorts {
   readonly connections: Pick<ConnectionKeys, 'opened' | 'closed'>;
   readonly clock: Clock;
   readonly timers: Timers;
+  /** The engines that this node should run, and has no instance of. */
+  absent?(): readonly Readiness[];
   readonly watch: HandlerWatch;
   readonly log: Logger;
 }
@@ -130,12 +132,20 @@ export class LocalClientRouter implements ClientRouter {
   }
 
   observed(): readonly ObservedEngine[] {
-    return Array.from(this.services.values(), ({ running, clients }) => {
-      const { suspended, backlog } = running.participation;
-      const serving = suspended === undefined && backlog === undefined;
-      const waiting = whyNotReady(running)[0];
-      return { name: running.identity.name, clients: clients.size, serving, ...(waiting && { waiting }) };
+    const present = Array.from(this.services.values(), ({ running, clients }) => {
+      const serving = running.participation.obstacle === undefined;
+      return {
+        name: running.identity.name,
+        clients: clients.size,
+        serving,
+        ...observed(readinessOf(running)),
+      };
     });
+    const absent = this.ports.absent?.() ?? [];
+    return [
+      ...present,
+      ...absent.map((each) => ({ name: each.name, clients: 0, serving: false, ...observed(each) })),
+    ];
   }
 
   serves(service: number): boolean {
@@ -331,11 +341,12 @@ export class LocalClientRouter implements ClientRouter {
       const reason = stall ? `the ring is stalled: ${stall.reason}` : 'not synchronised yet, or leaving';
       return { error: CsError.TRY_AGAIN, reason };
     }
-    if (participation.suspended !== undefined) {
+    const suspended = participation.suspended ?? participation.excluded;
+    if (suspended !== undefined) {
       this.refused.held++;
       return {
         error: CsError.TRY_AGAIN,
-        reason: `${identity.name} is suspended: ${participation.suspended}`,
+        reason: `${identity.name} is suspended: ${suspended}`,
       };
     }
     if (participation.backlog !== undefined) {

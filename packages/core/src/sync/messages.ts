@@ -31,7 +31,7 @@ const OFFERS = 40;
 const TOKEN = 36;
 const OFFER_SIZE = 8;
 const MAX_OFFERS = 1024;
-/** After the entries come a u8 length and the sender's release. Earlier releases neither send nor read them. */
+/** After the entries come a u8 length, the sender's release and its inventory. Earlier releases neither send nor read them. */
 const RELEASE = /^[\dA-Za-z.+-]{1,64}$/;
 
 export type SyncMessage =
@@ -45,6 +45,7 @@ export type SyncMessage =
       readonly offers: WireOffers;
       readonly token?: number;
       readonly release?: string;
+      readonly inventory?: Uint8Array;
     };
 
 /** For each service, the versions of its messages that a node speaks. */
@@ -85,8 +86,10 @@ export function encodeWire(
   offers: WireOffers,
   token: number = 0,
   release: string = '',
+  inventory: Uint8Array = new Uint8Array(),
 ): Uint8Array {
-  const trailer = RELEASE.test(release) ? [release.length, ...new TextEncoder().encode(release)] : [];
+  const text = new TextEncoder().encode(RELEASE.test(release) ? release : '');
+  const trailer = text.length + inventory.length > 0 ? [text.length, ...text, ...inventory] : [];
   const { bytes, view } = header(WIRE, OFFERS + OFFER_SIZE * offers.size + trailer.length, ring);
   view.setUint32(COUNT, offers.size, true);
   view.setUint32(TOKEN, token, true);
@@ -136,8 +139,18 @@ function decodeWire(bytes: DataView, offset: number, length: number, ring: RingI
     offers.set(bytes.getUint32(at, true), { min, max, active: bytes.getUint8(at + 6) !== 0 });
   }
   const token = bytes.getUint32(offset + TOKEN, true);
-  const release = readRelease(bytes, offset + OFFERS + OFFER_SIZE * count, offset + length);
-  return { kind: 'wire', ring, offers, ...(token > 0 && { token }), ...(release && { release }) };
+  const [trailer, end] = [offset + OFFERS + OFFER_SIZE * count, offset + length];
+  const release = readRelease(bytes, trailer, end);
+  const rest = trailer === end ? end : trailer + 1 + bytes.getUint8(trailer);
+  const inventory = rest < end && new Uint8Array(bytes.buffer, bytes.byteOffset + rest, end - rest).slice();
+  return {
+    kind: 'wire',
+    ring,
+    offers,
+    ...(token > 0 && { token }),
+    ...(release && { release }),
+    ...(inventory && { inventory }),
+  };
 }
 
 /** It is only shown, so an invalid one does not cost the message. */

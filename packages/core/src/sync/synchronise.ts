@@ -1,5 +1,6 @@
 import { formatRing, sameRing, type Logger, type NodeId, type RingId, type SyncView } from '@coterie/sdk';
 import type { Configuration, Totem } from '@coterie/totem';
+import type { Inventory } from '../engines/inventory.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
 import type { Participation } from '../engines/participation.js';
@@ -77,6 +78,7 @@ class Round {
   readonly classic = new Announcements();
   readonly foreign = new Announcements();
   readonly offers = new Offers();
+  readonly inventories = new Map<NodeId, Uint8Array>();
   list: ServiceList | undefined;
   foreignList: ServiceList | undefined;
   /** Engines that have had `init` with this view, but not `activate`. */
@@ -137,6 +139,7 @@ export class Synchronisation {
   readonly ignored = { ring: 0, sender: 0, malformed: 0 };
   /** Exchanges the token timeouts and releases of the members. */
   tokens: Pick<TokenKeys, 'own' | 'release' | 'heard' | 'corosync'> | undefined;
+  inventory: Pick<Inventory, 'encode' | 'heard'> | undefined;
 
   constructor(
     private readonly totem: Pick<Totem, 'join' | 'multicast' | 'contributed' | 'synchronised'>,
@@ -242,7 +245,14 @@ export class Synchronisation {
       const offers = this.foreign.filter(({ participation }) => !participation.disabled);
       for (const { participation } of offers) round.offered.add(participation);
       const versions = new Map([[EXECUTIVE, OWN_OFFER], ...offers.map(offerOf)]);
-      this.send(FOREIGN_SYNC_GROUP, encodeWire(ring, versions, this.tokens?.own(), this.tokens?.release));
+      const wire = encodeWire(
+        ring,
+        versions,
+        this.tokens?.own(),
+        this.tokens?.release,
+        this.inventory?.encode(),
+      );
+      this.send(FOREIGN_SYNC_GROUP, wire);
       this.send(FOREIGN_SYNC_GROUP, encodeServices(ring, services.filter(isForeignService)));
     }
     const gate = this.foreign.length > 0 ? [FOREIGN_GATE] : [];
@@ -294,6 +304,7 @@ export class Synchronisation {
     const before = position(round);
     if (message.kind === 'wire') {
       if (foreign && round.list === undefined) round.offers.set(from, message.offers);
+      if (foreign && message.inventory) round.inventories.set(from, message.inventory);
       if (foreign) this.tokens?.heard(from, message);
     } else if (message.kind === 'services') this.announced(round, foreign, from, message.services);
     else if (foreign) round.foreignList?.barrier(from);
@@ -319,7 +330,9 @@ export class Synchronisation {
     round.list = this.listOf(round, SYNC_GROUP, round.members, round.classic.union(round.members));
     const gated = round.classic.naming(round.members, FOREIGN_GATE);
     if (this.foreign.length > 0) {
-      this.tokens?.corosync(round.members.filter((node) => !gated.includes(node)));
+      const corosync = round.members.filter((node) => !gated.includes(node));
+      this.tokens?.corosync(corosync);
+      this.inventory?.heard(round.inventories, corosync);
       for (const running of this.foreign) this.agreeOnVersion(round, running);
       round.foreignList = this.listOf(round, FOREIGN_SYNC_GROUP, gated, round.foreign.union(gated));
     }

@@ -1,10 +1,9 @@
 import type { CheckpointsEngine } from '@coterie/engine-checkpoints';
 import { clusterOf } from './lineage.js';
 
-/** The SDK's `Lineage` of the engine, which bugs in the rules of succession change. */
+/** The SDK's `EpochTracker` of the engine, which bugs in the rules of epochs change. */
 export function custodianOf(engine: CheckpointsEngine): object {
-  const custody = Reflect.get(clusterOf(engine).agreement!, 'custody') as object;
-  return Reflect.get(custody, 'custodian') as object;
+  return (Reflect.get(clusterOf(engine), 'participation') as { custodian: object }).custodian;
 }
 
 /** Bugs that the schedules have to find. Each changes a port of the engine, or the engine, on every node. */
@@ -15,7 +14,11 @@ export const plants = {
     });
   },
   'a merge that does not ask who was quorate last': (engine) => {
-    Object.defineProperties(custodianOf(engine), { quorateIn: { value: 0 }, compare: { value: () => 0 } });
+    Object.defineProperties(custodianOf(engine), {
+      quorateIn: { value: 0 },
+      unanimous: { value: false },
+      matchesLogs: { value: false },
+    });
   },
   'messages that do not wait for the state of their node': (engine) => {
     const agreement = clusterOf(engine).agreement!;

@@ -7,13 +7,13 @@ const [FIRST, LAST] = [1, 30];
 /** A planted bug has to be found within so many schedules. */
 const SEARCH = 300;
 
-/** The part of the SDK's `Lineage` that the bugs change. */
-interface Lineage {
+/** The part of the SDK's `EpochTracker` that the bugs change. */
+interface EpochTracker {
   handOver(): boolean;
   verdict(): { kind: string; reason: string };
 }
 
-const plants: Readonly<Record<string, Partial<Lineage>>> = {
+const plants: Readonly<Record<string, Partial<EpochTracker>>> = {
   'a node that leaves without a hand-over': { handOver: () => true },
   'writes on every ring with quorum': { verdict: () => ({ kind: 'writable', reason: '' }) },
 };

@@ -118,6 +118,24 @@ groups:
           summary: 'Programs cannot use the engine {{ $labels.engine }} on {{ $labels.instance }}.'
           description: '"coterie status" on the node says why.'
 
+      - alert: EngineProblem
+        expr: coterie_engine_problem == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The engine {{ $labels.engine }} on {{ $labels.instance }} needs an operator: {{ $labels.kind }}.'
+          description: 'This node may be no copy of its data. "coterie status" on the node says what to do.'
+
+      - alert: NotReady
+        expr: coterie_ready == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A replicated engine does not serve on {{ $labels.instance }}.'
+          description: '"coterie status" on the node says what it waits for.'
+
       - alert: EngineFailing
         expr: increase(coterie_engine_failures_total[5m]) > 0
         for: 1m

@@ -3,6 +3,7 @@ import {
   fsyncSync,
   openSync,
   readFileSync,
+  readdirSync,
   renameSync,
   rmSync,
   statSync,
@@ -27,6 +28,15 @@ export class FileStorage implements Storage {
       makeFolderSync(folder, 0o700);
     } catch (cause) {
       throw failure('COTERIE_E_STATE_WRITE', `make the state folder ${folder}`, cause);
+    }
+  }
+
+  list(): readonly string[] {
+    try {
+      return readdirSync(this.folder);
+    } catch (cause) {
+      if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return [];
+      throw failure('COTERIE_E_STATE_READ', `read ${this.folder}`, cause);
     }
   }
 

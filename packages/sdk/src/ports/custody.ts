@@ -7,8 +7,10 @@ export interface CustodyVerdict {
   /** `pending`: the members are about to decide, so requests wait. `waiting`: writes are refused, for the `reason`. */
   readonly kind: 'writable' | 'pending' | 'waiting';
   readonly reason: string;
-  /** `absentNodes`: only other nodes, or `coterie force`, can end the wait. */
-  readonly code?: 'absentNodes';
+  /** Set if only other nodes or an operator can end the wait. */
+  readonly code?: 'absentNodes' | 'lostFiles' | 'conflict';
+  /** What a force would do. */
+  readonly force?: string;
   /** The voters on which the members have agreed. */
   readonly voters: readonly NodeId[];
 }
@@ -21,6 +23,37 @@ export interface Custodian {
   force(): void;
   /** The node wants to leave. Called again until it returns true, or the hand-over times out. */
   handOver(): boolean;
+  /** The voters that this node knows. This and the rest are undefined in the SDK of an earlier release. */
+  readonly voters?: readonly NodeId[];
+  /** True: the state is not in use, so the readiness of the node does not depend on it. */
+  readonly dormant?: boolean;
+  /** The state of a node that has left its ring, for the `import` of the node that follows it in the same process. */
+  export?(): unknown;
+  import?(state: unknown): void;
+}
+
+/** The members of the present ring that do not run an engine. Those in none of the lists have nothing of it. */
+export interface Peers {
+  /** They have corosync's services only. */
+  readonly corosync: readonly NodeId[];
+  /** They have the engine or its files. */
+  readonly suspended: readonly NodeId[];
+  /** An operator has removed it there on purpose. */
+  readonly retired: readonly NodeId[];
+}
+
+/** What the executive does for a state that is in doubt. */
+export interface Recovery {
+  /** Undefined: a member runs the engine with the rules of an earlier release. */
+  readonly peers: Peers | undefined;
+  /** True: the state of this node outlives its leaving, through `Custodian.export`. */
+  readonly carriesOver: boolean;
+  /** Suspends the engine, which then only takes part in synchronisations. Undefined ends that. */
+  exclude(reason: string | undefined): void;
+  /** Replaces this instance of the engine with a new one. */
+  restart(reason: string): void;
+  /** This node gives up a durable state, which goes to the file `backup`. */
+  setAside(reason: string, backup: string): void;
 }
 
 /** The `Agreement` that the executive offers. */
@@ -31,6 +64,8 @@ export interface CustodialAgreement extends Agreement {
 
 /** What `replicate` and `replicateEntries` need of the executive to decide whether a ring has the latest state. Engines do not use it. */
 export interface Custody {
+  /** Undefined: the executive is of an earlier release. */
+  readonly recovery?: Recovery | undefined;
   /** The nodes of this node's nodelist that have votes, in ascending order. */
   readonly listed: readonly NodeId[];
   /** The members of the present ring that run the engine. */

@@ -20,6 +20,12 @@ export interface Durability extends Timers {
   keep(keeper: Keeper): DurableStore | undefined;
   /** Runs a callback of the store as code of the engine, unless the engine has ended. */
   run(step: () => void): void;
+  /** The engine's `Stability.reached`. This and the rest are undefined in the executive of an earlier release. */
+  reached?(listener: (acknowledged: boolean) => void): void;
+  /** The name of the engine's file with this suffix. */
+  file?(suffix: string): string;
+  /** Shows why durable writes fail on this node. Undefined: they work. @param serves true: the disks of other members suffice */
+  unwritable?(why: string | undefined, serves: boolean): void;
 }
 
 export interface DurableAgreement extends CustodialAgreement {

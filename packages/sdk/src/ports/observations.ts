@@ -12,7 +12,19 @@ export interface ObservedEngine {
   readonly serving: boolean;
   /** What its replicated state waits for, as a sentence. Undefined: it is complete and writable. */
   readonly waiting?: string;
+  /** What needs an operator's attention, as `runtime.state.problem.ENGINE.*` of the database has it. */
+  readonly problems?: readonly EngineProblem[];
 }
+
+/** docs/monitoring.md explains each. */
+export type EngineProblem =
+  | 'failed'
+  | 'missing'
+  | 'diverged'
+  | 'foreign'
+  | 'conflict'
+  | 'unreadable'
+  | 'unwritable';
 
 /**
  * Follows the ring. The functions are called in the turn of the event loop in which something happens, and must neither

@@ -1,8 +1,8 @@
 import type { Timer, Timers } from '../ports/runtime.js';
 import type { NodeId } from '../ring.js';
 
-/** A write fails if the disks do not have it within one to two times so many milliseconds. */
-const PATIENCE = 10_000;
+/** A write fails if the disks do not have it within one to two times this time. */
+const ACK_TIMEOUT_MS = 10_000;
 
 interface Waiter {
   position: number;
@@ -39,7 +39,7 @@ export class DurableAcks {
     if (position <= this.stored) return tell(true);
     if (!this.possible) return tell(false);
     this.waiting.push({ position, overdue: false, tell });
-    if (!this.timer.running) this.timer.start(PATIENCE);
+    if (!this.timer.running) this.timer.start(ACK_TIMEOUT_MS);
   }
 
   /** A ring is synchronised. Its first commit has all changes that are waited for. */
@@ -77,7 +77,7 @@ export class DurableAcks {
   private expire(): void {
     this.release(({ overdue }) => overdue, false);
     for (const waiter of this.waiting) waiter.overdue = true;
-    if (this.waiting.length > 0) this.timer.start(PATIENCE);
+    if (this.waiting.length > 0) this.timer.start(ACK_TIMEOUT_MS);
   }
 
   private release(isDue: (waiter: Waiter) => boolean, stored: boolean): void {

@@ -3,28 +3,45 @@ import { f64, safeU64, u32 } from '../codec/scalars.js';
 import { struct } from '../codec/struct.js';
 import { CoterieError } from '../coterie-error.js';
 import type { StoreRecord } from '../ports/durable-stores.js';
-import { Stamp, decoded } from './standing.js';
+import { decoded, extended } from './decoding.js';
+import { encoded } from './entry-messages.js';
+import { EpochId } from './epoch.js';
+import { LogSummary } from './log-summary.js';
 
 export const FORMAT = 1;
 
 /** Says which state the other records of a store are. */
-export const Head = struct({
-  format: u32,
-  /** The version of the engine's messages whose codec the entries have. */
-  wire: u32,
-  stamp: Stamp,
-  /** The number of changes since the ring of that epoch was synchronised. */
-  position: safeU64,
-  /** The agreed time. */
-  time: f64,
-  /** 1: a part of the state was in memory only. */
-  partial: u32,
-});
+export const Head = extended(
+  struct({
+    format: u32,
+    /** The version of the engine's messages whose codec the entries have. */
+    wire: u32,
+    id: EpochId,
+    /** The number of changes since the ring of that epoch was synchronised. */
+    position: safeU64,
+    /** The agreed time. */
+    time: f64,
+    /** 1: a part of the state was in memory only. */
+    partial: u32,
+  }),
+  'log',
+  LogSummary,
+);
 export type Head = Infer<typeof Head>;
 
 export const HEAD_KEY = 'head';
 /** Comes before the key of each entry. */
 export const ENTRY = '/';
+
+/** The records of a backup. With epoch 0, one that is restored by mistake loses against the nodes that have gone on. */
+export function* backupRecords<T>(
+  head: Head,
+  entries: Iterable<readonly [key: string, entry: T]>,
+  codec: Codec<T>,
+): Generator<StoreRecord, void> {
+  for (const [key, entry] of entries) yield [ENTRY + key, encoded(codec, entry)];
+  yield [HEAD_KEY, encoded(Head, { ...head, id: { ...head.id, epoch: 0 }, position: 0, partial: 0 })];
+}
 
 /** @throws CoterieError COTERIE_E_STATE_READ */
 export function headOf(records: readonly StoreRecord[]): Head {

@@ -7,12 +7,14 @@ import type { DurableStore, StoreRecord } from '../ports/durable-stores.js';
 import type { Timer } from '../ports/runtime.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
 import { DurableAcks } from './durable-acks.js';
-import { DurableDiff, type Keyed } from './durable-diff.js';
-import { ENTRY, FORMAT, HEAD_KEY, Head, entryOf, headOf } from './durable-format.js';
-import { encoded } from './entry-messages.js';
-import type { Lineage } from './lineage.js';
+import type { Keyed } from './durable-diff.js';
+import { ENTRY, FORMAT, backupRecords, entryOf, headOf, type Head } from './durable-format.js';
+import type { EpochTracker } from './epoch-tracker.js';
+import { BEFORE_EPOCHS } from './epoch.js';
+import { isAfter, type LogPoint } from './log-summary.js';
+import type { Disk } from './replacement.js';
 import { Ring } from './sides.js';
-import { INHERITED } from './standing.js';
+import { StoreWriter, WRITE_RETRY_MS } from './store-writer.js';
 import { on } from './sync-delivery.js';
 
 /** A member has the changes of this ring up to `position` on its disk, or is `failing` to write them. */
@@ -20,11 +22,12 @@ const STORED = 0xfff0;
 const Stored = struct({ ring: Ring, position: safeU64, failing: u32 });
 type Stored = Infer<typeof Stored>;
 
-/** Milliseconds after which a commit that has failed, and a message without room in the queue, are tried again. */
-const WRITE_AGAIN = 1000;
-const SEND_AGAIN = 2;
-/** Entries that are loaded between two pauses. */
-const LOADED_AT_ONCE = 20_000;
+const SEND_RETRY_MS = 2;
+/** How often an idle node looks whether its files are still there, and stores how far its writes are acknowledged. */
+const CHECK_INTERVAL_MS = 1000;
+/** What is loaded between two pauses, and what an entry costs besides its bytes. */
+const LOAD_SLICE_BYTES = 256 * 1024;
+const ENTRY_COST_BYTES = 16;
 
 /** `missing`: this node has no folder or no store. `failing`: too many members cannot write to their disks. */
 export type DiskHealth = 'ok' | 'failing' | 'missing';
@@ -36,8 +39,10 @@ export interface DurableData<T> {
   /** The version that is written. */
   wire(): number;
   keyed(): Iterable<Keyed<T>>;
-  /** Gets the entries at the start, in the order of their keys. @param wire the version that they were written in */
-  load(entries: readonly T[], wire: number): void;
+  /** Before the entries of the store are added. */
+  clear?(): void;
+  /** Gets them in the order of their keys, and may return further steps. @param wire the version that they were written in */
+  add(entry: T, wire: number): Iterable<undefined> | undefined;
   /** False: this node is getting the state of another one. */
   complete(): boolean;
   /** True: the state is merged, so a ring needs no majority. */
@@ -56,14 +61,14 @@ export interface DurableData<T> {
  * A change counts as stored when a majority of the voters has it on its disks. Any majority that starts after a power loss then
  * has a node with it, and the highest epoch and position wins.
  */
-export class DurableState<T> implements Keeper {
+export class DurableState<T> implements Keeper, Disk {
   readonly delivery: SyncDelivery = on(STORED, Stored, (message, from) => this.heard(message, from));
   private cluster!: Cluster;
   private port!: Durability;
   private store: DurableStore | undefined;
+  private writer: StoreWriter<T> | undefined;
   private acks!: DurableAcks;
-  private timers!: Readonly<Record<'write' | 'send', Timer>>;
-  private readonly diff = new DurableDiff<T>();
+  private timers!: Readonly<Record<'write' | 'send' | 'check', Timer>>;
   private changes = new Map<string, T | undefined>();
   /** True: {@link changes} does not have all of them. */
   private replaced = true;
@@ -79,17 +84,37 @@ export class DurableState<T> implements Keeper {
   private onDisk = -1;
   private flushing: { readonly position: number; readonly then: () => void }[] = [];
   private busy = false;
-  private failing = false;
+  /** Why this node cannot write. */
+  private failure: string | undefined;
   private unsent: Stored | undefined;
+  /** The last write whose acknowledgement this node has asked for, and the last one that its store knows as acknowledged. */
+  private awaited: LogPoint | undefined;
+  private storedCommit: LogPoint | undefined;
+  /** The file to which this node's own state has gone, while a transfer replaces it. */
+  private backup: string | undefined;
+  /** For a node that leaves: the commit that may be underway, and one more. */
+  private commitsLeft = Infinity;
 
   constructor(
-    private readonly lineage: Lineage,
+    private readonly epochs: EpochTracker,
     private readonly data: DurableData<T>,
   ) {}
 
   get health(): DiskHealth {
     if (!this.acks.possible) return 'failing';
     return this.store === undefined || !this.isGoverned ? 'missing' : 'ok';
+  }
+
+  get isWhole(): boolean {
+    return this.data.partial === undefined && this.store !== undefined;
+  }
+
+  get hasEverything(): boolean {
+    return this.data.partial?.() !== true && this.failure === undefined;
+  }
+
+  get canSetAside(): boolean {
+    return this.epochs.node.stored === undefined || this.data.complete() || this.backup !== undefined;
   }
 
   /** @throws TypeError if the executive has no durable state */
@@ -99,21 +124,20 @@ export class DurableState<T> implements Keeper {
     this.cluster = cluster;
     this.port = port;
     this.store = port.keep(this);
+    this.writer =
+      this.store &&
+      new StoreWriter(this.store, port, cluster.agreement!, (error) => this.setFailure(error?.message));
     this.acks = new DurableAcks(
       port,
-      () => this.lineage.members,
+      () => this.epochs.members,
       (nodes) => this.suffice(nodes),
     );
     const write = port.timer(() => {
       this.busy = false;
       this.proceed();
     });
-    this.timers = { write, send: port.timer(() => this.send()) };
-    this.lineage.flush = (then) => {
-      const { used, store, onDisk, position } = this;
-      if (!used || store === undefined || onDisk >= position) then();
-      else this.flushing.push({ position, then });
-    };
+    this.timers = { write, send: port.timer(() => this.send()), check: port.timer(() => this.check()) };
+    this.epochs.disk = this;
     cluster.onQuorum((quorate) => quorate || this.acks.fail());
     this.data.track?.(
       (key, entry) => {
@@ -128,45 +152,66 @@ export class DurableState<T> implements Keeper {
   }
 
   async load(): Promise<void> {
-    const { store, data, lineage, port } = this;
-    const { records = [], damage } = (await store?.load()) ?? {};
-    if (damage !== undefined) {
-      const message = `its durable state is damaged (${damage}): this node gets it from the others, and has no vote until then`;
+    const { store, epochs, port } = this;
+    if (store === undefined) return;
+    const { records, damage } = await store.load();
+    const head = records.length > 0 ? headOf(records) : undefined;
+    const loss =
+      damage ?? (epochs.node.isRolledBack(head) ? 'it is missing, or older than the other files' : undefined);
+    if (loss !== undefined) {
+      const message = `its durable state is damaged (${loss}): this node gets it from the others, and has no vote until then`;
       port.log.error(message, { code: 'COTERIE_E_STATE_READ' });
       this.used = true;
-      lineage.damaged();
+      epochs.node.lostCommits();
     }
-    if (records.length === 0) return;
-    const { wire, stamp, position, time, partial } = headOf(records);
-    const codec = data.codec(wire);
-    const isCurrent = codec === data.codec(data.wire());
-    const entries: T[] = [];
-    for (const [key, bytes] of records.slice(0, -1)) {
-      const entry = entryOf(codec, bytes);
-      this.diff.loaded(key.slice(ENTRY.length), isCurrent ? entry : undefined);
-      if (entries.push(entry) % LOADED_AT_ONCE === 0)
-        await new Promise<void>((go) => port.timer(go).start(0));
-    }
-    this.cluster.agreement!.reached(false, time);
-    data.load(entries, wire);
-    lineage.restored(stamp, position, partial === 0);
+    if (head === undefined) return;
+    this.cluster.agreement!.reached(false, head.time);
+    for (const _ of this.add(records.slice(0, -1), head.wire))
+      await new Promise<void>((go) => port.timer(go).start(0));
+    epochs.node.loaded(head);
     this.used = true;
-    port.log.info(`has loaded ${entries.length} entries of epoch ${stamp.epoch} from its disk`);
+    port.log.info(`has loaded ${records.length - 1} entries of epoch ${head.id.epoch} from its disk`);
   }
 
   stored(listener: (stored: boolean) => void): void {
     this.acks.wait(this.position, listener);
   }
 
-  /** With epoch 0, a backup that is restored by mistake loses against the nodes that have gone on. */
   readonly current = (): Iterable<StoreRecord> | undefined => {
     if (!this.isWritable || !this.cluster.quorate) return undefined;
     const entries = [...this.data.keyed()];
-    if (entries.length === 0) return [];
     const head = this.head();
-    const first = { ...head, stamp: { ...head.stamp, epoch: 0 }, position: 0, partial: 0 };
-    return recordsOf(first, entries, this.data.codec(head.wire));
+    return entries.length === 0 ? [] : backupRecords(head, entries, this.data.codec(head.wire));
   };
+
+  flush(then: () => void): void {
+    const { used, store, onDisk, position } = this;
+    if (store === undefined || onDisk >= position || !(used || this.epochs.node.durable)) return then();
+    this.flushing.push({ position, then });
+    this.used = true;
+    this.proceed();
+  }
+
+  settle(): boolean {
+    if (this.commitsLeft === Infinity) {
+      this.commitsLeft = 2;
+      if (this.used) this.check();
+    }
+    return !this.busy || this.failure !== undefined || this.commitsLeft <= 0;
+  }
+
+  setAside(label: string): string | undefined {
+    const { data, writer } = this;
+    if (!data.complete()) return this.backup;
+    const [head, entries] = [this.head(), [...data.keyed()]];
+    if (entries.length === 0) return undefined;
+    return (this.backup = writer?.setAside(label, () => backupRecords(head, entries, data.codec(head.wire))));
+  }
+
+  erase(then: () => void): void {
+    if (this.used && this.writer !== undefined) this.writer.erase(then);
+    else then();
+  }
 
   delivered(): void {
     if (this.data.track === undefined) this.changed();
@@ -177,6 +222,8 @@ export class DurableState<T> implements Keeper {
     this.ring = undefined;
     this.onDisk = -1;
     this.flushing = [];
+    this.awaited = undefined;
+    if (this.data.complete()) this.backup = undefined;
   }
 
   /** The ring is synchronised. */
@@ -185,6 +232,7 @@ export class DurableState<T> implements Keeper {
     this.position = 0;
     this.written = -1;
     this.acks.begin();
+    this.showHealth();
     this.proceed();
   }
 
@@ -207,7 +255,7 @@ export class DurableState<T> implements Keeper {
   }
 
   private get isWritable(): boolean {
-    return this.ring !== undefined && this.lineage.writable && this.data.complete();
+    return this.ring !== undefined && this.epochs.writable && this.data.complete();
   }
 
   /** Without a quorum provider, any node may start alone with an old state, and win. */
@@ -220,71 +268,124 @@ export class DurableState<T> implements Keeper {
     return (this.cluster.agreement as DurableAgreement).custody;
   }
 
+  /** Yields where the daemon may do its other work. */
+  private *add(records: readonly StoreRecord[], wire: number): Generator<undefined, void> {
+    const { data } = this;
+    const codec = data.codec(wire);
+    const isCurrent = codec === data.codec(data.wire());
+    data.clear?.();
+    let work = 0;
+    for (const [key, bytes] of records) {
+      const entry = entryOf(codec, bytes);
+      this.writer!.diff.loaded(key.slice(ENTRY.length), isCurrent ? entry : undefined);
+      yield* data.add(entry, wire) ?? [];
+      work += bytes.length + ENTRY_COST_BYTES;
+      if (work < LOAD_SLICE_BYTES) continue;
+      work = 0;
+      yield;
+    }
+  }
+
   private suffice(nodes: ReadonlySet<NodeId>): boolean {
-    const { members } = this.lineage;
+    const { members, decision } = this.epochs;
     if (members.every((node) => nodes.has(node))) return true;
-    // A quorum device, or a voter without the engine, can make any single node quorate.
-    const byMajority =
-      this.custody?.byMajority === true && members.length === this.cluster.view.members.length;
-    return byMajority && 2 * nodes.size > members.length && this.lineage.isMajority(nodes);
+    // A quorum device, or a corosync node, can make any single node quorate.
+    if (decision === undefined || decision.hasWitness || this.custody?.byMajority !== true) return false;
+    return 2 * nodes.size > members.length && decision.isMajority(nodes);
   }
 
   private changed(): void {
     this.position++;
     this.used = true;
+    this.epochs.log.wrote();
     this.proceed();
   }
 
   private head(): Head {
-    const { data, lineage, position, port } = this;
+    const { data, epochs, position, port } = this;
     const partial = Number(data.partial?.() ?? false);
-    const stamp = lineage.holds ?? INHERITED;
-    return { format: FORMAT, wire: data.wire(), stamp, position, time: port.time, partial };
+    const id = epochs.node.version?.id ?? BEFORE_EPOCHS;
+    const log = this.custody === undefined || data.merged ? undefined : epochs.node.log.summary;
+    return { format: FORMAT, wire: data.wire(), id, position, time: port.time, partial, log };
+  }
+
+  /** Learns when the last write is acknowledged, whichever node has its caller. */
+  private awaitAcknowledgement(): void {
+    const { node, decision } = this.epochs;
+    const { lastWrite, commit } = node.log;
+    if (
+      decision === undefined ||
+      !this.isWritable ||
+      lastWrite === this.awaited ||
+      !isAfter(lastWrite, commit)
+    )
+      return;
+    this.awaited = lastWrite;
+    this.port.reached?.((acknowledged) => {
+      if (!acknowledged) return;
+      node.log.acknowledged(lastWrite);
+      if (node.durable || this.store === undefined) return;
+      node.used = node.durable = true;
+      this.epochs.save();
+    });
+  }
+
+  private check(): void {
+    const { epochs, storedCommit } = this;
+    this.timers.check.start(CHECK_INTERVAL_MS);
+    if (this.busy) return;
+    const isStale = storedCommit !== undefined && isAfter(epochs.node.log.commit, storedCommit);
+    if (!this.isLost() && !isStale) return;
+    this.written = -1;
+    this.proceed();
+  }
+
+  private isLost(): boolean {
+    if (this.writer?.checkLost() !== true) return false;
+    this.setFailure(this.failure ?? 'its files were deleted or replaced');
+    return (this.replaced = true);
   }
 
   private write(): void {
-    const { store, ring, changes, data } = this;
+    const { writer, ring, changes, data, epochs } = this;
     this.busy = this.isWritable;
     if (!this.busy) return;
     this.changes = new Map();
     this.written = this.position;
-    if (store === undefined || !this.isGoverned) {
-      const lacks = store === undefined ? 'a folder and a plugin with stores' : 'a quorum provider';
-      this.failed(ring!, `that needs ${lacks}`);
+    if (writer === undefined || !this.isGoverned) {
+      this.setFailure(
+        `that needs ${writer === undefined ? 'a folder and a plugin with stores' : 'a quorum provider'}`,
+      );
       this.busy = false;
       return;
     }
-    const all = this.replaced || data.track === undefined ? [...data.keyed()] : undefined;
+    this.awaitAcknowledgement();
+    const entries = this.replaced || data.track === undefined ? [...data.keyed()] : changes;
     this.replaced = false;
-    if (all === undefined) this.diff.take(changes);
-    const steps = this.commit(store, ring!, this.head(), all);
-    if (steps.next().done !== true) this.cluster.agreement!.work(() => steps.next().done !== true);
+    let head = this.head();
+    // On a single member, this commit is all that an acknowledgement waits for.
+    if (head.log?.lastWrite.ring && epochs.members.length === 1)
+      head = { ...head, log: { ...head.log, commit: head.log.lastWrite } };
+    writer.commit(head, entries, data.codec(head.wire), (error) => this.committed(ring!, head, error));
   }
 
-  private *commit(
-    store: DurableStore,
-    ring: RingId,
-    head: Head,
-    all?: readonly Keyed<T>[],
-  ): Generator<undefined, void> {
-    if (all !== undefined) yield* this.diff.compare(all);
-    const batch = store.batch();
-    yield* this.diff.fill(batch, this.data.codec(head.wire));
-    batch.put(HEAD_KEY, encoded(Head, head));
-    batch.commit((error) => this.port.run(() => this.committed(ring, head.position, error)));
-  }
-
-  private committed(ring: RingId, position: number, error: Error | undefined): void {
+  private committed(ring: RingId, head: Head, error: Error | undefined): void {
+    const { epochs, timers } = this;
+    const hasFailed = this.failure !== undefined;
+    this.setFailure(error?.message);
     if (error !== undefined) {
       this.written = -1;
-      this.failed(ring, error.message);
-      return this.timers.write.start(WRITE_AGAIN);
+      this.isLost();
+      return timers.write.start(WRITE_RETRY_MS);
     }
-    if (this.failing) this.port.log.info('stores its durable state again');
-    this.failing = this.busy = false;
-    this.diff.committed();
-    this.send({ ring, position, failing: 0 });
-    if (this.ring !== undefined && sameRing(ring, this.ring)) this.flushed(position);
+    this.busy = false;
+    this.commitsLeft--;
+    this.storedCommit = head.log?.commit;
+    epochs.node.committed(head);
+    epochs.save(hasFailed);
+    if (!timers.check.running) timers.check.start(CHECK_INTERVAL_MS);
+    this.send({ ring, position: head.position, failing: 0 });
+    if (this.ring !== undefined && sameRing(ring, this.ring)) this.flushed(head.position);
     this.proceed();
   }
 
@@ -294,30 +395,36 @@ export class DurableState<T> implements Keeper {
       this.flushing.shift()!.then();
   }
 
-  private failed(ring: RingId, why: string): void {
-    if (!this.failing)
-      this.port.log.error(`cannot store its durable state: ${why}`, { code: 'COTERIE_E_STATE_WRITE' });
-    this.failing = true;
-    this.send({ ring, position: 0, failing: 1 });
+  /** @param why undefined: this node can write */
+  private setFailure(why: string | undefined): void {
+    const { failure: before, ring, port } = this;
+    this.failure = why;
+    if (why !== undefined && ring !== undefined) this.send({ ring, position: 0, failing: 1 });
+    if (why === before) return;
+    if (why === undefined) port.log.info('stores its durable state again');
+    else if (before === undefined)
+      port.log.error(`cannot store its durable state: ${why}`, { code: 'COTERIE_E_STATE_WRITE' });
+    this.showHealth();
+  }
+
+  /** A node without a store may rely on the disks of the others. One with a store must not pass for a copy while that fails. */
+  private showHealth(): void {
+    const { possible } = this.acks;
+    const why = this.failure ?? (possible ? undefined : 'too many members cannot write to their disks');
+    this.port.unwritable?.(why, possible && this.store === undefined);
   }
 
   private send(message = this.unsent): void {
     if (message === undefined || this.ring === undefined || !sameRing(message.ring, this.ring)) return;
     this.unsent = this.cluster.multicast(STORED, Stored, message) ? undefined : message;
-    if (this.unsent !== undefined) this.timers.send.start(SEND_AGAIN);
+    if (this.unsent !== undefined) this.timers.send.start(SEND_RETRY_MS);
   }
 
   private heard({ ring, position, failing }: Stored, from: NodeId): void {
-    if (this.ring !== undefined && sameRing(ring, this.ring))
-      this.acks.heard(from, failing === 0 ? position : undefined);
+    if (this.ring === undefined || !sameRing(ring, this.ring)) return;
+    // This node's own disk may be too slow to ask at each commit.
+    this.awaitAcknowledgement();
+    this.acks.heard(from, failing === 0 ? position : undefined);
+    this.showHealth();
   }
-}
-
-function* recordsOf<T>(
-  head: Head,
-  entries: readonly Keyed<T>[],
-  codec: Codec<T>,
-): Generator<StoreRecord, void> {
-  for (const [key, entry] of entries) yield [ENTRY + key, encoded(codec, entry)];
-  yield [HEAD_KEY, encoded(Head, head)];
 }

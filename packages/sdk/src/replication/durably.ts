@@ -10,6 +10,13 @@ export interface ReplicationOptions {
    */
   readonly durable?: boolean;
   /**
+   * True: the state is of use only to programs that are connected, as locks are. After a restart, a majority then begins empty
+   * when `quorum.founding_timeout` has passed, instead of waiting for absent nodes that may still have it.
+   */
+  readonly ephemeral?: boolean;
+  /** True: many clusters never write to this state. Until one does, its nodes are ready without waiting for it. */
+  readonly onDemand?: boolean;
+  /**
    * Members compare digests of the state, and report a difference. False: they do not, for a state that may differ. A
    * function returns the live state as plain data that has the same order on all members: a bounded sample of it is then
    * compared, and nothing is encoded.
@@ -21,14 +28,17 @@ export interface StateSynchroniser extends Synchroniser {
   /** For durable state. Refuse changes while it is `failing`, because none would be acknowledged. */
   readonly disks?: DiskHealth;
   /**
-   * For durable state, in a delivery handler: no program relies on what this message changes, as with the end of a session. Two
+   * In a delivery handler: no program relies on what this message changes, as with the end of a session. Two
    * sides of a partition that differ only by such messages merge without an operator.
    */
   housekeeping?(): void;
 }
 
 /** Lets a durable state follow a replication. */
-export function durably<T>(inner: Required<Synchroniser>, durable: DurableState<T>): StateSynchroniser {
+export function durably<T>(
+  inner: Required<Omit<StateSynchroniser, 'disks'>>,
+  durable: DurableState<T>,
+): StateSynchroniser {
   let ring = { representative: 0, sequence: 0 };
   // Any of these messages may make the ring writable, or this node complete.
   const followed = inner.deliveries.map(({ fn, codec, deliver }): SyncDelivery => ({
@@ -52,6 +62,7 @@ export function durably<T>(inner: Required<Synchroniser>, durable: DurableState<
       inner.delivered();
       durable.delivered();
     },
+    housekeeping: () => inner.housekeeping(),
     init: (view) => {
       ring = view.ring;
       durable.init();

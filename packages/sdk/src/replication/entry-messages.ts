@@ -54,7 +54,7 @@ export function encoded<T>(codec: Codec<T>, value: T): Uint8Array {
   return data;
 }
 
-const Framed = struct({ size: u32, data: bytes('size') });
+export const Framed = struct({ size: u32, data: bytes('size') });
 
 /** Each entry behind its size. */
 export function* framed<T>(codec: Codec<T>, entries: readonly T[]): Iterable<Uint8Array> {

@@ -5,8 +5,8 @@ import type { Cluster, SyncView, Synchroniser } from '../ports/cluster.js';
 import type { Clock, Logger } from '../ports/runtime.js';
 import type { Storage } from '../ports/storage.js';
 import type { NodeId, RingId } from '../ring.js';
+import { decoded } from './decoding.js';
 import { encoded } from './entry-messages.js';
-import { decoded } from './standing.js';
 import { on } from './sync-delivery.js';
 
 const READING = 0xfff1;

@@ -1,13 +1,24 @@
 import type { Agreement, Cluster, SyncDelivery, SyncView, Synchroniser } from '../ports/cluster.js';
 import { sameRing, type NodeId, type RingId, type View } from '../ring.js';
 import { Comparison } from './comparison.js';
+import { entryOf } from './durable-format.js';
 import { DurableState } from './durable-state.js';
 import { durably, type ReplicationOptions, type StateSynchroniser } from './durably.js';
-import { Announcement, Complete, Digests, MessageId, Missing, Parts, framed } from './entry-messages.js';
+import { Election, included, type Candidate } from './election.js';
+import {
+  Announcement,
+  Complete,
+  Digests,
+  Framed,
+  MessageId,
+  Missing,
+  Parts,
+  framed,
+} from './entry-messages.js';
 import { EntryReceiver, stepsOf } from './entry-receiver.js';
 import { EntrySender } from './entry-sender.js';
-import { Lineage } from './lineage.js';
-import { betterByQuorum, betterByStamp, sameSide, type Side } from './sides.js';
+import { EpochTracker } from './epoch-tracker.js';
+import { sameSide } from './sides.js';
 import { agreedCodec, storedWire, type StateCodec } from './state-codec.js';
 import { on } from './sync-delivery.js';
 
@@ -56,15 +67,13 @@ export interface ReplicatedEntries<T> {
 export function replicateEntries<T>(
   codec: StateCodec<T>,
   state: ReplicatedEntries<T>,
-  { durable = false, compare }: ReplicationOptions = {},
+  options: ReplicationOptions = {},
 ): StateSynchroniser {
-  const replication = new EntryReplication(codec, state, compare);
-  return durable ? durably(replication, replication.makeDurable()) : replication;
+  const replication = new EntryTransfer(codec, state, options);
+  return options.durable ? durably(replication, replication.makeDurable()) : replication;
 }
 
-interface Announced extends Announcement {
-  readonly from: NodeId;
-}
+type Announced = Announcement & Candidate;
 
 /** What a node had before it fell behind. If nobody has a newer state any more, this one counts again. */
 interface Held<T> {
@@ -81,16 +90,10 @@ interface Held<T> {
  * state, and then handles the messages that have come since. When it says that it is complete, all members hear that at the same
  * place in the order. If the ring changes before, the node is still behind, and the next ring begins anew with what it has by then.
  */
-class EntryReplication<T> implements Synchroniser {
-  private readonly lineage = new Lineage({
-    changed: () => this.changed,
-    loading: () => [...this.behind],
-    copy: () =>
-      framed(agreedCodec(this.codecs, this.cluster), this.held?.entries ?? [...this.state.entries()]),
-  });
+class EntryTransfer<T> implements Synchroniser {
+  private readonly epochs: EpochTracker;
   private readonly comparison: Comparison<T>;
   readonly deliveries: SyncDelivery[] = [
-    this.lineage.delivery,
     on(MessageId.announce, Announcement, (message, from) => this.announced(message, from)),
     on(MessageId.digests, Digests, (message, from) =>
       this.fromSpeaker(message.ring, from)?.takeDigests(message),
@@ -100,23 +103,14 @@ class EntryReplication<T> implements Synchroniser {
     on(MessageId.complete, Complete, (message, from) => this.isNow(message.ring) && this.completed(from)),
   ];
   private cluster!: Cluster;
-  /** The ring on which this node has got its state, and the members that have stayed together with it since then. */
-  private agreed: RingId = { representative: 0, sequence: 0 };
-  private together: readonly NodeId[] = [];
-  /** True: the state has changed since the node has started. */
-  private changed = false;
+  private election!: Election<Announced>;
   /** Undefined: this node has the state of the last ring. */
   private held: Held<T> | undefined;
   /** Members that do not have the state of the last ring yet. */
   private readonly behind = new Set<NodeId>();
 
-  /** The view of the present synchronisation. Undefined: none is running. */
-  private view: SyncView | undefined;
-  private announcements: Announced[] = [];
-  private progress: 'announce' | 'wait' | 'heard' = 'announce';
-
   /** The ring of the last synchronisation, and who sends entries there. */
-  private last: View = { ring: this.agreed, members: [] };
+  private last: View = { ring: { representative: 0, sequence: 0 }, members: [] };
   private speaker: NodeId = 0;
   /** When the state that won there had quorum last, and when that was so for the state that this node has taken over. */
   private winnerQuorateIn = 0;
@@ -132,30 +126,38 @@ class EntryReplication<T> implements Synchroniser {
   constructor(
     private readonly codecs: StateCodec<T>,
     private readonly state: ReplicatedEntries<T>,
-    compare: ReplicationOptions['compare'],
+    options: ReplicationOptions,
   ) {
     const codec = () => agreedCodec(codecs, this.cluster);
+    this.epochs = new EpochTracker(
+      {
+        changed: () => this.election.changed,
+        loading: () => [...this.behind],
+        copy: () => framed(codec(), this.held?.entries ?? [...state.entries()]),
+        load: (copy, wire) => {
+          const written = agreedCodec(codecs, { wire });
+          this.load(copy.map((part) => entryOf(written, entryOf(Framed, part).data)));
+        },
+      },
+      options,
+    );
     this.comparison = new Comparison(
       { codec, complete: () => this.held === undefined, parts: () => [...state.entries()], whole: false },
-      compare,
+      options.compare,
     );
-    this.deliveries.push(...this.comparison.deliveries);
+    this.deliveries.push(this.epochs.delivery, ...this.comparison.deliveries);
   }
 
   /** @throws TypeError for a state without keys */
   makeDurable(): DurableState<T> {
     const { codecs, state } = this;
     if (state.keyed === undefined) throw new TypeError('durable entries need the method "keyed"');
-    return (this.durable = new DurableState(this.lineage, {
+    return (this.durable = new DurableState(this.epochs, {
       codec: (wire) => agreedCodec(codecs, { wire }),
       wire: () => storedWire(codecs, this.cluster),
       keyed: () => state.keyed!(),
-      load: (entries) => {
-        state.clear();
-        for (const entry of entries) Array.from(stepsOf(state.add(entry)));
-        this.changed = true;
-        this.together = [this.cluster.nodeId];
-      },
+      clear: () => this.load([]),
+      add: (entry) => stepsOf(state.add(entry)),
       complete: () => this.held === undefined,
       merged: false,
       track: state.track?.bind(state),
@@ -169,72 +171,74 @@ class EntryReplication<T> implements Synchroniser {
       throw new TypeError('replicateEntries needs a service number from 64 on');
     this.cluster = cluster;
     this.comparison.connect(cluster);
-    this.lineage.connect(cluster, true);
+    this.election = new Election(cluster.nodeId, this.epochs);
+    this.epochs.connect(cluster, true);
   }
 
   delivered(): void {
     this.comparison.changed = true;
-    if (this.held === undefined) this.changed = true;
+    if (this.held === undefined) this.election.changed = true;
     else this.changedSince = true;
-    this.lineage.delivered();
+    this.epochs.delivered();
+  }
+
+  housekeeping(): void {
+    this.epochs.housekeeping();
   }
 
   init(view: SyncView): void {
     this.comparison.suspend();
-    this.reset();
     this.endTransfer();
-    this.view = view;
-    this.lineage.init(view);
-    this.together = this.together.filter(
-      (id) => id === this.cluster.nodeId || view.transitional.includes(id),
-    );
+    this.election.begin(view);
+    this.epochs.init(view);
   }
 
   process(): 'done' | 'again' {
-    const { view, cluster, together, behind } = this;
-    if (!this.lineage.announce()) return 'again';
-    const known = (id: NodeId) => !behind.has(id) && (id === cluster.nodeId || together.includes(id));
-    // If all members have had the same state until now, every member knows that, and none announces anything.
-    if (view === undefined || view.members.every(known)) return 'done';
-    if (this.progress === 'announce' && cluster.multicast(MessageId.announce, Announcement, this.own(view)))
-      this.progress = 'wait';
-    return this.progress === 'heard' ? 'done' : 'again';
+    const { cluster, election, behind } = this;
+    const { view } = election;
+    if (!this.epochs.announce()) return 'again';
+    if (view === undefined || !(election.isNeeded || view.members.some((id) => behind.has(id))))
+      return 'done';
+    const heard = election.announce(() =>
+      cluster.multicast(MessageId.announce, Announcement, this.own(view)),
+    );
+    return heard ? 'done' : 'again';
   }
 
   activate(): void {
-    const { view, announcements, cluster, lineage } = this;
-    if (view === undefined) return;
+    const { cluster, election, epochs } = this;
+    if (election.view === undefined) return;
+    const outcome = election.decide('quorum');
+    const { winner } = outcome;
+    const view = included(election.view, outcome);
+    const announcements = election.candidates.filter(({ node }) => view.members.includes(node));
+    election.end();
+    const own = announcements.find(({ node }) => node === cluster.nodeId);
+    const same = winner === undefined || own === undefined || sameSide(own.side, winner.side);
+    if (!epochs.admit(outcome, same)) return;
     this.comparison.resume(view.ring);
-    this.reset();
     this.last = view;
     this.behind.clear();
-    const [first, ...others] = announcements;
-    const { unanimous } = lineage;
-    const beats = (a: Announced, b: Announced) =>
-      betterByStamp(a, b, unanimous ? lineage.compare(a.from, b.from) : 0, wins(a, b));
-    const winner = others.reduce((best, other) => (beats(other, best!) ? other : best), first);
-    for (const one of announcements) if (lacks(one, winner!)) this.behind.add(one.from);
-    const own = announcements.find(({ from }) => from === cluster.nodeId);
-    const same = winner === undefined || own === undefined || sameSide(own.side, winner.side);
+    for (const one of announcements) if (winner && lacks(one, winner)) this.behind.add(one.node);
     const isBehind = this.behind.has(cluster.nodeId);
     this.agreement.reached(same && !isBehind, winner?.time ?? 0);
     if (!isBehind) {
       this.inherited = this.quorateIn;
-      this.adopt();
+      election.adopt(view);
     }
-    lineage.activate(winner && { node: winner.from, quorateIn: winner.quorateIn }, same);
+    epochs.activate(outcome);
     if (winner === undefined || this.behind.size === 0) return;
     this.winnerChanged = winner.side.size > 0;
     this.winnerQuorateIn = winner.quorateIn;
-    this.speaker = announcements.find(({ side }) => sameSide(side, winner.side))!.from;
-    const digests = announcements.every(({ from, some }) => !this.behind.has(from) || some === 1);
+    this.speaker = announcements.find(({ side }) => sameSide(side, winner.side))!.node;
+    const digests = announcements.every(({ node, some }) => !this.behind.has(node) || some === 1);
     if (this.speaker === cluster.nodeId) this.beginSending(digests);
     if (own !== undefined && isBehind) this.beginReceiving(own, digests);
   }
 
   abort(): void {
-    this.lineage.abort();
-    this.reset();
+    this.epochs.abort();
+    this.election.end();
   }
 
   private get agreement(): Agreement {
@@ -243,33 +247,30 @@ class EntryReplication<T> implements Synchroniser {
 
   /** When this state had quorum last. A ring does not count on which this node was behind, because it had another state there. */
   private get quorateIn(): number {
-    const { quorateIn } = this.lineage;
-    return quorateIn >= this.agreed.sequence ? quorateIn : this.inherited;
+    const { quorateIn } = this.epochs;
+    return quorateIn >= this.election.agreed.sequence ? quorateIn : this.inherited;
+  }
+
+  private load(entries: readonly T[]): void {
+    this.state.clear();
+    for (const entry of entries) Array.from(stepsOf(this.state.add(entry)));
+    this.election.loaded();
   }
 
   private own({ ring }: SyncView): Announcement {
-    const { agreed, together, changed, held, cluster } = this;
-    const side: Side = {
-      agreed,
-      lowest: together[0] ?? cluster.nodeId,
-      size: changed ? together.length : 0,
-    };
-    const { quorateIn, time } = held ?? {
-      quorateIn: this.quorateIn,
-      time: this.agreement.time,
-    };
+    const { held } = this;
+    const { side, changed } = this.election;
+    const { quorateIn, time } = held ?? { quorateIn: this.quorateIn, time: this.agreement.time };
     const some = held === undefined ? changed : held.entries.length + held.spare.length > 0;
     return { ring, side, quorateIn, time, behind: held === undefined ? 0 : 1, some: some ? 1 : 0 };
   }
 
-  private announced(message: Announcement, from: NodeId): void {
-    if (this.view === undefined || !sameRing(message.ring, this.view.ring)) return;
-    if (from === this.cluster.nodeId) this.progress = 'heard';
-    this.announcements.push({ ...message, from });
+  private announced(message: Announcement, node: NodeId): void {
+    if (this.election.isAbout(message.ring)) this.election.candidates.push({ ...message, node });
   }
 
   private isNow(ring: RingId): boolean {
-    return this.view === undefined && sameRing(ring, this.last.ring);
+    return this.election.view === undefined && sameRing(ring, this.last.ring);
   }
 
   /** The receiver, if a message of the node that sends the entries is for it. */
@@ -316,19 +317,13 @@ class EntryReplication<T> implements Synchroniser {
     if (node === this.cluster.nodeId && this.receiver !== undefined) {
       this.receiver = undefined;
       this.held = undefined;
-      this.changed = this.winnerChanged || this.changedSince;
+      this.election.changed = this.winnerChanged || this.changedSince;
       this.inherited = this.winnerQuorateIn;
-      this.adopt();
-      this.lineage.completed();
+      this.election.adopt(this.last);
+      this.epochs.completed();
       this.agreement.complete();
     }
     if (this.behind.size === 0) this.sender = undefined;
-  }
-
-  /** This node has the state of the last ring. */
-  private adopt(): void {
-    this.agreed = this.last.ring;
-    this.together = this.last.members;
   }
 
   /** The ring has changed. */
@@ -339,21 +334,9 @@ class EntryReplication<T> implements Synchroniser {
     this.sender = undefined;
     this.receiver = undefined;
   }
-
-  private reset(): void {
-    this.view = undefined;
-    this.announcements = [];
-    this.progress = 'announce';
-  }
-}
-
-/** Of two equal sides the one wins whose nodes are not behind: the others had accepted a later state than the one they announce. */
-function wins(a: Announced, b: Announced): boolean {
-  const alike = a.side.size > 0 === b.side.size > 0 && a.quorateIn === b.quorateIn;
-  return alike && a.behind !== b.behind ? a.behind === 0 : betterByQuorum(a, b);
 }
 
 /** Nodes without any change have the same state: that with which they have started. */
 function lacks({ side, behind }: Announced, winner: Announced): boolean {
-  return behind === 1 || (winner.side.size > 0 && !sameSide(side, winner.side));
+  return behind === 1 || (winner.side.size + side.size > 0 && !sameSide(side, winner.side));
 }

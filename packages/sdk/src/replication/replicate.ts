@@ -1,27 +1,19 @@
 import { rest } from '../codec/bytes.js';
 import type { Cluster, SyncDelivery, SyncView, Synchroniser } from '../ports/cluster.js';
 import type { Codec, Infer } from '../codec/codec.js';
-import { sameRing, type NodeId, type RingId } from '../ring.js';
+import type { NodeId } from '../ring.js';
 import { f64, safeU64, u32 } from '../codec/scalars.js';
-import { entryOf } from './durable-format.js';
+import { struct } from '../codec/struct.js';
 import { Comparison } from './comparison.js';
+import { decoded } from './decoding.js';
+import { entryOf } from './durable-format.js';
 import { DurableState } from './durable-state.js';
 import { durably, type ReplicationOptions, type StateSynchroniser } from './durably.js';
+import { Election, RANKINGS, included, type Candidate } from './election.js';
 import { encoded } from './entry-messages.js';
-import { Lineage } from './lineage.js';
-import {
-  Ring,
-  SNAPSHOT_LIMIT,
-  Side,
-  SideState,
-  better,
-  betterByQuorum,
-  betterByStamp,
-  sameSide,
-} from './sides.js';
+import { EpochTracker } from './epoch-tracker.js';
+import { Ring, SNAPSHOT_LIMIT, Side, SideState, sameSide } from './sides.js';
 import { agreedCodec, storedWire, type StateCodec } from './state-codec.js';
-import { struct } from '../codec/struct.js';
-import { decoded } from './standing.js';
 import { on } from './sync-delivery.js';
 
 /** The state of an engine, as one value. */
@@ -45,10 +37,6 @@ const ANNOUNCE = 0xfffe;
 export const PIECE = 0xffff;
 /** Bytes of a snapshot in one message. */
 const PIECE_SIZE = 32 * 1024;
-
-/** What decides first between two sides, from the present release back to the first. The latest rule that all members know holds. */
-const RULES = ['stamp', 'quorum', 'size'] as const;
-type Rule = (typeof RULES)[number];
 
 /** Each message names the ring for which it was sent: messages of an aborted round are ignored. */
 const Announcement = struct({ ring: Ring, side: Side, more: rest });
@@ -82,37 +70,19 @@ export type Piece = Infer<typeof Piece>;
 export function replicate<T>(
   codec: StateCodec<T>,
   state: ReplicatedState<T>,
-  { durable = false, compare }: ReplicationOptions = {},
+  options: ReplicationOptions = {},
 ): StateSynchroniser {
-  const replication = new Replication(codec, state, compare);
-  return durable ? durably(replication, replication.makeDurable()) : replication;
+  const replication = new SnapshotTransfer(codec, state, options);
+  return options.durable ? durably(replication, replication.makeDurable()) : replication;
 }
 
-/**
- * Every node announces its side. The first node to announce a side sends its snapshot, if that state is needed. All
- * members see the announcements in the same order, so they all decide alike. They do not wait for members without the
- * engine.
- */
-class Replication<T> implements Synchroniser {
-  private readonly lineage = new Lineage({
-    changed: () => this.changed,
-    loading: () => [],
-    copy: () => [this.encoded()],
-  });
+/** The first node to announce a side sends its snapshot during the synchronisation, if that state may be needed. */
+class SnapshotTransfer<T> implements Synchroniser {
+  readonly deliveries: readonly SyncDelivery[];
+  private readonly epochs: EpochTracker;
   private readonly comparison: Comparison<T>;
-  readonly deliveries: SyncDelivery[] = [
-    this.lineage.delivery,
-    on(ANNOUNCE, Announcement, (message, from) => this.announced(message, from)),
-    on(PIECE, Piece, (message, from) => this.piece(message, from)),
-  ];
   private cluster!: Cluster;
-  /** The ring of the last activation, and the members that have stayed together with this node since then. */
-  private agreed: RingId = { representative: 0, sequence: 0 };
-  private together: readonly NodeId[] = [];
-  /** True: the state has changed since the node has started. */
-  private changed = false;
-  /** The view of the present synchronisation. Undefined: none is running. */
-  private view: SyncView | undefined;
+  private election!: Election<Candidate>;
   private own!: Side;
   private quorateIn = 0;
   /** As {@link quorateIn}, of the state that this node has taken over last: it may have had quorum where this node had none. */
@@ -121,7 +91,6 @@ class Replication<T> implements Synchroniser {
   private sides: SideState[] = [];
   /** All announcements so far say when their side had quorum last. */
   private quorumKnown = true;
-  private progress: 'announce' | 'wait' | 'heard' = 'announce';
   /** The snapshot that this node sends, and the number of bytes sent so far. */
   private outgoing: Uint8Array | undefined;
   private sent = 0;
@@ -130,31 +99,40 @@ class Replication<T> implements Synchroniser {
   constructor(
     private readonly codecs: StateCodec<T>,
     private readonly state: ReplicatedState<T>,
-    compare: ReplicationOptions['compare'],
+    options: ReplicationOptions,
   ) {
+    this.epochs = new EpochTracker(
+      {
+        changed: () => this.election.changed,
+        loading: () => [],
+        copy: () => [this.encoded()],
+        load: (copy, wire) => this.load(copy, wire),
+      },
+      options,
+    );
     const codec = () => agreedCodec(codecs, this.cluster);
     this.comparison = new Comparison(
       { codec, complete: () => true, parts: () => [state.snapshot()], whole: true },
-      compare,
+      options.compare,
     );
-    this.deliveries.push(...this.comparison.deliveries);
+    this.deliveries = [
+      this.epochs.delivery,
+      on(ANNOUNCE, Announcement, (message, from) => this.announced(message, from)),
+      on(PIECE, Piece, (message, from) => this.piece(message, from)),
+      ...this.comparison.deliveries,
+    ];
   }
 
   /** Each commit stores a whole snapshot. It is encoded at once, because it may share objects with the state. */
   makeDurable(): DurableState<Uint8Array> {
     const { codecs, state } = this;
     const wire = () => storedWire(codecs, this.cluster);
-    return (this.durable = new DurableState<Uint8Array>(this.lineage, {
+    return (this.durable = new DurableState<Uint8Array>(this.epochs, {
       codec: () => rest,
       wire,
       keyed: () =>
-        this.changed ? [['', encoded(agreedCodec(codecs, { wire: wire() }), state.snapshot())]] : [],
-      load: ([snapshot], stored) => {
-        if (snapshot === undefined) return;
-        state.restore(entryOf(agreedCodec(codecs, { wire: stored }), snapshot.slice()));
-        this.changed = true;
-        this.together = [this.cluster.nodeId];
-      },
+        this.election.changed ? [['', encoded(agreedCodec(codecs, { wire: wire() }), state.snapshot())]] : [],
+      add: (entry, stored) => void this.load([entry], stored),
       complete: () => true,
       merged: state.merge !== undefined,
     }));
@@ -163,90 +141,87 @@ class Replication<T> implements Synchroniser {
   connect(cluster: Cluster): void {
     this.cluster = cluster;
     this.comparison.connect(cluster);
-    this.lineage.connect(cluster, this.state.merge === undefined);
+    this.election = new Election(cluster.nodeId, this.epochs);
+    this.epochs.connect(cluster, this.state.merge === undefined);
   }
 
   delivered(): void {
-    this.comparison.changed = true;
-    this.changed = true;
-    this.lineage.delivered();
+    this.comparison.changed = this.election.changed = true;
+    this.epochs.delivered();
+  }
+
+  housekeeping(): void {
+    this.epochs.housekeeping();
   }
 
   init(view: SyncView): void {
     this.comparison.suspend();
     this.reset();
-    this.view = view;
-    this.together = this.together.filter(
-      (id) => id === this.cluster.nodeId || view.transitional.includes(id),
-    );
-    const lowest = this.together[0] ?? this.cluster.nodeId;
-    this.own = { agreed: this.agreed, lowest, size: this.changed ? this.together.length : 0 };
-    this.quorateIn = Math.max(this.inherited, this.lineage.quorateIn);
-    this.lineage.init(view);
+    this.election.begin(view);
+    this.own = this.election.side;
+    this.quorateIn = Math.max(this.inherited, this.epochs.quorateIn);
+    this.epochs.init(view);
   }
 
   process(): 'done' | 'again' {
-    const { view, cluster, together } = this;
-    if (!this.lineage.announce()) return 'again';
-    // If there is no new member, every member knows that, and none announces its side.
-    const known = (id: NodeId) => id === cluster.nodeId || together.includes(id);
-    if (view === undefined || view.members.every(known)) return 'done';
-    if (this.progress === 'announce') {
+    const { cluster, election } = this;
+    const { view } = election;
+    if (!this.epochs.announce()) return 'again';
+    if (view === undefined || !election.isNeeded) return 'done';
+    const heard = election.announce(() => {
       const more = encoded(More, { quorateIn: this.quorateIn, time: cluster.agreement?.time ?? 0 });
-      const announcement = { ring: view.ring, side: this.own, more };
-      if (cluster.multicast(ANNOUNCE, Announcement, announcement)) this.progress = 'wait';
-    }
-    if (this.progress !== 'heard') return 'again';
-    // An announcement that is still to come may decide which of the rules holds.
-    const speaks = RULES.flatMap((rule) => this.counting(rule)).some(
-      ({ side, speaker }) => speaker === cluster.nodeId && this.isOwn(side),
-    );
-    return speaks ? this.send(view) : 'done';
+      return cluster.multicast(ANNOUNCE, Announcement, { ring: view.ring, side: this.own, more });
+    });
+    if (!heard) return 'again';
+    // An announcement that is still to come may decide which ranking holds, or let a durable state of any rank win.
+    const wanted = this.durable ? this.sides : RANKINGS.flatMap((each) => this.needed(election.leader(each)));
+    return wanted.some(({ speaker }) => speaker === cluster.nodeId) ? this.send(view) : 'done';
   }
 
   activate(): void {
-    const { view } = this;
+    const { election, epochs } = this;
+    const { view } = election;
     if (view === undefined) return;
-    this.comparison.resume(view.ring);
-    const counting = this.counting(this.lineage.unanimous ? 'stamp' : this.quorumKnown ? 'quorum' : 'size');
+    const outcome = election.decide(this.quorumKnown ? 'quorum' : 'size');
+    const needed = this.needed(outcome.winner);
     this.reset();
-    this.agreed = view.ring;
-    this.together = view.members;
-    const [first, ...others] = counting;
-    const own = counting.find(({ side }) => this.isOwn(side));
-    const kept = first === undefined || own !== undefined;
+    const [first, ...others] = needed;
+    const kept = first === undefined || needed.some(({ side }) => this.isOwn(side));
+    if (!epochs.admit(outcome, kept)) return;
+    this.comparison.resume(view.ring);
     // Where states are merged, nothing may end too early.
-    const time = Math.min(...counting.map((side) => side.time));
-    this.cluster.agreement?.reached(kept, time);
-    this.lineage.activate(first && { node: first.speaker, quorateIn: first.quorateIn }, kept);
-    if (first === undefined || (others.length === 0 && own !== undefined)) return;
-    const { codec } = this;
-    let state = first.state(codec);
-    // There are several only if the states can be merged.
-    for (const other of others) state = this.state.merge!(state, other.state(codec));
-    this.changed = first.side.size > 0;
-    this.inherited = Math.max(...counting.map(({ quorateIn }) => quorateIn));
-    this.state.restore(state);
-    this.durable?.replace();
+    this.cluster.agreement?.reached(kept, Math.min(...needed.map(({ time }) => time)));
+    if (first !== undefined && (others.length > 0 || !kept)) {
+      const { codec } = this;
+      let state = first.state(codec);
+      // There are several only if the states can be merged.
+      for (const other of others) state = this.state.merge!(state, other.state(codec));
+      election.changed = first.side.size > 0;
+      this.inherited = Math.max(...needed.map(({ quorateIn }) => quorateIn));
+      this.state.restore(state);
+      this.durable?.replace();
+    }
+    // Last: a node that could not take over the state must not claim its version.
+    election.adopt(included(view, outcome));
+    epochs.activate(outcome);
   }
 
   abort(): void {
-    this.lineage.abort();
+    this.epochs.abort();
     this.reset();
   }
 
-  /** The sides whose state is needed, as far as they are known: the best one, or with `merge` all that have changed. */
-  private counting(rule: Rule): readonly SideState[] {
+  /** The sides whose state is needed: that of the winner, or with `merge` all that have changed. */
+  private needed(winner: Candidate | undefined): readonly SideState[] {
     const { sides, state } = this;
-    const some = state.merge === undefined ? [] : sides.filter(({ side }) => side.size > 0);
-    if (some.length > 0) return some;
-    const [first, ...others] = sides;
-    const wins = (a: SideState, b: SideState) => {
-      if (rule === 'size') return better(a.side, b.side);
-      const byStamp = rule === 'stamp' ? this.lineage.compare(a.speaker, b.speaker) : 0;
-      return betterByStamp(a, b, byStamp, betterByQuorum(a, b));
-    };
-    return first === undefined ? [] : [others.reduce((a, b) => (wins(b, a) ? b : a), first)];
+    const changed = state.merge === undefined ? [] : sides.filter(({ side }) => side.size > 0);
+    return changed.length > 0 ? changed : sides.filter(({ side }) => winner && sameSide(side, winner.side));
+  }
+
+  private load([snapshot]: readonly Uint8Array[], wire: number): void {
+    if (snapshot === undefined) return;
+    this.state.restore(entryOf(agreedCodec(this.codecs, { wire }), snapshot.slice()));
+    this.election.loaded();
   }
 
   private get codec(): Codec<T> {
@@ -258,17 +233,23 @@ class Replication<T> implements Synchroniser {
   }
 
   private announced({ ring, side, more }: Announcement, from: NodeId): void {
-    if (this.view === undefined || !sameRing(ring, this.view.ring)) return;
-    if (from === this.cluster.nodeId) this.progress = 'heard';
+    if (!this.election.isAbout(ring)) return;
     const about = decoded(More, more);
     if (about === undefined) this.quorumKnown = false;
     const { quorateIn = 0, time = 0 } = about ?? {};
-    if (!this.sides.some((known) => sameSide(known.side, side)))
-      this.sides.push(new SideState(side, from, quorateIn, time));
+    const first = this.sides.find((known) => sameSide(known.side, side));
+    if (first === undefined) this.sides.push(new SideState(side, from, quorateIn, time));
+    this.election.candidates.push({
+      node: from,
+      side,
+      quorateIn: first?.quorateIn ?? quorateIn,
+      time,
+      behind: 0,
+    });
   }
 
   private piece({ ring, total, offset, data }: Piece, from: NodeId): void {
-    if (this.view === undefined || !sameRing(ring, this.view.ring)) return;
+    if (!this.election.isAbout(ring)) return;
     const sender = this.sides.find(({ speaker }) => speaker === from);
     // If only this side's own state is needed, this node has it already.
     if (sender === undefined || (this.state.merge === undefined && this.isOwn(sender.side))) return;
@@ -296,10 +277,9 @@ class Replication<T> implements Synchroniser {
   }
 
   private reset(): void {
-    this.view = undefined;
+    this.election.end();
     this.sides = [];
     this.quorumKnown = true;
-    this.progress = 'announce';
     this.outgoing = undefined;
     this.sent = 0;
   }

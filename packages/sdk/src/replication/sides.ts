@@ -25,25 +25,6 @@ export function better(a: Side, b: Side): boolean {
   return a.lowest !== b.lowest ? a.lowest < b.lowest : a.agreed.sequence > b.agreed.sequence;
 }
 
-/** `quorateIn`: the sequence of the last ring on which the side had quorum. */
-export interface QuorateSide {
-  readonly side: Side;
-  readonly quorateIn: number;
-}
-
-/** The side that was quorate last wins, then the {@link better} one. A side without changes has nothing to lose. */
-export function betterByQuorum(a: QuorateSide, b: QuorateSide): boolean {
-  if (a.side.size > 0 !== b.side.size > 0) return a.side.size > 0;
-  if (a.quorateIn !== b.quorateIn) return a.quorateIn > b.quorateIn;
-  return better(a.side, b.side);
-}
-
-/** As {@link betterByQuorum}, where the members know the stamps of their states. @param byStamp positive if that of `a` wins */
-export function betterByStamp(a: QuorateSide, b: QuorateSide, byStamp: number, otherwise: boolean): boolean {
-  if (a.side.size > 0 !== b.side.size > 0) return a.side.size > 0;
-  return byStamp === 0 ? otherwise : byStamp > 0;
-}
-
 /** A side that was announced, and the part of its snapshot that has arrived. */
 export class SideState {
   private readonly parts: Uint8Array[] = [];

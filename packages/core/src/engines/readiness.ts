@@ -1,0 +1,48 @@
+import type { EngineProblem, ObservedEngine } from '@coterie/sdk';
+import { RETIRED, type Inventory } from './inventory.js';
+import type { Problem } from './participation.js';
+import type { RunningEngine } from './running-engine.js';
+
+/** Whether a replicated engine serves on this node. */
+export interface Readiness {
+  readonly name: string;
+  /** Why it does not, as a sentence. */
+  readonly waiting: string | undefined;
+  readonly problems: readonly Problem[];
+}
+
+export function readinessOf({ identity: { name }, engine, participation }: RunningEngine): Readiness {
+  const { suspended, excluded, unloaded, verdict, backlog, custodian } = participation;
+  const why = participation.disabled ? suspended : (excluded ?? suspended);
+  if (why !== undefined && (engine.sync !== undefined || unloaded !== undefined))
+    return blocked(name, unloaded ?? (why === excluded ? 'conflict' : 'failed'), `is suspended: ${why}`);
+  if (custodian?.dormant) return { name, waiting: undefined, problems: [] };
+  const problems = [...participation.problems.values()];
+  const reason =
+    (verdict?.kind === 'writable' ? undefined : verdict?.reason) ??
+    (backlog && 'still gets its state from the other members') ??
+    problems.find(({ serves }) => !serves)?.text;
+  return { name, waiting: reason && `${name} ${reason}`, problems };
+}
+
+/** The engines that this node should have an instance of. */
+export function absentEngines(inventory: Inventory): readonly Readiness[] {
+  const remedy = `Install it, or name it in ${RETIRED}`;
+  return [
+    ...[...inventory.banned].map(([name, why]) => blocked(name, 'failed', `is suspended: ${why}`)),
+    ...[...inventory.missing()].map(([name, why]) =>
+      blocked(name, 'missing', `is missing, but ${why}. ${remedy}`),
+    ),
+  ];
+}
+
+export function observed({ waiting, problems }: Readiness): Pick<ObservedEngine, 'waiting' | 'problems'> {
+  return {
+    ...(waiting && { waiting }),
+    ...(problems.length > 0 && { problems: problems.map(({ kind }) => kind) }),
+  };
+}
+
+function blocked(name: string, kind: EngineProblem, text: string): Readiness {
+  return { name, waiting: `${name} ${text}`, problems: [{ kind, text, serves: false }] };
+}

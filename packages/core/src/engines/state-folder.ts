@@ -1,0 +1,117 @@
+import { CoterieError, type NodeId, type Storage } from '@coterie/sdk';
+import { attempt } from '@coterie/sdk/internal';
+
+/** See the SDK's `DurableStores`. */
+const STORE = /^(.+?)(?:_(\d+))?\.store$/;
+
+interface StoreName {
+  readonly file: string;
+  readonly engine: string;
+  /** Undefined: it comes from a restore. */
+  readonly node: NodeId | undefined;
+}
+
+export function stemOf(engine: string): string {
+  return engine.replace(/[^\w-]/g, '_');
+}
+
+/** With the node id, as the file with the ring id. */
+export function fileOf(engine: string, node: NodeId, suffix: string): string {
+  return `${stemOf(engine)}_${node}.${suffix}`;
+}
+
+export function storesIn(files: readonly string[]): readonly StoreName[] {
+  return files.flatMap((file) => {
+    const [, engine, node] = STORE.exec(file) ?? [];
+    return engine === undefined
+      ? []
+      : [{ file, engine, node: node === undefined ? undefined : Number(node) }];
+  });
+}
+
+/** @throws CoterieError COTERIE_E_STATE_IO */
+export function readOrRetry<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (cause) {
+    throw ioError(cause);
+  }
+}
+
+/** Makes sure that an engine neither loads the durable data of another cluster or node, nor starts empty beside data. */
+export class FolderClaim {
+  constructor(
+    private readonly storage: Storage,
+    private readonly engine: string,
+    private readonly node: NodeId,
+    private readonly cluster: string,
+  ) {}
+
+  /**
+   * @param hasStore false: the engine is not durable, or this node has no plugin with stores
+   * @throws CoterieError COTERIE_E_STATE_FOREIGN, COTERIE_E_STATE_IO
+   */
+  async check(hasStore: boolean): Promise<void> {
+    const { storage, engine, node, cluster } = this;
+    const files = readOrRetry(() => storage.list?.() ?? []);
+    const stores = storesIn(files).filter((store) => store.engine === stemOf(engine));
+    const own = stores.find((store) => store.node === node);
+    const restored = stores.find((store) => store.node === undefined);
+    const usable = own ?? restored;
+    if (usable && !hasStore)
+      throw this.foreign(
+        usable,
+        'would be ignored. Make the engine durable and install the plugin with its store',
+      );
+    if (own && restored)
+      throw this.foreign(restored, `would be ignored beside ${own.file}. Restore into an empty folder`);
+    // Nodes that have shared a folder from their first start on may go on doing so.
+    const isAtHome = ['standing', 'owner'].some((suffix) => files.includes(fileOf(engine, node, suffix)));
+    const [other] = usable || isAtHome ? [] : stores;
+    if (other)
+      throw this.foreign(
+        other,
+        `belongs to node ${other.node}, and this is node ${node}. Use the folder of this node`,
+      );
+    if (!hasStore) return;
+
+    const file = fileOf(engine, node, 'owner');
+    const owner = ownerIn(readOrRetry(() => storage.read(file)));
+    if (owner?.cluster === cluster && owner.node === node) return;
+    if (own && owner) {
+      const whose = `node ${owner.node} of the cluster ${JSON.stringify(owner.cluster)}`;
+      throw this.foreign(
+        own,
+        `belongs to ${whose}. Use the folder of this node, or delete ${file} if you have only renamed the cluster`,
+      );
+    }
+    await storage
+      .save(file, new TextEncoder().encode(`${JSON.stringify({ cluster, node })}\n`))
+      .catch((cause: unknown) => {
+        // A wrong owner would lock this node out of the store that it is about to make. A missing one does not.
+        if (owner) throw ioError(cause);
+      });
+  }
+
+  private foreign({ file, node }: StoreName, why: string): CoterieError {
+    const folder = this.storage.folder ?? 'the state folder';
+    const files = node === undefined ? file : fileOf(this.engine, node, '*');
+    return new CoterieError(
+      'COTERIE_E_STATE_FOREIGN',
+      `${file} in ${folder} ${why}, or move ${files} out of the folder`,
+    );
+  }
+}
+
+/** Undefined: the file is missing or damaged. The members still compare their histories. */
+function ownerIn(bytes: Uint8Array | undefined): { cluster: string; node: number } | undefined {
+  const { cluster, node } =
+    attempt(() => JSON.parse(new TextDecoder().decode(bytes)) as Record<string, unknown>) ?? {};
+  return typeof cluster === 'string' && typeof node === 'number' ? { cluster, node } : undefined;
+}
+
+function ioError(cause: unknown): CoterieError {
+  return new CoterieError('COTERIE_E_STATE_IO', cause instanceof Error ? cause.message : String(cause), {
+    cause,
+  });
+}

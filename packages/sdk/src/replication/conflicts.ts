@@ -1,0 +1,71 @@
+import type { NodeId } from '../ring.js';
+import { compareVersions, sameHistory } from './epoch.js';
+import { contains } from './log-summary.js';
+import { most } from './majority.js';
+import { Flag, has, historyOf, longestList, type Report, type Reports } from './report.js';
+import { sameSide, type Side } from './sides.js';
+
+interface Member {
+  readonly node: NodeId;
+  readonly side: Side;
+}
+
+/** Members whose states cannot replace each other. */
+export interface Conflict {
+  /** Those that can follow the history with the most support, and the others. */
+  readonly followers: readonly NodeId[];
+  readonly others: readonly NodeId[];
+  /** They keep their states, and take no part. All members, unless exactly one history has a majority. */
+  readonly excluded: readonly NodeId[];
+}
+
+/**
+ * Finds the highest-ranking state that loses no acknowledged durable write of any member. Majorities make that the first one. A
+ * foreign or rolled-back folder, or two quorate partitions, break their assumptions.
+ * @param ranked members that have a report, the best first. Not empty
+ */
+export function resolve<M extends Member>(
+  ranked: readonly M[],
+  reports: Reports,
+): { winner: M; conflict?: Conflict } {
+  const reportOf = ({ node }: Member): Report => reports.get(node)!;
+  const listed = longestList(reports);
+  const options = [];
+  for (const winner of ranked) {
+    const report = reportOf(winner);
+    if (winner !== ranked[0] && report.version.length === 0) continue;
+    const followers = ranked
+      .filter(
+        (other) =>
+          sameSide(winner.side, other.side) || mayReplace(report, reportOf(other), other.side.size > 0),
+      )
+      .map(({ node }) => node);
+    if (followers.length === ranked.length) return { winner };
+    const support = followers.filter((node) => sameHistory(historyOf(reports.get(node)!), historyOf(report)));
+    options.push({ winner, followers, support, majority: most(listed, (node) => support.includes(node)) });
+  }
+  const { winner, followers, majority } = options.sort((a, b) => b.support.length - a.support.length)[0]!;
+  const all = [...reports.keys()];
+  const others = all.filter((node) => !followers.includes(node));
+  const isClear = majority && !options.some((rival) => rival.majority && others.includes(rival.winner.node));
+  const conflict = { followers: followers.sort((a, b) => a - b), others, excluded: isClear ? others : all };
+  return { winner, conflict };
+}
+
+function mayReplace(winner: Report, loser: Report, changed: boolean): boolean {
+  const [theirs, own] = [winner.version[0], loser.version[0]];
+  if (historyOf(loser) === undefined || (theirs === undefined && own === undefined)) return true;
+  if (!sameHistory(theirs?.id, historyOf(loser))) {
+    const hasWrites = changed && has(loser, Flag.used);
+    return !has(loser, Flag.durable) && !(hasWrites && has(winner, Flag.durable));
+  }
+  if (!changed || wasForcedOut(winner, loser)) return true;
+  // A member may not know yet that its last write was acknowledged. Only a state that ranks as high may drop such a write.
+  if (compareVersions(theirs, own) < 0) return contains(winner.log, loser.log?.lastWrite) === true;
+  return contains(winner.log, loser.log?.commit) ?? !has(loser, Flag.excluded);
+}
+
+/** An operator has given up what only `loser` has. */
+export function wasForcedOut(winner: Report, loser: Report): boolean {
+  return (winner.log?.forces ?? 0) > (loser.log?.forces ?? 0);
+}

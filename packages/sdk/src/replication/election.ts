@@ -1,0 +1,133 @@
+import type { SyncView } from '../ports/cluster.js';
+import { sameRing, type NodeId, type RingId, type View } from '../ring.js';
+import { resolve, type Conflict } from './conflicts.js';
+import { compareVersions } from './epoch.js';
+import type { Reports } from './report.js';
+import { better, type Side } from './sides.js';
+
+/** A member's announcement of its state. */
+export interface Candidate {
+  readonly node: NodeId;
+  readonly side: Side;
+  /** The sequence of the last ring on which the side had quorum. */
+  readonly quorateIn: number;
+  /** The agreed time of its state. */
+  readonly time: number;
+  /** 1: it has accepted a later state than this one, and has not got it. */
+  readonly behind: number;
+}
+
+/** What ranks two states first, from the present release back to the first. The latest rule that all members know holds. */
+export const RANKINGS = ['version', 'quorum', 'size'] as const;
+export type Ranking = (typeof RANKINGS)[number];
+
+export interface Outcome<C = Candidate> {
+  /** Undefined: all members have had the same state. */
+  readonly winner: C | undefined;
+  readonly conflict?: Conflict;
+}
+
+/** What the members have said about their epochs in the present synchronisation. */
+export interface Ballots {
+  readonly reports: Reports;
+  /** True: all members with the engine have reported. */
+  readonly unanimous: boolean;
+  /** True: all of them match logs. */
+  readonly matchesLogs: boolean;
+}
+
+/**
+ * Chooses the state that all members take over after a change of the ring, whichever way it travels then. All members get the
+ * announcements in the same order, so all choose alike. They do not wait for members without the engine.
+ */
+export class Election<C extends Candidate> {
+  /** True: the state differs from that with which every node starts. */
+  changed = false;
+  /** The ring on which this node has got its state. */
+  agreed: RingId = { representative: 0, sequence: 0 };
+  /** Of the present synchronisation. Undefined: none is running. */
+  view: SyncView | undefined;
+  candidates: C[] = [];
+  /** The members that have stayed together with this node since {@link agreed}. */
+  private together: readonly NodeId[] = [];
+  private sent = false;
+
+  constructor(
+    private readonly me: NodeId,
+    private readonly ballots: Ballots,
+  ) {}
+
+  get side(): Side {
+    const { agreed, together, changed, me } = this;
+    return { agreed, lowest: together[0] ?? me, size: changed ? together.length : 0 };
+  }
+
+  /** False: there is no new member. Every member knows that, and none announces anything. */
+  get isNeeded(): boolean {
+    return this.view?.members.some((node) => node !== this.me && !this.together.includes(node)) ?? false;
+  }
+
+  /** This node has a state before its first ring. */
+  loaded(): void {
+    this.changed = true;
+    this.together = [this.me];
+  }
+
+  begin(view: SyncView): void {
+    this.end();
+    this.view = view;
+    this.together = this.together.filter((node) => node === this.me || view.transitional.includes(node));
+  }
+
+  /** True: the members have this node's announcement. @param send returns false if there is no room */
+  announce(send: () => boolean): boolean {
+    this.sent ||= send();
+    return this.candidates.some(({ node }) => node === this.me);
+  }
+
+  isAbout(ring: RingId): boolean {
+    return this.view !== undefined && sameRing(ring, this.view.ring);
+  }
+
+  /** The best of the candidates so far. */
+  leader(ranking: Ranking): C | undefined {
+    const [first, ...others] = this.candidates;
+    return others.reduce((a, b) => (this.beats(b, a!, ranking) ? b : a), first);
+  }
+
+  /** @param fallback holds if a member has no epochs */
+  decide(fallback: Ranking): Outcome<C> {
+    const { reports, unanimous, matchesLogs } = this.ballots;
+    if (!matchesLogs) return { winner: this.leader(unanimous ? 'version' : fallback) };
+    const ranked = this.candidates
+      .filter(({ node }) => reports.has(node))
+      .sort((a, b) => Number(this.beats(b, a, 'version')) - Number(this.beats(a, b, 'version')));
+    return ranked.length === 0 ? { winner: undefined } : resolve(ranked, reports);
+  }
+
+  end(): void {
+    this.view = undefined;
+    this.candidates = [];
+    this.sent = false;
+  }
+
+  /** This node has the state of these members. */
+  adopt({ ring, members }: View): void {
+    this.agreed = ring;
+    this.together = members;
+  }
+
+  private beats(a: C, b: C, ranking: Ranking): boolean {
+    // A side without changes has nothing to lose.
+    if (ranking === 'size' || a.side.size > 0 !== b.side.size > 0) return better(a.side, b.side);
+    const [one, other] = [a, b].map(({ node }) => this.ballots.reports.get(node)?.version[0]);
+    const byVersion = ranking === 'version' ? compareVersions(one, other) : 0;
+    const order = byVersion || a.quorateIn - b.quorateIn || b.behind - a.behind;
+    return order === 0 ? better(a.side, b.side) : order > 0;
+  }
+}
+
+/** The members that take part after an election. */
+export function included({ ring, members }: View, { conflict }: Outcome): View {
+  return { ring, members: members.filter((node) => conflict?.excluded.includes(node) !== true) };
+}

@@ -1,0 +1,298 @@
+import type { Peers } from '../ports/custody.js';
+import type { NodeId, View } from '../ring.js';
+import { delegated, renewed, represented } from './delegation.js';
+import {
+  BEFORE_EPOCHS,
+  Origin,
+  best,
+  compareConfigs,
+  compareEpochs,
+  compareVersions,
+  sameHistory,
+  type EpochConfig,
+  type EpochId,
+  type StateVersion,
+} from './epoch.js';
+import { meetsEachMajority, most, mostVoters } from './majority.js';
+import { Flag, has, longestList, type Report } from './report.js';
+
+/** Why a ring begins an epoch. `reset`: the latest state was in memory only, and is gone. */
+export type StartReason = 'founded' | 'continued' | 'reset' | 'forced';
+
+/** What all members know alike at the end of a synchronisation. */
+export interface Round extends Peers {
+  readonly view: View;
+  /** The members that run the engine. */
+  readonly speakers: readonly NodeId[];
+  readonly reports: Map<NodeId, Report>;
+  /** The member whose state all take over. Undefined: all have had the same. */
+  readonly winner: { readonly node: NodeId; readonly quorateIn: number } | undefined;
+}
+
+/**
+ * Decides whether one ring may accept writes, and who the voters are. It depends on the reports only, which all members get in the
+ * same order, so all decide alike. docs/replication.md explains the rules, and test/model/ checks them.
+ *
+ * An epoch is writable when a majority of the voters has saved it. So any later majority knows of it, and waits until a member has
+ * its state (Liskov and Cowling, Viewstamped Replication Revisited, 4.2 and 4.3).
+ */
+export class EpochDecision {
+  /** The latest that any member knows. Undefined: nobody knows of one. */
+  config: EpochConfig | undefined;
+  /** The state that the members have or are getting. Undefined: an empty one. */
+  version: StateVersion | undefined;
+  /** {@link version} before this ring's epoch. */
+  readonly source: StateVersion | undefined;
+  /** Undefined: the ring has not begun an epoch. */
+  reason: StartReason | undefined;
+  /** True: enough members have saved the epoch. */
+  writable = false;
+  /** The members whose votes count. The others are learners. */
+  readonly voting = new Set<NodeId>();
+  readonly reports: Map<NodeId, Report>;
+
+  constructor(readonly round: Round) {
+    this.reports = round.reports;
+    let version = this.winningVersion();
+    const configs = this.all.flatMap(({ config }) => config);
+    const own = configs.filter(({ id }) => version === undefined || sameHistory(id, version.id));
+    const config = (this.config = best(own, compareConfigs));
+    for (const [node, report] of this.reports)
+      if (has(report, Flag.votes) && sameHistory(report.config[0]?.id, config?.id)) this.voting.add(node);
+    if (config && version && this.neverWritten(config, version)) version = { ...version, id: config.id };
+    this.source = this.version = version;
+    this.advance();
+  }
+
+  /** A later report of a member. */
+  take(from: NodeId, report: Report): void {
+    if (!this.reports.has(from)) return;
+    this.reports.set(from, report);
+    if (has(report, Flag.delegates) && this.voting.delete(from) && this.writable) {
+      const staying = [...this.voting].filter((node) => !this.says(node, Flag.leaving));
+      if (staying.length > 0) this.step({ delegations: delegated(this.config!, from, Math.min(...staying)) });
+    }
+    this.advance();
+  }
+
+  /** The nodes that may have a later state. Members of the last epoch may have it without being voters. */
+  get absent(): readonly NodeId[] {
+    const { voters = [], next = [], members = [] } = this.config ?? {};
+    const listed = this.all.flatMap((report) => report.listed);
+    const holders = voters.length > 0 && this.hasLastEpoch ? [] : members;
+    const all = new Set([...voters, ...next, ...listed, ...holders]);
+    return [...all].filter((node) => !this.isPresent(node)).sort((a, b) => a - b);
+  }
+
+  /** The members that have not saved the present step. */
+  get unsaved(): readonly NodeId[] {
+    const step = this.config?.step ?? 0;
+    return [...this.reports].filter(([, { saved }]) => saved < step).map(([node]) => node);
+  }
+
+  /** True: a member without a vote of its own can make a minority of the voters quorate. */
+  get hasWitness(): boolean {
+    return this.round.corosync.length > 0;
+  }
+
+  /** True: the quorum provider alone decides. */
+  get withoutEpochs(): boolean {
+    return false;
+  }
+
+  some(flag: number): boolean {
+    return this.all.some((report) => has(report, flag));
+  }
+
+  says(node: NodeId, flag: number): boolean {
+    return has(this.reports.get(node), flag);
+  }
+
+  /** Do these members have a majority, with the votes that were delegated to them? */
+  isMajority(nodes: ReadonlySet<NodeId>): boolean {
+    if (this.config === undefined) return false;
+    const more = represented(this.config, nodes, this.reports);
+    return mostVoters(this.config, (voter) => nodes.has(voter) || more.includes(voter));
+  }
+
+  protected get all(): readonly Report[] {
+    return [...this.reports.values()];
+  }
+
+  protected get hasLastEpoch(): boolean {
+    const { version, config } = this;
+    return version !== undefined && config !== undefined && compareEpochs(version.id, config.id) >= 0;
+  }
+
+  /** A member without the engine is absent, unless it cannot have its state. */
+  protected isPresent(node: NodeId): boolean {
+    const { view, corosync, suspended } = this.round;
+    if (this.reports.has(node) || corosync.includes(node)) return true;
+    const { voters = [], next = [] } = this.config ?? {};
+    return view.members.includes(node) && ![suspended, voters, next].some((nodes) => nodes.includes(node));
+  }
+
+  /** A later version than the winner's was never written to, so the winner's state stands for it. */
+  protected winningVersion(): StateVersion | undefined {
+    const won = this.reports.get(this.round.winner?.node ?? 0)?.version[0];
+    const versions = this.all.flatMap(({ version }) => version);
+    const own = versions.filter(({ id }) => won === undefined || sameHistory(id, won.id));
+    return best(own, compareVersions);
+  }
+
+  /** Undefined: the ring has to wait, for absent nodes or for an operator. */
+  protected startReason(): StartReason | undefined {
+    const { config, version, voting } = this;
+    const everybody = this.absent.length === 0;
+    const timedOut = this.all.every((report) => has(report, Flag.timedOut));
+    const durable = this.some(Flag.durable);
+    const listed = longestList(this.reports);
+    const trusted = this.reliesOnProvider(config?.voters ?? listed);
+    // With a restore, an operator has chosen the state.
+    if (everybody && this.some(Flag.restored)) return 'continued';
+    if (config === undefined) {
+      if (durable && !most(listed, (node) => this.says(node, Flag.stored))) return undefined;
+      const enough = trusted || most(listed, (node) => this.isPresent(node));
+      return everybody || (timedOut && enough && version === undefined) ? 'founded' : undefined;
+    }
+    const knowsLastEpoch =
+      this.isMajority(voting) ||
+      (trusted && voting.size > 0) ||
+      (everybody && (!durable || meetsEachMajority(config, (node) => voting.has(node))));
+    if (!knowsLastEpoch) return undefined;
+    // An absent node may still have in its memory what was not on the disks.
+    if (this.hasLastEpoch || (durable && this.hasAllCommits(config, everybody, trusted)))
+      return everybody || timedOut || version!.origin !== Origin.partialDisk ? 'continued' : undefined;
+    const gone = trusted && config.members.every((node) => this.isPresent(node));
+    return !durable && (everybody || (timedOut && (gone || !this.some(Flag.used)))) ? 'reset' : undefined;
+  }
+
+  protected reliesOnProvider(voters: readonly NodeId[]): boolean {
+    const { view, corosync } = this.round;
+    const lenient = this.all.some((report) => has(report, Flag.quorate) && has(report, Flag.lenient));
+    const isHere = (node: NodeId): boolean => view.members.includes(node) && !corosync.includes(node);
+    return (lenient || corosync.length > 0) && !most(voters, isHere);
+  }
+
+  protected firstVoters(listed: readonly NodeId[]): readonly NodeId[] {
+    const running = listed.filter((node) => this.reports.has(node));
+    return running.length > 0 ? running : listed;
+  }
+
+  /** Joint consensus (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, 6). */
+  protected changeVoters({ voters, next, step }: EpochConfig): void {
+    // Members confirm a later step only when their disks have the state, which the first step cannot wait for.
+    if (next.length > 0) return step === 1 ? this.step({}) : this.leaveJointConsensus();
+    const { view, corosync, retired } = this.round;
+    const isEligible = (node: NodeId): boolean =>
+      this.voting.has(node) || (voters.includes(node) && !corosync.includes(node) && !retired.includes(node));
+    const lists = new Map([...this.reports].map(([node, { listed }]) => [node, listed.join()]));
+    let wanted: readonly NodeId[] | undefined;
+    for (const [member, { listed }] of this.reports) {
+      const target = listed.filter(isEligible);
+      const agrees = (node: NodeId): boolean =>
+        this.voting.has(node) && lists.get(node) === lists.get(member);
+      if (!most(target, agrees) || !most(listed, (node) => view.members.includes(node))) continue;
+      // During a rollout two nodelists may have their majority. The voters stay until theirs has lost it.
+      if (target.join() === voters.join()) return;
+      wanted ??= target;
+    }
+    if (wanted !== undefined) this.step({ next: wanted });
+  }
+
+  protected leaveJointConsensus(): void {
+    const { next, delegations } = this.config!;
+    this.step({
+      voters: next,
+      next: [],
+      delegations: delegations.filter(({ voter }) => next.includes(voter)),
+    });
+  }
+
+  protected step(change: Partial<EpochConfig>): void {
+    this.config = { ...this.config!, ...change, step: this.config!.step + 1 };
+  }
+
+  protected forks(reason: StartReason): boolean {
+    return reason === 'forced';
+  }
+
+  protected newHistory(): EpochId {
+    // The median: one wrong clock must not decide which of two histories is older.
+    const clocks = this.all.map(({ wall }) => wall).sort((a, b) => a - b);
+    const founded = Math.max(BEFORE_EPOCHS.founded + 1, clocks[clocks.length >> 1]!);
+    return { ...BEFORE_EPOCHS, founded, nonce: this.all[0]!.incarnation };
+  }
+
+  /** Each acknowledged durable write is in one of the stores here, although none of them has seen the last epoch. */
+  private hasAllCommits(config: EpochConfig, everybody: boolean, trusted: boolean): boolean {
+    const votes = (node: NodeId): boolean => this.voting.has(node);
+    if (this.version === undefined) return false;
+    // No member of the last epoch has committed in it, so the state with which it began is the latest.
+    const isSource = this.version.id.epoch >= config.source && config.members.every(votes);
+    if (isSource && (everybody || config.minority === 1)) return true;
+    const stores = (node: NodeId): boolean => votes(node) && this.says(node, Flag.stored);
+    return config.minority === 0 && !trusted && meetsEachMajority(config, stores);
+  }
+
+  /**
+   * A write is acknowledged when all members have it. So there was none in an epoch that one of its members has never seen begin,
+   * and the state with which it began is still the latest.
+   */
+  private neverWritten({ id, members, source }: EpochConfig, version: StateVersion): boolean {
+    if (compareEpochs(version.id, id) >= 0 || version.id.epoch < source) return false;
+    const missedIt = (node: NodeId): boolean => compareEpochs(this.reports.get(node)!.config[0]!.id, id) < 0;
+    return members.some(
+      (node) => this.voting.has(node) && this.says(node, Flag.uninterrupted) && missedIt(node),
+    );
+  }
+
+  private advance(): void {
+    if (this.reason === undefined) {
+      if (!this.some(Flag.quorate)) return;
+      this.reason = this.startReason() ?? (this.some(Flag.forces) ? 'forced' : undefined);
+      if (this.reason === undefined) return;
+      this.begin(this.reason);
+    }
+    const { unsaved, voting } = this;
+    const saved = new Set([...voting].filter((node) => !unsaved.includes(node)));
+    const confirmed = unsaved.length === 0 || this.isMajority(saved);
+    if (!this.writable && (confirmed || this.withoutEpochs)) {
+      this.writable = true;
+      this.promoteLearners();
+    }
+    if (confirmed) this.changeVoters(this.config!);
+  }
+
+  private begin(reason: StartReason): void {
+    const { config: last, version, reports } = this;
+    const kept = reason === 'forced' ? undefined : last;
+    const forcing = this.all.find((report) => has(report, Flag.forces));
+    const voters = kept?.voters ?? this.firstVoters(forcing?.listed ?? longestList(reports));
+    const before = (this.hasLastEpoch ? version : last)?.id ?? version?.id ?? this.newHistory();
+    const source = version?.id.epoch ?? 0;
+    const id = {
+      ...before,
+      generation: before.generation + Number(this.forks(reason)),
+      epoch: Math.max(this.round.view.ring.sequence, before.epoch + 1),
+    };
+    this.config = {
+      id,
+      source,
+      fork: this.forks(reason) ? source : (last?.fork ?? 0),
+      step: 1,
+      minority: Number(this.reliesOnProvider(voters)),
+      members: [...reports.keys()],
+      voters,
+      next: kept?.next ?? [],
+      delegations: kept ? renewed(kept, this.voting, reports) : [],
+    };
+    this.version = { id, origin: Origin.memory, position: 0 };
+    // Otherwise a node that is back votes only when the epoch is confirmed: until then its delegate may still vote for it elsewhere.
+    if (kept === undefined) this.promoteLearners();
+  }
+
+  private promoteLearners(): void {
+    for (const [node, report] of this.reports) if (!has(report, Flag.delegates)) this.voting.add(node);
+  }
+}

@@ -1,0 +1,417 @@
+import type { Cluster, SyncDelivery } from '../ports/cluster.js';
+import type { CustodialAgreement, Custodian, Custody, Peers } from '../ports/custody.js';
+import type { Timer } from '../ports/runtime.js';
+import { sameRing, type NodeId, type View } from '../ring.js';
+import type { Ballots, Outcome } from './election.js';
+import { EpochDecision, type Round } from './epoch-decision.js';
+import { fileOf, hardStateOf, type HardState } from './epoch-file.js';
+import { Origin } from './epoch.js';
+import { lossOf, verdictOf, verdictOfConflict, type Verdict } from './explanations.js';
+import { HandOver } from './hand-over.js';
+import { LegacyDecision } from './legacy-decision.js';
+import { RingLog, unknownLog } from './log-summary.js';
+import { most } from './majority.js';
+import { NodeState } from './node-state.js';
+import { giveUp, preserve, type Disk, type Transfer } from './replacement.js';
+import { Flag, REPORT, Report, flagsOf } from './report.js';
+import { on } from './sync-delivery.js';
+
+/** How long requests wait for the disks of the members, before they are refused. */
+const DISK_TIMEOUT_MS = 5000;
+const SAVE_RETRY_MS = 1000;
+const SEND_RETRY_MS = 10;
+/** A change of one of these flags is worth another report. */
+const REPORTED = Flag.quorate | Flag.lenient | Flag.timedOut | Flag.forces | Flag.leaving | Flag.delegates;
+const NO_PEERS: Peers = { corosync: [], suspended: [], retired: [] };
+
+/** The state of a node that goes on under another id. */
+interface Carried extends Pick<NodeState, 'config' | 'version' | 'used'> {
+  /** Undefined: it has never changed. */
+  readonly parts: readonly Uint8Array[] | undefined;
+  readonly wire: number;
+  readonly time: number;
+}
+
+/**
+ * One node's part in the epochs of an engine: it reports its {@link NodeState} to the members, follows their
+ * {@link EpochDecision}, and tells the executive whether the engine may accept writes.
+ */
+export class EpochTracker implements Custodian, Ballots {
+  readonly delivery: SyncDelivery = on(REPORT, Report, (message, from) => this.reported(message, from));
+  readonly node: NodeState;
+  /** Of the state that this node has or is getting. */
+  log: RingLog;
+  /** Undefined: the state is not durable. */
+  disk: Disk | undefined;
+  /** Of the synchronisation that is running. */
+  reports = new Map<NodeId, Report>();
+  /** Of the ring that was synchronised last. Undefined: it has ended, or has excluded this node. */
+  decision: EpochDecision | undefined;
+  private view: View | undefined;
+  private cluster!: Cluster;
+  /** Undefined: the engine has no epochs. */
+  private custody: Custody | undefined;
+  private incarnation = 0;
+  private timedOut = false;
+  private forces = false;
+  private exclusion: 'none' | 'excluded' | 'givingUp' = 'none';
+  private leaving: HandOver | undefined;
+  private wasWithoutEpochs = false;
+  /** Messages since the last look, without housekeeping. */
+  private writes = 0;
+  /** The state has changed in a ring without a majority, and no majority has taken it over since. */
+  private changedInMinority = false;
+  /** The last report on this ring, as text. */
+  private sent = '';
+  /** What the file has or is about to have, and the last step of this ring's epoch that is on the disk. */
+  private filed: HardState | undefined;
+  private saved = 0;
+  private timers!: Readonly<Record<'founding' | 'disks' | 'retry' | 'writes', Timer>>;
+  private disksAreLate = false;
+
+  constructor(
+    private readonly transfer: Transfer,
+    private readonly options: { readonly ephemeral?: boolean; readonly onDemand?: boolean },
+  ) {
+    this.node = new NodeState(options.ephemeral ?? false);
+    this.log = this.node.log;
+  }
+
+  get voters(): readonly NodeId[] {
+    return this.node.config?.voters ?? [];
+  }
+
+  get dormant(): boolean {
+    const { options, node, transfer, decision } = this;
+    return (
+      options.onDemand === true && !node.used && !transfer.changed() && decision?.some(Flag.used) !== true
+    );
+  }
+
+  get writable(): boolean {
+    return this.custody === undefined || this.decision?.writable === true;
+  }
+
+  /** The members of the ring that take part. */
+  get members(): readonly NodeId[] {
+    return this.decision?.round.speakers ?? this.custody?.speakers ?? this.cluster.view.members;
+  }
+
+  /** As `Cluster.quorateIn`, without the rings that had quorum and were not writable. */
+  get quorateIn(): number {
+    const byProvider = this.custody === undefined || this.wasWithoutEpochs;
+    return (byProvider ? this.cluster.quorateIn : this.node.version?.id.epoch) ?? 0;
+  }
+
+  get unanimous(): boolean {
+    return this.custody?.speakers.every((node) => this.reports.has(node)) ?? false;
+  }
+
+  get matchesLogs(): boolean {
+    return this.custody?.recovery?.peers !== undefined;
+  }
+
+  /** @param governed false for a state that is merged: it loses nothing, whoever writes */
+  connect(cluster: Cluster, governed: boolean): void {
+    this.cluster = cluster;
+    const agreement: CustodialAgreement | undefined = cluster.agreement;
+    const custody = governed ? agreement?.custody : undefined;
+    if (custody === undefined) return;
+    this.custody = custody;
+    this.incarnation = custody.nonce();
+    const after = (expired: () => unknown): Timer =>
+      custody.timer(() => {
+        expired();
+        this.changed();
+      });
+    this.timers = {
+      founding: after(() => (this.timedOut = true)),
+      disks: after(() => (this.disksAreLate = true)),
+      retry: after(() => undefined),
+      writes: after(() => this.countWrites()),
+    };
+    const file = custody.load() ?? new Uint8Array();
+    const state = hardStateOf(file);
+    if (state !== undefined) this.node.recover(state);
+    else if (file.length > 0)
+      custody.lost(
+        'the file with its voters is damaged: this node does not vote until it has joined the others',
+      );
+    custody.follow(this);
+  }
+
+  export(): Carried | undefined {
+    const { node, transfer, cluster } = this;
+    this.countWrites();
+    if (node.version === undefined) return undefined;
+    const parts = transfer.changed() ? [...transfer.copy()] : undefined;
+    // A member that has stayed on the ring may have delivered more.
+    const version = { ...node.version, origin: Origin.disk };
+    return {
+      config: node.config,
+      version,
+      used: node.used,
+      parts,
+      wire: cluster.wire,
+      time: cluster.agreement!.time,
+    };
+  }
+
+  import(state: unknown): void {
+    const { parts, wire, time, ...known } = state as Carried;
+    this.cluster.agreement!.reached(false, time);
+    if (parts !== undefined) this.transfer.load(parts, wire);
+    Object.assign(this.node, known);
+  }
+
+  /** A message is about to change the state. */
+  delivered(): void {
+    this.log.delivered();
+    if (this.writes++ === 0 && !this.node.used && this.custody !== undefined) this.timers.writes.start(0);
+  }
+
+  housekeeping(): void {
+    this.log.housekeeping();
+    this.writes = Math.max(0, this.writes - 1);
+  }
+
+  init(view: View): void {
+    if (this.custody === undefined) return;
+    this.countWrites();
+    this.view = view;
+    this.reports = new Map();
+    this.decision = undefined;
+    this.sent = '';
+    this.saved = 0;
+    this.forces = this.disksAreLate = false;
+    this.timers.disks.stop();
+  }
+
+  /** Sends the report of this synchronisation, once. False: there is no room yet. */
+  announce(): boolean {
+    return this.view === undefined || this.sent !== '' || this.report(this.view);
+  }
+
+  abort(): void {
+    this.view = undefined;
+  }
+
+  /**
+   * The members have chosen a state. Call it before the state is replaced. False: this node takes no part, and keeps its state.
+   * @param kept this node has the state that has won
+   */
+  admit({ winner, conflict }: Outcome, kept: boolean): boolean {
+    const { custody, node, transfer, disk } = this;
+    const own = this.reports.get(this.cluster.nodeId);
+    if (this.view === undefined || custody === undefined || own === undefined) return true;
+    const theirs = kept ? undefined : this.reports.get(winner?.node ?? 0);
+    if (conflict?.excluded.includes(this.cluster.nodeId)) this.exclude(verdictOfConflict(conflict, own));
+    else if (this.exclusion === 'givingUp') custody.recovery!.exclude('it sets its state aside');
+    else if (
+      theirs === undefined ||
+      preserve({ custody, transfer, disk }, own, theirs, this.changedInMinority)
+    ) {
+      this.changedInMinority &&= kept;
+      // Alone, this node learns nothing about its conflict.
+      node.excluded &&= kept && !this.hasMajorityOfList(own);
+      this.exclusion = 'none';
+      custody.recovery?.exclude(undefined);
+      return true;
+    }
+    this.view = undefined;
+    return false;
+  }
+
+  /** Follows {@link admit}, when the transfer knows which members are loading. */
+  activate({ winner, conflict }: Outcome): void {
+    const { view, custody } = this;
+    if (view === undefined || custody === undefined) return;
+    this.view = undefined;
+    const taking = [...this.reports].filter(([node]) => conflict?.excluded.includes(node) !== true);
+    const reports = new Map(taking.sort(([a], [b]) => a - b));
+    const round = { view, reports, winner };
+    const peers = custody.recovery?.peers;
+    const suspended = [...(peers?.suspended ?? []), ...custody.speakers.filter((node) => !reports.has(node))];
+    this.log = logOf(round);
+    this.decision = peers
+      ? new EpochDecision({ ...round, ...peers, suspended, speakers: [...reports.keys()] })
+      : new LegacyDecision({ ...round, ...NO_PEERS, speakers: custody.speakers });
+    this.wasWithoutEpochs = this.decision.withoutEpochs;
+    this.node.inherit(this.decision);
+    this.follow(this.decision, { reason: undefined, writable: false });
+  }
+
+  /** This node has the state of the ring. */
+  completed(): void {
+    const { node, decision } = this;
+    if (decision === undefined) return;
+    node.version = decision.version;
+    node.log = this.log;
+    node.damaged &&= node.version === undefined;
+  }
+
+  changed(): void {
+    const { decision, custody, timers } = this;
+    if (decision === undefined || custody === undefined) return;
+    if (decision.reason !== undefined || !decision.some(Flag.quorate)) {
+      timers.founding.stop();
+      this.timedOut = false;
+    } else if (!timers.founding.running && !this.timedOut && custody.foundingTimeout < Infinity)
+      timers.founding.start(custody.foundingTimeout);
+    this.save();
+    if (!this.cluster.synchronising && !this.report(decision.round.view)) timers.retry.start(SEND_RETRY_MS);
+    custody.tell({ ...this.verdict(decision), voters: decision.config?.voters ?? [] });
+  }
+
+  force(): void {
+    const { custody, transfer, disk, decision } = this;
+    if (this.exclusion === 'excluded') {
+      this.exclusion = 'givingUp';
+      giveUp({ custody: custody!, transfer, disk });
+    }
+    if (decision === undefined || decision.reason !== undefined) return;
+    this.forces = true;
+    this.changed();
+  }
+
+  handOver(): boolean {
+    const { decision, cluster, transfer, node, disk } = this;
+    const { volatile, recovery } = this.custody!;
+    if (this.dormant && !(volatile && this.writable)) return true;
+    const leaving = (this.leaving ??= new HandOver(cluster.nodeId, transfer.loading));
+    this.countWrites();
+    const hasState = node.version !== undefined && transfer.changed();
+    const losesVote = volatile && node.votes;
+    if (decision === undefined || cluster.synchronising) return !hasState && !losesVote;
+    this.changed();
+    if (disk?.settle() === false || (hasState && leaving.isSending(decision))) return false;
+    const losesWrites = hasState && (node.flags & Flag.used) !== 0 && disk?.hasEverything !== true;
+    if (losesWrites && recovery?.carriesOver !== true && leaving.isLastCopy(decision)) return false;
+    const staying = leaving.staying(decision);
+    if (staying.length === 0 || decision.reason === undefined || !volatile) return true;
+    if (losesVote && decision.writable) node.role = 'delegated';
+    this.changed();
+    const heard = decision.says(cluster.nodeId, Flag.delegates);
+    return this.disksAreLate || (heard && staying.some((member) => !decision.unsaved.includes(member)));
+  }
+
+  /** Writes the hard state if it has changed. @param lost true: the file may be gone */
+  save(lost: boolean = false): void {
+    if (lost) this.filed = undefined;
+    const { decision, filed, timers } = this;
+    if (decision?.reason === undefined) return;
+    const state = this.node.hardState!;
+    // A later `stored` waits for the next epoch, which saves an fsync at each change of the ring.
+    if (filed?.config === state.config && filed.flags === state.flags && !filed.stored === !state.stored)
+      return;
+    this.filed = state;
+    this.custody!.save(fileOf(state), (saved) => {
+      if (decision !== this.decision) return;
+      if (saved) {
+        const { step, next } = state.config;
+        const confirm = (): void => {
+          this.saved = Math.max(this.saved, step);
+          this.changed();
+        };
+        // A majority of the next voters must have what a majority of the present ones has acknowledged.
+        if (step > 1 && next.length > 0 && this.disk !== undefined) this.disk.flush(confirm);
+        else confirm();
+      } else if (this.filed === state) {
+        this.filed = undefined;
+        timers.retry.start(SAVE_RETRY_MS);
+      }
+    });
+  }
+
+  private hasMajorityOfList({ listed }: Report): boolean {
+    return most(listed, (node) => this.reports.has(node));
+  }
+
+  private countWrites(): void {
+    if (this.writes === 0) return;
+    this.writes = 0;
+    this.changedInMinority ||= this.node.config?.minority === 1;
+    // A state that is durable as a whole counts as used from its first commit on.
+    this.node.used ||= this.decision?.writable === true && this.disk?.isWhole !== true;
+  }
+
+  private exclude(verdict: Verdict): void {
+    const { node, voters } = this;
+    const custody = this.custody!;
+    const isNew = !node.excluded;
+    node.excluded = true;
+    if (this.exclusion === 'none') this.exclusion = 'excluded';
+    if (isNew && node.hardState) custody.save(fileOf(node.hardState), () => undefined);
+    custody.recovery!.exclude(`it ${verdict.reason}`);
+    custody.tell({ ...verdict, voters });
+    // Only its store has its own state in one piece.
+    if (this.disk?.canSetAside === false) custody.recovery!.restart('it loads its own state again');
+  }
+
+  private reported(report: Report, from: NodeId): void {
+    const { view, decision } = this;
+    if (view !== undefined && sameRing(report.ring, view.ring)) this.reports.set(from, report);
+    else if (decision !== undefined && sameRing(report.ring, decision.round.view.ring)) {
+      const { reason, writable } = decision;
+      decision.take(from, report);
+      this.follow(decision, { reason, writable });
+    }
+  }
+
+  /** Takes over what the members have decided. */
+  private follow(decision: EpochDecision, before: Pick<EpochDecision, 'reason' | 'writable'>): void {
+    const { nodeId } = this.cluster;
+    const custody = this.custody!;
+    this.node.follow(decision, nodeId);
+    if (decision.reason !== before.reason) {
+      const loss = lossOf(decision);
+      if (loss !== undefined) custody.lost(loss);
+      this.node.inherit(decision);
+      this.timers.disks.start(DISK_TIMEOUT_MS);
+    }
+    if (decision.writable && !before.writable) {
+      if (decision.reason === 'forced') this.log.forces++;
+      if (decision.config!.minority === 0) this.changedInMinority = false;
+    }
+    if (!this.transfer.loading().includes(nodeId)) this.completed();
+    this.leaving?.follow(decision);
+    this.changed();
+  }
+
+  /** False: there is no room. */
+  private report({ ring }: View): boolean {
+    const { incarnation, saved, timedOut, forces, node } = this;
+    const custody = this.custody!;
+    const { listed, quorate, byMajority } = custody;
+    const leaving = this.leaving !== undefined;
+    const flags = node.flags | flagsOf({ quorate, lenient: !byMajority, timedOut, forces, leaving });
+    const text = `${flags & REPORTED} ${saved} ${listed.join()}`;
+    if (text === this.sent) return true;
+    const report: Report = {
+      ...{ ring, incarnation, flags, saved, listed },
+      wall: Math.max(0, Math.floor(custody.wall())),
+      version: node.version ? [node.version] : [],
+      config: node.config ? [node.config] : [],
+      log: this.sent === '' && this.disk !== undefined ? node.log.summary : undefined,
+    };
+    if (!this.cluster.multicast(REPORT, Report, report)) return false;
+    this.sent = text;
+    return true;
+  }
+
+  private verdict(decision: EpochDecision): Verdict {
+    return verdictOf(decision, this.disksAreLate);
+  }
+}
+
+/** The log of the state that has won, continued on this ring. */
+function logOf({ view, reports, winner }: Pick<Round, 'view' | 'reports' | 'winner'>): RingLog {
+  const all = [...reports.values()];
+  const { sequence } = view.ring;
+  const base = winner ? reports.get(winner.node)?.log : all.find((report) => report.log)?.log;
+  const since = Math.max(sequence, ...all.map(({ log }) => (log?.rings.at(-1)?.ring ?? 0) + 1));
+  const nonce = all.reduce((hash, { incarnation }) => Math.imul(hash, 31) + incarnation, sequence) >>> 0;
+  const next = new RingLog(base ?? unknownLog(since), sequence, nonce);
+  for (const { log } of all) if (log !== undefined) next.acknowledged(log.commit);
+  return next;
+}

@@ -1,0 +1,73 @@
+import type { Infer } from '../codec/codec.js';
+import { list } from '../codec/list.js';
+import { safeU64, u32 } from '../codec/scalars.js';
+import { struct } from '../codec/struct.js';
+
+/**
+ * Names an epoch, which is Raft's term. `founded` (milliseconds since 1970) and `nonce` identify the history that it belongs to.
+ * `generation` rises with each force. docs/replication.md defines all terms of this folder.
+ */
+export const EpochId = struct({ founded: safeU64, epoch: safeU64, nonce: u32, generation: u32 });
+export type EpochId = Infer<typeof EpochId>;
+
+/** The history of every state that comes from a release without epochs. It is older than all others. */
+export const BEFORE_EPOCHS: EpochId = { founded: 1, nonce: 0, generation: 0, epoch: 0 };
+
+export function sameHistory(a: EpochId | undefined, b: EpochId | undefined): boolean {
+  return a !== undefined && a.founded === b?.founded && a.nonce === b.nonce;
+}
+
+/** Positive if `a` ranks higher: the history that was founded first, and within a history the later epoch. */
+export function compareEpochs(a: EpochId, b: EpochId): number {
+  return b.founded - a.founded || b.nonce - a.nonce || a.generation - b.generation || a.epoch - b.epoch;
+}
+
+/**
+ * `delegate` votes for `voter`, which has left in order and has no disk. `incarnation` is not 0 once the voter is back: the vote
+ * then counts only together with that process, which may vote by itself by now.
+ */
+const Delegation = struct({ voter: u32, delegate: u32, incarnation: u32 });
+export type Delegation = Infer<typeof Delegation>;
+
+/** What the members of an epoch have agreed on. */
+export const EpochConfig = struct({
+  id: EpochId,
+  /** The epoch of the state with which this epoch began, and with which this generation began. 0: an empty or restored one. */
+  source: safeU64,
+  fork: safeU64,
+  /** Counts the changes within the epoch, from 1. */
+  step: u32,
+  /** 1: the ring had no majority of the voters, and relied on the quorum provider. */
+  minority: u32,
+  memberCount: u32,
+  voterCount: u32,
+  nextCount: u32,
+  delegationCount: u32,
+  members: list(u32, 'memberCount'),
+  voters: list(u32, 'voterCount'),
+  /** Not empty during joint consensus: decisions then need a majority of both lists. */
+  next: list(u32, 'nextCount'),
+  delegations: list(Delegation, 'delegationCount'),
+});
+export type EpochConfig = Infer<typeof EpochConfig>;
+
+export function compareConfigs(a: EpochConfig, b: EpochConfig): number {
+  return compareEpochs(a.id, b.id) || a.step - b.step;
+}
+
+/** Where the state of a node comes from. Within an epoch the higher one wins. `partialDisk` lacks what was in memory only. */
+export const Origin = { partialDisk: 0, disk: 1, memory: 2 } as const;
+
+/** The complete state that a node has. `position` orders states of one epoch that were loaded from disks. */
+export const StateVersion = struct({ id: EpochId, position: safeU64, origin: u32 });
+export type StateVersion = Infer<typeof StateVersion>;
+
+export function compareVersions(a: StateVersion | undefined, b: StateVersion | undefined): number {
+  if (a === undefined || b === undefined) return Number(a !== undefined) - Number(b !== undefined);
+  return compareEpochs(a.id, b.id) || a.origin - b.origin || a.position - b.position;
+}
+
+/** The first of those that no other one beats. */
+export function best<T>(all: readonly T[], compare: (a: T, b: T) => number): T | undefined {
+  return all.reduce<T | undefined>((a, b) => (a === undefined || compare(b, a) > 0 ? b : a), undefined);
+}

@@ -1,0 +1,89 @@
+import type { CustodyVerdict } from '../ports/custody.js';
+import type { NodeId } from '../ring.js';
+import { wasForcedOut, type Conflict } from './conflicts.js';
+import type { EpochDecision } from './epoch-decision.js';
+import { Origin, sameHistory, type EpochId } from './epoch.js';
+import { contains } from './log-summary.js';
+import { Flag, has, type Report } from './report.js';
+
+export type Verdict = Omit<CustodyVerdict, 'voters'>;
+
+export function verdictOf(decision: EpochDecision, disksAreLate: boolean): Verdict {
+  if (decision.writable || decision.withoutEpochs) return { kind: 'writable', reason: '' };
+  if (decision.reason !== undefined) {
+    const reason = `waits for the disk of ${named(decision.unsaved)}`;
+    return { kind: disksAreLate ? 'waiting' : 'pending', reason };
+  }
+  if (!decision.some(Flag.quorate)) return { kind: 'pending', reason: 'waits for quorum' };
+  // This reads the nodelist of every member, which is too slow for each report of a large ring.
+  const { absent, config, reports, voting, round } = decision;
+  const emptied = [...reports.keys()].filter(
+    (node) => !voting.has(node) || !decision.says(node, Flag.stored),
+  );
+  const holders = named(absent.length > 0 ? absent : emptied);
+  const force = `gives up the writes that only ${holders} had: ${startOf(decision)}`;
+  if (absent.length === 0) {
+    const reason = `waits for an operator: the files of ${holders} are damaged or missing, and may have had later writes`;
+    return { kind: 'waiting', code: 'lostFiles', reason, force };
+  }
+  const idle = absent.filter((node) => round.view.members.includes(node));
+  const what = config === undefined ? 'a state already' : 'a later state';
+  const note = idle.length > 0 ? ` (the engine does not run on ${named(idle)})` : '';
+  return {
+    kind: 'waiting',
+    code: 'absentNodes',
+    reason: `waits for ${holders}, which may have ${what}${note}`,
+    force,
+  };
+}
+
+export function verdictOfConflict({ followers, others }: Conflict, { version: [own] }: Report): Verdict {
+  const state = own ? `of epoch ${own.id.epoch}, founded ${date(own.id)}` : 'which is empty';
+  return {
+    kind: 'waiting',
+    code: 'conflict',
+    reason: `has acknowledged writes in different histories, on ${named(followers)} and on ${named(others)}`,
+    force: `gives up the state of this node, ${state}: its durable part is set aside as a backup`,
+  };
+}
+
+/** What the epoch that has just begun goes on without. Undefined: nothing. */
+export function lossOf(decision: EpochDecision): string | undefined {
+  const { reason, source } = decision;
+  if (reason === 'reset' && decision.some(Flag.used))
+    return `no member has its latest state: ${startOf(decision)}`;
+  if (reason !== 'forced' && source?.origin !== Origin.partialDisk) return undefined;
+  const { absent } = decision;
+  const without = absent.length > 0 ? ` without ${named(absent)}` : '';
+  if (reason === 'forced') return `forced on${without}: ${startOf(decision)}`;
+  return absent.length > 0 ? `goes on from the disks${without}: what was in memory only is gone` : undefined;
+}
+
+/** Undefined: the state that wins has every write that this node's state has acknowledged. */
+export function whyDiscarded(own: Report, winner: Report, changedInMinority: boolean): string | undefined {
+  const [ours, theirs] = [own.version[0]?.id, winner.version[0]?.id];
+  if (ours === undefined || theirs === undefined) return undefined;
+  const { fork = 0, members = [] } = winner.config[0] ?? {};
+  if (changedInMinority && !own.config[0]?.members.some((node) => members.includes(node)))
+    return 'split brain: both sides of a partition had quorum';
+  if (!has(own, Flag.used)) return undefined;
+  if (!sameHistory(ours, theirs))
+    return `its state, founded ${date(ours)}, has met one that was founded ${date(theirs)}`;
+  const last = wasForcedOut(winner, own) ? own.log?.lastWrite : own.log?.commit;
+  const isAhead =
+    contains(winner.log, last) === false || (ours.generation < theirs.generation && ours.epoch > fork);
+  return isAhead ? `the others have gone on without its state of epoch ${ours.epoch}` : undefined;
+}
+
+function startOf({ source }: EpochDecision): string {
+  if (source === undefined) return 'it begins empty';
+  return `it goes on from ${source.id.epoch === 0 ? 'the backup' : `epoch ${source.id.epoch}`}`;
+}
+
+function named(nodes: readonly NodeId[]): string {
+  return `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(' ')}`;
+}
+
+function date({ founded }: EpochId): string {
+  return new Date(founded).toJSON() ?? `at ${founded}`;
+}

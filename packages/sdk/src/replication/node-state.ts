@@ -1,0 +1,117 @@
+import type { NodeId } from '../ring.js';
+import type { Head } from './durable-format.js';
+import type { EpochDecision } from './epoch-decision.js';
+import type { HardState } from './epoch-file.js';
+import {
+  Origin,
+  compareEpochs,
+  sameHistory,
+  type EpochConfig,
+  type EpochId,
+  type StateVersion,
+} from './epoch.js';
+import { EMPTY_LOG, RingLog, unknownLog } from './log-summary.js';
+import { Flag, flagsOf, has, historyOf, type Report } from './report.js';
+
+/** `recovered`: a voter that knows its epochs from its file. `delegated`: it has given its vote to another member. */
+export type Role = 'learner' | 'recovered' | 'voter' | 'delegated';
+
+const PERSISTENT = Flag.votes | Flag.used | Flag.durable | Flag.excluded;
+
+/** What one node knows about the history of an engine's state, from ring to ring. See {@link Flag} for the booleans. */
+export class NodeState {
+  role: Role = 'learner';
+  config: EpochConfig | undefined;
+  /** Of this node's complete state. While it gets another one, it keeps these. */
+  version: StateVersion | undefined;
+  log = new RingLog(EMPTY_LOG);
+  /** The epoch of the state in its store. */
+  stored: EpochId | undefined;
+  used = false;
+  durable = false;
+  damaged = false;
+  excluded = false;
+
+  /** @param ephemeral true: no ring waits for this state */
+  constructor(private readonly ephemeral: boolean) {}
+
+  get votes(): boolean {
+    return this.role === 'voter' || this.role === 'recovered';
+  }
+
+  get flags(): number {
+    const { role, votes, durable, damaged, excluded } = this;
+    const stored = sameHistory(this.stored, (this.config ?? this.version)?.id);
+    return flagsOf({
+      ...{ votes, durable, damaged, excluded, stored },
+      used: this.used && !this.ephemeral,
+      uninterrupted: role === 'voter',
+      delegates: role === 'delegated',
+      restored: stored && this.stored!.epoch === 0,
+    });
+  }
+
+  get hardState(): HardState | undefined {
+    const { config, stored } = this;
+    return config && { config, stored, flags: this.flags & PERSISTENT };
+  }
+
+  recover(state: HardState): void {
+    ({ config: this.config, stored: this.stored } = state);
+    this.role = has(state, Flag.votes) ? 'recovered' : 'learner';
+    this.used = has(state, Flag.used);
+    this.durable = has(state, Flag.durable);
+    this.excluded = has(state, Flag.excluded);
+  }
+
+  /** Is a store with this head older than the one that this node has committed to? */
+  isRolledBack(head: Head | undefined): boolean {
+    const { stored } = this;
+    if (stored === undefined || !this.durable) return false;
+    return head === undefined || (sameHistory(head.id, stored) && compareEpochs(head.id, stored) < 0);
+  }
+
+  /** Its store has lost commits, so this node may have been one of a majority that had a write. */
+  lostCommits(): void {
+    this.role = 'learner';
+    this.stored = undefined;
+    this.damaged = this.durable = true;
+  }
+
+  loaded(head: Head): void {
+    const { id, position, partial, log = unknownLog(id.epoch + 1) } = head;
+    this.version = { id, position, origin: partial === 0 ? Origin.disk : Origin.partialDisk };
+    this.log = new RingLog(log);
+    this.committed(head);
+  }
+
+  committed({ id, log }: Head): void {
+    this.stored = id;
+    if (log?.lastWrite.index !== 0) this.used = this.durable = true;
+  }
+
+  /** Takes over the configuration of a ring, and the role that this node has there. */
+  follow({ config, voting, writable }: EpochDecision, me: NodeId): void {
+    if (config === undefined) return;
+    this.config = config;
+    if (this.role === 'delegated') return;
+    if (!voting.has(me)) this.role = 'learner';
+    else if (this.role !== 'voter') this.role = writable ? 'voter' : 'recovered';
+  }
+
+  /** Learns what the members know about the state of a ring. In a new epoch it forgets what it knew about any other. */
+  inherit({ source, reports, reason, round }: EpochDecision): void {
+    const knows = ([node, report]: [NodeId, Report]): boolean => {
+      const id = historyOf(report);
+      return (
+        sameHistory(id, source?.id) &&
+        (node === round.winner?.node || id!.generation === source!.id.generation)
+      );
+    };
+    const flags = [...reports].filter(knows).reduce((all, [, report]) => all | report.flags, 0);
+    const keeps = reason === undefined;
+    this.used = has({ flags }, Flag.used) || (keeps && this.used);
+    // Until this node has the state of the ring, the flag would be taken for one about its own.
+    this.durable = keeps ? this.durable : has({ flags }, Flag.durable);
+  }
+}

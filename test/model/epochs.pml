@@ -1,0 +1,246 @@
+/*
+ * A cluster that follows rules.pml, for spin. README.md says what is modelled, and how to run it. One ring runs at a time: a
+ * write needs all members of its ring, so rings that overlap in time act as if one followed the other.
+ */
+#ifndef N
+#define N 3
+#endif
+#ifndef OLD
+#define OLD ALL
+#endif
+#ifndef NEW
+#define NEW OLD
+#endif
+#ifndef DURABLE
+#define DURABLE 0
+#endif
+#ifndef FOLDERS
+#define FOLDERS (DURABLE * ALL)
+#endif
+#ifndef RESTARTING
+#define RESTARTING ALL
+#endif
+#ifndef STEPS
+#define STEPS 4
+#endif
+#ifndef RESTARTS
+#define RESTARTS 2
+#endif
+#ifndef WIPES
+#define WIPES 0
+#endif
+#include "rules.pml"
+
+/* The folders: the hard state, and the epoch of the store. */
+byte filed[N], filedVotes, disk[N];
+/* The nodes whose memory, and whose store, has every acknowledged write. */
+byte current, diskCurrent;
+/* The nodes with the new nodelist, and those whose state comes from a store. */
+byte updated, fromDisk, restarts, wipes;
+
+/* The members that have got all messages of the ring so far, and those with its state. */
+byte live, loaded, pick;
+bit dataCurrent, dataFromDisk;
+
+hidden byte wanted, from, top;
+
+inline choose(set) {
+  pick = 0;
+  if :: IN(0, set) -> pick = pick | 1 :: skip fi;
+  if :: IN(1, set) -> pick = pick | 2 :: skip fi;
+  if :: IN(2, set) -> pick = pick | 4 :: skip fi;
+  if :: IN(3, set) -> pick = pick | 8 :: skip fi;
+  if :: IN(4, set) -> pick = pick | 16 :: skip fi
+}
+
+/* The members that get a message, finish loading, or save. */
+inline some(set) {
+#ifdef IN_STEP
+  if :: pick = set :: pick = 0 fi
+#else
+  choose(set)
+#endif
+}
+
+/* EpochTracker.follow, on the members that get the message. */
+inline follow() {
+  live = pick; pick = 0;
+  EACH(i) {
+    if
+    :: IN(i, live) ->
+       known[i] = now;
+       if :: IN(i, loaded) -> holds[i] = data :: else fi
+    :: else
+    fi
+  }
+  fromDisk = (dataFromDisk && !begun -> fromDisk | (live & loaded) : fromDisk & ~(live & loaded));
+  votes = votes | (live & voting);
+  if :: writable -> uninterrupted = uninterrupted | (live & voting) :: else fi
+}
+
+/* compareVersions. Of two stores of one epoch, that with all acknowledged writes has the higher position. */
+#define RANK(n) (3 * holds[n] + (IN(n, fromDisk) -> IN(n, current) : 2))
+
+inline synchronise() {
+  ring = pick; pick = 0; wanted = 0; top = 0;
+  EACH(i) {
+    if
+    :: IN(i, ring) ->
+       if :: RANK(i) > top -> top = RANK(i); dataCurrent = IN(i, current); dataFromDisk = IN(i, fromDisk) :: else fi;
+       wanted = wanted | (IN(i, updated) -> NEW : OLD)
+    :: else
+    fi
+  }
+  /* No acknowledged write is overwritten. */
+  assert(dataCurrent || (ring & current) == 0);
+  EACH(i) { if :: IN(i, ring) && RANK(i) == top -> loaded = loaded | BIT(i) :: else fi }
+  decide(wanted);
+  /* Durable state never goes back, and a majority with its disks recovers. */
+  assert(!durable || !begun || dataCurrent);
+  assert(!durable || begun || wipes > 0 || NEW != OLD || !MOST(ring, OLD))
+}
+
+inline restart(n) {
+  holds[n] = disk[n]; known[n] = filed[n];
+  current = (current & ~BIT(n)) | (diskCurrent & BIT(n));
+  fromDisk = (fromDisk & ~BIT(n)) | (stored & BIT(n));
+  uninterrupted = uninterrupted & ~BIT(n); delegated = delegated & ~BIT(n);
+  votes = (votes & ~BIT(n)) | (filedVotes & BIT(n));
+  /* A node that starts has the present nodelist. */
+  updated = updated | BIT(n);
+  for (j : 1 .. STEPS) { cf[j].stale = cf[j].stale | (cf[j].back & BIT(n)) }
+}
+
+inline wipe(n) {
+  filed[n] = 0; disk[n] = 0;
+  filedVotes = filedVotes & ~BIT(n); stored = stored & ~BIT(n); diskCurrent = diskCurrent & ~BIT(n)
+}
+
+inline save(set) {
+  EACH(i) { if :: IN(i, set & FOLDERS) -> filed[i] = known[i] :: else fi }
+  filedVotes = (filedVotes & ~set) | (set & FOLDERS & votes)
+}
+
+inline commit(set) {
+  EACH(i) { if :: IN(i, set) -> disk[i] = data :: else fi }
+  stored = stored | set; diskCurrent = diskCurrent | set
+}
+
+#define SUPPORTED(list, configured) (MOST(voting & (configured), TARGET(list)) && MOST(ring, list))
+
+active proctype cluster() {
+  d_step {
+    last = 1; durable = DURABLE;
+    cf[1].epoch = 1; cf[1].members = OLD; cf[1].voters = OLD;
+    EACH(i) { if :: IN(i, OLD) -> known[i] = 1; holds[i] = 1 :: else fi }
+    votes = OLD; uninterrupted = OLD; current = OLD;
+    updated = (NEW == OLD -> ALL : ALL & ~OLD);
+    ring = OLD; live = OLD; loaded = OLD; voting = OLD; now = 1; data = 1;
+    save(OLD); wanted = DURABLE * OLD; commit(wanted);
+    dataCurrent = 1; begun = 1; writable = 1; confirmed = 1
+  }
+end:
+  do
+  :: atomic {
+       ring == 0 && restarts < RESTARTS;
+       select(pick : 0 .. N - 1);
+       d_step { if :: IN(pick, RESTARTING) -> restarts++; restart(pick) :: else fi; pick = 0 }
+     }
+  :: atomic {
+       ring == 0 && wipes < WIPES;
+       select(pick : 0 .. N - 1);
+       d_step { wipes++; wipe(pick); restart(pick); pick = 0 }
+     }
+  :: atomic { ring == 0 && updated != ALL; choose(ALL & ~updated); updated = updated | pick; pick = 0 }
+  /* A ring forms. Some members finish its synchronisation, and some of these get the whole state. */
+  :: atomic {
+       ring == 0 && last < STEPS;
+       choose(ALL);
+       if
+       :: pick == 0
+       :: else ->
+          d_step { synchronise() }
+          some(ring & ~loaded); loaded = loaded | pick;
+          some(ring);
+          d_step {
+            current = (dataCurrent -> current | (pick & loaded) : current);
+            follow()
+          }
+       fi
+     }
+  /* Some members save the configuration, and some hear that enough have. For joint consensus they commit the state, too. */
+  :: atomic {
+       begun && !confirmed;
+       if :: durable && writable && cf[now].next != 0 -> some(live & loaded) :: else -> some(live) fi;
+       d_step {
+#ifndef WRITES_BEFORE_SAVED
+         save(pick);
+#endif
+#ifndef VOTERS_CHANGE_BEFORE_COMMIT
+         if :: durable && writable && cf[now].next != 0 -> commit(pick) :: else fi;
+#endif
+         confirm(pick);
+         pick = 0
+       }
+       if
+       :: confirmed ->
+          some(live);
+          d_step {
+            if :: !writable -> voting = ring & ~delegated; confirmed = !durable || cf[now].next == 0 :: else fi;
+            writable = 1; follow()
+          }
+       :: else
+       fi
+     }
+  :: atomic { writable; some(live & FOLDERS); d_step { save(pick); pick = 0 } }
+  :: atomic { writable && durable; some(live & loaded); d_step { commit(pick); pick = 0 } }
+  /* A write is acknowledged. It builds on all earlier ones, unless no listed node has them any more. */
+  :: d_step {
+       writable && live == ring && !durable;
+       assert(dataCurrent || (current & NEW) == 0);
+       dataCurrent = 1; current = loaded
+     }
+  /* A durable write is acknowledged, when the stores of a majority have it. */
+  :: atomic {
+       writable && live == ring && durable;
+       choose(loaded);
+       d_step {
+         count(pick);
+         if :: majority || pick == ring -> diskCurrent = 0; commit(pick); current = loaded :: else fi;
+         pick = 0
+       }
+     }
+  :: atomic {
+       confirmed && last < STEPS && (cf[now].next != 0 || (cf[now].voters != TARGET(NEW) && SUPPORTED(NEW, updated) &&
+         !(cf[now].voters == OLD && SUPPORTED(OLD, ~updated))));
+       some(live);
+       d_step { changeVoters(NEW); follow() }
+     }
+  /* A node without a folder delegates its vote to any other. */
+  :: atomic {
+       writable && last < STEPS && restarts < RESTARTS;
+       select(pick : 0 .. N * N - 1);
+       if
+       :: IN(pick / N, live & voting & RESTARTING & ~FOLDERS) && IN(pick % N, voting) && pick / N != pick % N ->
+          d_step {
+            from = pick / N;
+            step();
+            EACH(j) { if :: cf[now].delegate[j] == from + 1 || j == from -> cf[now].delegate[j] = pick % N + 1 :: else fi }
+            cf[now].back = cf[now].back & ~BIT(from); cf[now].stale = cf[now].stale & ~BIT(from);
+            voting = voting & ~BIT(from); delegated = delegated | BIT(from);
+#ifndef LEAVER_KEEPS_VOTE
+            votes = votes & ~BIT(from)
+#endif
+          }
+          some(live);
+          d_step { follow() }
+       :: else -> pick = 0
+       fi
+     }
+  :: d_step {
+       ring != 0;
+       ring = 0; live = 0; loaded = 0; voting = 0; now = 0; data = 0;
+       dataCurrent = 0; dataFromDisk = 0; begun = 0; writable = 0; confirmed = 0
+     }
+  od
+}

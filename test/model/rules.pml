@@ -1,0 +1,152 @@
+/*
+ * The rules of packages/sdk/src/replication/epoch-decision.ts. epochs.pml searches all of their states, and traces.test.ts
+ * holds the decisions of the TypeScript against them. Sets of nodes are bit masks.
+ */
+#define ALL ((1 << N) - 1)
+#define BIT(n) (1 << (n))
+#define IN(n, set) (((set) >> (n)) & 1)
+#define SIZE(set) (IN(0, set) + IN(1, set) + IN(2, set) + IN(3, set) + IN(4, set))
+#define MOST(set, list) (2 * SIZE((set) & (list)) > SIZE(list))
+#define MEETS_EACH_MAJORITY(set) (!MOST(ALL & ~(set), cf[now].voters) && !MOST(ALL & ~(set), cf[now].next))
+#define EACH(n) for (n : 0 .. N - 1)
+
+typedef Config {
+  byte epoch, source, members, voters, next;
+  byte delegate[N];  /* of each voter: the node that votes for it, plus 1 */
+  byte back;         /* voters whose delegation counts only with their present process */
+  byte stale         /* voters whose delegation counts only with a process that has ended */
+}
+/* In the order of (epoch, step). 0 stands for none. An epoch has the number of its first configuration. */
+Config cf[STEPS + 1];
+byte last;
+
+/* What the nodes report: their configuration, the epoch of their state, and their flags. */
+byte known[N], holds[N];
+byte votes, uninterrupted, delegated, stored;
+bit durable;
+
+/* The members that run the engine, and their decision. */
+byte ring, voting, now, data;
+bit begun, writable, confirmed;
+
+hidden byte i, j, tally, awaited, majority, everybody, knowsLastEpoch, hasLatest;
+
+/* EpochDecision.isMajority */
+inline count(set) {
+  tally = set;
+#ifdef IDLE_VOTES
+  tally = tally | IDLE_VOTES;
+#endif
+  EACH(j) {
+    if
+    :: cf[now].delegate[j] > 0 && IN(cf[now].delegate[j] - 1, set) && !IN(j, cf[now].stale) &&
+       (!IN(j, cf[now].back) || IN(j, ring & ~delegated)) -> tally = tally | BIT(j)
+    :: else
+    fi
+  }
+  majority = MOST(tally, cf[now].voters) && (cf[now].next == 0 || MOST(tally, cf[now].next))
+}
+
+inline confirm(savers) {
+  count(savers & voting);
+  confirmed = majority || savers == ring
+}
+
+inline step() {
+  last++;
+  cf[last].epoch = cf[now].epoch; cf[last].source = cf[now].source; cf[last].members = cf[now].members;
+  cf[last].voters = cf[now].voters; cf[last].next = cf[now].next;
+  cf[last].back = cf[now].back; cf[last].stale = cf[now].stale;
+  EACH(j) { cf[last].delegate[j] = cf[now].delegate[j] }
+  now = last;
+  confirmed = 0
+}
+
+/* EpochDecision.changeVoters. A learner does not become a voter. */
+#define TARGET(list) ((list) & (cf[now].voters | voting))
+inline changeVoters(list) {
+  step();
+  if
+  :: cf[now].next != 0 -> cf[now].voters = cf[now].next; cf[now].next = 0
+#ifdef NO_JOINT_MAJORITY
+  :: else -> cf[now].voters = TARGET(list)
+#else
+  :: else -> cf[now].next = TARGET(list)
+#endif
+  fi
+}
+
+inline begin(listed) {
+  step();
+  if :: cf[now].voters == 0 -> cf[now].voters = listed; voting = ring & ~delegated :: else fi;
+  cf[now].epoch = now; cf[now].source = data; cf[now].members = ring;
+  EACH(j) {
+    if
+    :: cf[now].delegate[j] > 0 && IN(j, ring & ~delegated) ->
+       cf[now].stale = cf[now].stale & ~BIT(j);
+       if
+       :: IN(j, voting) -> cf[now].delegate[j] = 0; cf[now].back = cf[now].back & ~BIT(j)
+#ifndef DELEGATION_OUTLIVES_RETURN
+       :: else -> cf[now].back = cf[now].back | BIT(j)
+#else
+       :: else
+#endif
+       fi
+    :: else
+    fi
+  }
+#ifdef VOTES_BEFORE_CONFIRMED
+  voting = ring & ~delegated;
+#endif
+  data = now;
+  begun = 1
+}
+
+/* The constructor of EpochDecision, and startReason. `listed` has the nodes in any member's nodelist. */
+inline decide(listed) {
+  EACH(i) {
+    if :: IN(i, ring) && known[i] > now -> now = known[i] :: else fi;
+    if :: IN(i, ring) && holds[i] > data -> data = holds[i] :: else fi
+  }
+#ifdef LEARNERS_VOTE
+  voting = ring;
+#else
+  voting = ring & votes;
+#endif
+  /* EpochDecision.neverWritten */
+  EACH(i) {
+    if
+    :: IN(i, voting & uninterrupted & cf[now].members) &&
+       cf[known[i]].epoch < cf[now].epoch && data > 0 && data >= cf[now].source && data < cf[now].epoch ->
+       data = cf[now].epoch
+    :: else
+    fi
+  }
+  hasLatest = data > 0 && data >= cf[now].epoch;
+  awaited = listed | cf[now].voters | cf[now].next;
+#ifndef ONLY_VOTERS_HOLD
+  if :: !hasLatest -> awaited = awaited | cf[now].members :: else fi;
+#endif
+  everybody = (awaited & ~ring) == 0;
+  count(voting);
+#ifdef OWN_LIST_COUNTS
+  majority = majority || MOST(voting, listed);
+#endif
+  knowsLastEpoch = majority || (everybody && (!durable || MEETS_EACH_MAJORITY(voting)));
+  /* EpochDecision.hasAllCommits */
+#ifdef EMPTY_STORES_COUNT
+  hasLatest = hasLatest || (durable && data > 0);
+#endif
+#ifndef DISKS_NEED_LAST_EPOCH
+  hasLatest = hasLatest || (durable && data > 0 &&
+    ((everybody && (cf[now].members & ~voting) == 0 && data >= cf[now].source) ||
+     MEETS_EACH_MAJORITY(voting & stored)));
+#endif
+#ifdef ANY_STATE_WILL_DO
+  hasLatest = 1;
+#endif
+#ifdef DURABLE_STATE_RESETS
+  knowsLastEpoch = knowsLastEpoch || everybody; hasLatest = hasLatest || everybody;
+#endif
+  if :: knowsLastEpoch && (hasLatest || (everybody && !durable)) -> begin(listed) :: else fi
+}
