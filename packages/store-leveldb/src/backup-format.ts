@@ -35,13 +35,19 @@ function frame(kind: number, key: string, value: Uint8Array): Uint8Array[] {
   return [encode(Frame, { kind, keySize: bytes.length, valueSize: value.length }), bytes, value];
 }
 
+/** @throws Error if the first line of a backup cannot have these bytes at this offset */
+export function checkBeginning(bytes: Uint8Array, offset: number): void {
+  const expected = MAGIC.subarray(offset, offset + bytes.length);
+  if (!expected.equals(bytes.subarray(0, expected.length))) throw new Error('it does not begin as a backup');
+}
+
 /**
  * Reads a backup up to its hash.
  * @param take returns so many bytes, or throws
  * @throws Error with what is wrong
  */
 export function parseBackup(take: (size: number) => Uint8Array): Map<string, StoreRecord[]> {
-  if (!MAGIC.equals(take(MAGIC.length))) throw new Error('it does not begin as a backup');
+  checkBeginning(take(MAGIC.length), 0);
   const stores = new Map<string, StoreRecord[]>();
   for (let records: StoreRecord[] | undefined; ;) {
     const { kind, keySize, valueSize } = decode(Frame, take(FRAME_SIZE))!;

@@ -1,10 +1,8 @@
-import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
-import { CoterieError, empty, raw } from '@coterie/sdk';
-import { Connections, isBusy, type Connection, type DaemonOptions } from '@coterie/sdk/client';
-import { EMPTY_BACKUP, HASH } from './backup-format.js';
+import { CoterieError, CsError, empty, raw } from '@coterie/sdk';
+import { Connections, isAnswer, isBusy, type Connection, type DaemonOptions } from '@coterie/sdk/client';
+import { writeBackup } from './backup-file.js';
+import { EMPTY_BACKUP } from './backup-format.js';
 import './errors.js';
 import { SERVICE, StoreRequest } from './wire.js';
 
@@ -16,19 +14,15 @@ import { SERVICE, StoreRequest } from './wire.js';
 export async function backup(file: string, { signal, ...daemon }: DaemonOptions = {}): Promise<number> {
   if (existsSync(file)) throw failure(`${file} exists already`);
   const connections = new Connections(daemon);
-  // An interrupted backup must not look like a whole one.
-  const partial = `${file}.partial`;
   try {
     const connection = await connections.connect({ service: SERVICE, requests: StoreRequest }, signal);
-    await connection.call(StoreRequest.backup, empty, undefined, empty);
-    await rm(partial, { force: true });
-    const size = await download(connection, partial, signal);
-    await rename(partial, file);
-    await using folder = await open(dirname(file));
-    await folder.sync();
-    return size;
+    await connection.call(StoreRequest.backup, empty, undefined, empty).catch(async (error: unknown) => {
+      if (!isAnswer(error, CsError.FAILED_OPERATION)) throw error;
+      const engines = await connection.call(StoreRequest.omissions, empty, undefined, raw);
+      throw failure(`it would lack the state of ${Buffer.from(engines).toString() || 'an engine'}`);
+    });
+    return await writeBackup(file, download(connection, signal));
   } catch (error) {
-    await rm(partial, { force: true }).catch(() => undefined);
     if (isBusy(error)) throw failure('this node has no quorum, or not the latest state yet');
     if (error instanceof Error && 'syscall' in error) throw failure(error.message);
     throw error;
@@ -37,21 +31,14 @@ export async function backup(file: string, { signal, ...daemon }: DaemonOptions 
   }
 }
 
-async function download(connection: Connection, path: string, signal?: AbortSignal): Promise<number> {
-  await using file = await open(path, 'wx', 0o600);
-  const hash = createHash(HASH);
+async function* download(connection: Connection, signal?: AbortSignal): AsyncGenerator<Uint8Array, void> {
   let size = 0;
   for (let page; (page = await connection.call(StoreRequest.next, empty, undefined, raw)).length > 0;) {
     signal?.throwIfAborted();
-    hash.update(page);
-    await file.appendFile(page);
+    yield page;
     size += page.length;
   }
   if (size === EMPTY_BACKUP) throw failure('the cluster has no durable state');
-  const digest = hash.digest();
-  await file.appendFile(digest);
-  await file.sync();
-  return size + digest.length;
 }
 
 function failure(why: string): CoterieError {

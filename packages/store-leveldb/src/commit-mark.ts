@@ -1,4 +1,4 @@
-import { safeU64, type Storage } from '@coterie/sdk';
+import { CoterieError, safeU64, type Storage } from '@coterie/sdk';
 import { decode, encode } from './format.js';
 
 /** Milliseconds between two writes of the mark. */
@@ -19,10 +19,19 @@ export class CommitMark {
     private readonly file: string,
   ) {}
 
-  /** 0: there was no commit. @throws CoterieError COTERIE_E_STATE_READ */
+  /** 0: there was no commit. @throws CoterieError COTERIE_E_STATE_IO */
   read(): number {
-    const bytes = this.storage.read(this.file);
-    return bytes === undefined ? 0 : (decode(safeU64, bytes) ?? 1);
+    try {
+      const bytes = this.storage.read(this.file);
+      return bytes === undefined ? 0 : (decode(safeU64, bytes) ?? 1);
+    } catch (cause) {
+      throw new CoterieError('COTERIE_E_STATE_IO', (cause as Error).message, { cause });
+    }
+  }
+
+  /** Resolves when the disk has a mark: this one, if it had none. */
+  async ensure(commit: number): Promise<void> {
+    if (this.read() === 0) await this.storage.save(this.file, encode(safeU64, commit));
   }
 
   committed(commit: number): void {

@@ -1,2 +1,2 @@
 export { plugin } from './plugin.js';
-export { restore, type Restored } from './restore.js';
+export { restore, type Restored, type RestoreOptions } from './restore.js';

@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs';
-import { mkdir, open, rename, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { statSync } from 'node:fs';
+import { mkdir, rename } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   CoterieError,
@@ -11,205 +11,267 @@ import {
   type StoreContents,
   type StoreRecord,
 } from '@coterie/sdk';
-import type { ClassicLevel } from 'classic-level';
+import { Backoff } from './backoff.js';
+import { pagesOf, writeBackup } from './backup-file.js';
+import { backupParts } from './backup-format.js';
 import { CommitMark } from './commit-mark.js';
-import { crashesLevel } from './crashes-level.js';
-import { FORMAT, SEAL_KEY, Seal, checksum, decode, encode, keyBytes, keyText } from './format.js';
+import { Database, LOST, type Change } from './database.js';
+import { STAGING, makeFolders, namesIn, syncFolder } from './folders.js';
+import { FORMAT, keyBytes } from './format.js';
+import { Corruption, isCorruption, isLocked, reason } from './level-errors.js';
+import { DATA, checkReadable, checkUsable } from './level-files.js';
+import { runProbe } from './run-probe.js';
+import { Tally } from './tally.js';
 
-type Level = ClassicLevel<Uint8Array, Uint8Array>;
-type Change = readonly [key: Uint8Array, value: Uint8Array | undefined];
-
-/** Bytes that are copied to or from LevelDB in one turn of the event loop. */
-const SLICE = 1024 * 1024;
-/** What a record costs besides its bytes. */
-const RECORD_COST = 512;
-/** Milliseconds to wait for a process that still has the store, such as the one that this one replaces. */
-const LOCK_WAIT = 30_000;
+/** How long to wait for a process that still has the store, such as the one that this one replaces. */
+const LOCK_WAIT_MS = 30_000;
 
 export interface LevelStoreOptions {
   readonly folder: string;
   readonly name: string;
-  /** The name of a store that this one takes over if it does not exist itself. A restore does not know the node. */
-  readonly restoredAs?: string;
+  /** Its name in backups, and after a restore, which does not know the node. Default: `name`. */
+  readonly engine?: string;
   readonly storage: Pick<Storage, 'read' | 'save'>;
   readonly log: Pick<Logger, 'warn'>;
   readonly lockWait?: number;
+  /** Shared by the attempts to load one store. */
+  readonly backoff?: Backoff;
 }
+
+/** `absent`: it has no folder yet. `created`: it has one, without a commit. `damaged` and `lost`: a commit begins a new folder. */
+type State = 'unloaded' | 'absent' | 'created' | 'committed' | 'damaged' | 'lost';
 
 /** A LevelDB database in the state folder. It is created by the first commit, and LevelDB is not loaded before. */
 export class LevelStore implements DurableStore {
   private readonly path: string;
+  private readonly engine: string;
   private readonly mark: CommitMark;
-  private level: Level | undefined;
-  /** The checksum of each record, and their sum. */
-  private readonly checksums = new Map<string, number>();
-  private sum = 0;
-  private commits = 0;
-  private damaged = false;
+  private state: State = 'unloaded';
+  private database: Database | undefined;
+  private tally = new Tally();
+  /** The number of the last commit that was begun, and of the last that has succeeded. */
+  private attempted = 0;
+  private committed = 0;
+  private needsWhole = false;
   private underway: Promise<unknown> = Promise.resolve();
+  private settingAside = Promise.resolve();
   private closed = false;
 
   constructor(private readonly options: LevelStoreOptions) {
     this.path = join(options.folder, `${options.name}.store`);
+    this.engine = options.engine ?? options.name;
     this.mark = new CommitMark(options.storage, `${options.name}.commit`);
   }
 
   load(): Promise<StoreContents> {
-    const loading = this.loadOrExplain();
+    const loading = this.findAndRead().catch((cause: unknown) => {
+      if (cause instanceof CoterieError) throw cause;
+      throw new CoterieError('COTERIE_E_STATE_IO', `cannot open ${this.path}: ${reason(cause)}`, { cause });
+    });
     this.underway = loading.catch(() => undefined);
     return loading;
   }
 
-  batch(): StoreBatch {
+  batch(whole = false): StoreBatch {
+    if (whole) {
+      this.tally = new Tally();
+      this.needsWhole = true;
+    }
     const changes: Change[] = [];
-    const change = (key: string, value: Uint8Array | undefined) => {
+    const change = (key: string, value: Uint8Array | undefined): void => {
       const bytes = keyBytes(key);
-      this.count(key, value && checksum(bytes, value));
+      this.tally.count(key, bytes, value);
       changes.push([bytes, value]);
     };
     return {
       put: change,
       delete: (key) => change(key, undefined),
       commit: (done) => {
-        this.underway = this.write(changes).then(
+        this.underway = this.write(changes, whole).then(
           () => done(),
           async (cause: unknown) => {
+            if (isCorruption(cause) || this.lost()) this.state = 'lost';
             // After a failed write, LevelDB would append to a log that it cannot read again.
             await this.release();
-            const message = `cannot write ${this.path}: ${reason(cause)}`;
-            done(new CoterieError('COTERIE_E_STATE_WRITE', message, { cause }));
+            done(writeError(this.path, cause));
           },
         );
       },
     };
   }
 
+  lost(): boolean {
+    if (this.state !== 'committed') return this.state === 'lost';
+    try {
+      if (this.database?.intact() ?? statSync(join(this.path, 'CURRENT'), { throwIfNoEntry: false }))
+        return false;
+    } catch {
+      // An I/O error is no evidence, and the next commit reports it.
+      return false;
+    }
+    this.state = 'lost';
+    return true;
+  }
+
+  setAside(file: string, records: Iterable<StoreRecord>, done: (error?: Error) => void): void {
+    const { folder } = this.options;
+    const path = join(folder, file);
+    const written = this.settingAside.then(async () => {
+      if (basename(file) !== file) throw new Error('it is not in the state folder');
+      await makeFolders(folder);
+      await writeBackup(path, pagesOf(backupParts(new Map([[this.engine, records]]))));
+    });
+    this.settingAside = written.then(
+      () => done(),
+      (cause: unknown) => done(writeError(path, cause)),
+    );
+  }
+
   async close(): Promise<void> {
     this.closed = true;
-    await this.underway;
+    await Promise.all([this.underway, this.settingAside]);
     await this.mark.flush();
     await this.release();
   }
 
-  private async loadOrExplain(): Promise<StoreContents> {
-    this.commits = this.mark.read();
-    const { folder, restoredAs } = this.options;
-    const restored = restoredAs && join(folder, `${restoredAs}.store`);
-    if (restored && existsSync(restored) && !existsSync(this.path)) await rename(restored, this.path);
-    if (this.commits === 0 && !existsSync(this.path)) return { records: [] };
-    try {
-      return { records: await this.read() };
-    } catch (error) {
-      await this.release();
-      if (error instanceof CoterieError) throw error;
-      this.damaged = true;
-      this.checksums.clear();
-      this.sum = 0;
-      return { records: [], damage: `${this.path}: ${reason(error)}` };
+  private async findAndRead(): Promise<StoreContents> {
+    const { folder, backoff = new Backoff() } = this.options;
+    const names = await namesIn(folder);
+    if (names.some((name) => STAGING.test(name)))
+      throw new Error('a restore has not finished: stop the node, empty its folder and restore again');
+    this.attempted = this.mark.read();
+    const found = [basename(this.path), `${this.engine}.store`].find((name) => names.includes(name));
+    if (found === undefined) {
+      if (this.attempted > 0) return this.damaged('it is missing');
+      this.state = 'absent';
+      return { records: [] };
     }
+    await checkUsable(join(folder, found));
+    if (found !== basename(this.path)) {
+      await rename(join(folder, found), this.path);
+      this.mark.committed((this.attempted ||= 1));
+    }
+    // An earlier attempt may have ended between the rename and this.
+    await syncFolder(folder);
+    return backoff.attempt(async () => {
+      try {
+        return { records: await this.read() };
+      } catch (error) {
+        await this.release();
+        if (!isCorruption(error)) throw error;
+        // LevelDB maps its tables into memory, so EIO looks like a crash.
+        await checkReadable(this.path);
+        return this.damaged(reason(error));
+      }
+    });
+  }
+
+  private damaged(why: string): StoreContents {
+    this.state = 'damaged';
+    this.tally = new Tally();
+    return { records: [], damage: `${this.path}: ${why}` };
   }
 
   private async read(): Promise<StoreRecord[]> {
-    if (!existsSync(this.path)) throw new Error('it is missing');
-    const level = await this.openWhenFree();
-    const iterator = level.iterator({ highWaterMarkBytes: SLICE });
-    const records: StoreRecord[] = [];
-    let seal: Seal | undefined = { format: FORMAT, sum: 0, commit: 0 };
-    for (let some; (some = await iterator.nextv(SLICE / RECORD_COST)).length > 0;) {
-      for (const [bytes, value] of some) {
-        if (SEAL_KEY.equals(bytes)) seal = decode(Seal, value);
-        else {
-          const key = keyText(bytes);
-          this.count(key, checksum(bytes, value));
-          records.push([key, value]);
-        }
-      }
-    }
-    await iterator.close();
-    if (seal?.sum !== this.sum) throw new Error('its checksum is wrong');
-    if (seal.format !== FORMAT) throw new Error(`it has the unknown format ${seal.format}`);
-    if (seal.commit < this.commits) throw new Error(`it ends at commit ${seal.commit} of ${this.commits}`);
-    this.commits = seal.commit;
+    const names = await namesIn(this.path);
+    const isNew = this.attempted === 0 && !names.some((name) => DATA.test(name));
+    if (!isNew && !names.includes('CURRENT')) throw new Corruption('its file CURRENT is missing');
+    const database = (this.database = await this.openWhenFree(isNew));
+    const { sum, commit } = await database.seal();
+    const records = await database.records(this.tally);
+    if (sum !== this.tally.sum) throw new Corruption('its checksum is wrong');
+    if (commit < this.attempted) throw new Corruption(`it ends at commit ${commit} of ${this.attempted}`);
+    this.attempted = this.committed = commit;
+    this.state = 'committed';
+    database.scheduleCompaction(this.tally.bytes);
     return records;
   }
 
-  private async openWhenFree(): Promise<Level> {
-    const { log, lockWait = LOCK_WAIT } = this.options;
+  private async openWhenFree(create: boolean): Promise<Database> {
+    const { log, lockWait = LOCK_WAIT_MS } = this.options;
     const began = performance.now();
     for (let attempt = 0; ; attempt++) {
-      if (await crashesLevel(this.path)) throw new Error('LevelDB crashes when it reads the files');
+      const probed = await runProbe(this.path);
+      if (probed === 'crashed') throw new Corruption('LevelDB crashes when it reads the files');
       try {
-        return await this.open(this.commits === 0);
+        if (probed !== 'locked') return await Database.open(this.path, create);
       } catch (error) {
-        if ((error as { cause?: { code?: string } }).cause?.code !== 'LEVEL_LOCKED') throw error;
-        const message = `another process has ${this.path}`;
-        if (this.closed || performance.now() - began >= lockWait)
-          throw new CoterieError('COTERIE_E_STATE_READ', `${message}: each node needs a folder of its own`);
-        if (attempt === 0) log.warn(`${message}: waiting for it to end`);
-        await sleep(250);
+        if (!isLocked(error)) throw error;
       }
+      const message = `another process has ${this.path}`;
+      if (this.closed || performance.now() - began >= lockWait)
+        throw new CoterieError('COTERIE_E_STATE_READ', `${message}: each node needs a folder of its own`);
+      if (attempt === 0) log.warn(`${message}: waiting for it to end`);
+      await sleep(250);
+      await checkUsable(this.path);
     }
   }
 
-  private async open(createIfMissing: boolean): Promise<Level> {
-    const { ClassicLevel } = await import('classic-level').catch((cause: unknown) => {
-      throw new CoterieError('COTERIE_E_STATE_READ', `cannot load LevelDB: ${reason(cause)}`, { cause });
-    });
-    if (!existsSync(this.path)) await mkdir(this.path, 0o700);
-    const encodings = { keyEncoding: 'view', valueEncoding: 'view' };
-    const level: Level = new ClassicLevel(this.path, { ...encodings, compression: false, createIfMissing });
-    await level.open();
-    this.level = level;
-    return level;
-  }
-
-  private async write(changes: readonly Change[]): Promise<void> {
-    if (this.closed) throw new Error('it is closed');
-    const batch = (this.level ?? (await this.openToWrite())).batch();
-    let cost = 0;
-    for (const [key, value] of changes) {
-      if (value === undefined) batch.del(key);
-      else batch.put(key, value);
-      cost += RECORD_COST + (value?.length ?? 0);
-      if (cost < SLICE) continue;
-      cost = 0;
-      await new Promise(setImmediate);
-    }
-    const commit = ++this.commits;
-    batch.put(SEAL_KEY, encode(Seal, { format: FORMAT, sum: this.sum, commit }));
-    await batch.write({ sync: true });
+  private async write(changes: readonly Change[], whole: boolean): Promise<void> {
+    if (this.closed || this.state === 'unloaded') throw new Error('it is not open');
+    if (!whole && this.state === 'lost') throw new Error(LOST);
+    if (!whole && this.needsWhole) throw new Error('only a whole batch can follow one that has failed');
+    if (this.state === 'damaged' || (whole && this.lost())) await this.moveAside();
+    if (this.state === 'absent') await this.create();
+    const database = this.database ?? (await this.reopen());
+    const commit = ++this.attempted;
+    await database.write(changes, { format: FORMAT, sum: this.tally.sum, commit }, whole);
+    if (this.state === 'lost') throw new Error(LOST);
+    this.state = 'committed';
+    this.needsWhole = false;
+    this.committed = commit;
     this.mark.committed(commit);
+    database.scheduleCompaction(this.tally.bytes);
   }
 
-  private async openToWrite(): Promise<Level> {
-    if (this.damaged && existsSync(this.path)) {
-      const aside = `${this.path}.damaged`;
-      await rm(aside, { recursive: true, force: true });
+  private async moveAside(): Promise<void> {
+    const { folder, log } = this.options;
+    await this.release();
+    await makeFolders(folder);
+    const names = await namesIn(folder);
+    const exists = names.includes(basename(this.path));
+    // After a crash before the commit, the new folder must not pass for a store that was never written.
+    await this.mark.ensure((this.attempted ||= 1));
+    if (exists) {
+      if ((await runProbe(this.path)) === 'locked') throw new Error('another process has it');
+      let aside = `${this.path}.damaged`;
+      for (let n = 2; names.includes(basename(aside)); n++) aside = `${this.path}.damaged-${n}`;
       await rename(this.path, aside);
-      this.options.log.warn(`the damaged files are now in ${aside}`);
+      log.warn(`the damaged files are now in ${aside}`);
     }
-    this.damaged = false;
-    const level = await this.open(true);
+    this.state = 'absent';
+  }
+
+  private async create(): Promise<void> {
+    await makeFolders(this.options.folder);
+    await mkdir(this.path, 0o700).catch((error: NodeJS.ErrnoException) => {
+      throw error.code === 'EEXIST' ? new Corruption('another process has created it') : error;
+    });
+    this.state = 'created';
+    this.committed = 0;
+  }
+
+  /** The files may have changed while the database was closed. */
+  private async reopen(): Promise<Database> {
+    const isNew = this.state === 'created';
+    if (this.lost()) throw new Error(LOST);
+    if (isNew) await makeFolders(this.path);
+    await checkUsable(this.path);
+    const database = (this.database = await Database.open(this.path, isNew));
+    const { commit } = await database.seal();
+    if (commit < this.committed || commit > this.attempted) throw new Corruption(LOST);
     // LevelDB does not make the name of its own folder durable.
-    const parent = await open(dirname(this.path));
-    await parent.sync().finally(() => parent.close());
-    return level;
+    await syncFolder(this.options.folder);
+    return database;
   }
 
   private async release(): Promise<void> {
-    const { level } = this;
-    this.level = undefined;
-    await level?.close().catch(() => undefined);
-  }
-
-  private count(key: string, sum: number | undefined): void {
-    this.sum = (this.sum - (this.checksums.get(key) ?? 0) + (sum ?? 0)) >>> 0;
-    if (sum === undefined) this.checksums.delete(key);
-    else this.checksums.set(key, sum);
+    const { database } = this;
+    this.database = undefined;
+    await database?.close();
   }
 }
 
-function reason(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  return error.cause instanceof Error ? error.cause.message : error.message;
+function writeError(path: string, cause: unknown): CoterieError {
+  return new CoterieError('COTERIE_E_STATE_WRITE', `cannot write ${path}: ${reason(cause)}`, { cause });
 }

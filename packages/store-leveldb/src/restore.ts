@@ -1,72 +1,120 @@
-import { createHash } from 'node:crypto';
-import { closeSync, fstatSync, openSync, readSync, readdirSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { chown, lchown, mkdir, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { CoterieError, type StoreRecord } from '@coterie/sdk';
-import { makeFolderSync } from '@coterie/sdk/internal';
-import { HASH, parseBackup } from './backup-format.js';
+import { readBackup } from './backup-file.js';
 import './errors.js';
+import { STAGING, makeFolders, syncFolder } from './folders.js';
 import { LevelStore } from './level-store.js';
 
 /** By the name of the engine, the number of its records. */
 export type Restored = Record<string, number>;
 
+export interface RestoreOptions {
+  /** Who gets the folder and the files. Default for root: the owner of the folder, or of its parent if it is missing. */
+  readonly owner?: { readonly uid: number; readonly gid: number } | undefined;
+}
+
+type Stores = Map<string, StoreRecord[]>;
+
+/** A store that no node has taken over. */
+const RESTORED = /^[a-z0-9-]+\.store$/;
+
 /**
- * Fills an empty state folder from a backup, after it has checked the whole file.
+ * Fills an empty state folder from backups of different engines, after it has checked all of them. A node loads either all of
+ * the result or nothing, and a restore that was killed can be repeated.
+ * @param files paths, also of pipes; `-` is the standard input
  * @throws CoterieError COTERIE_E_RESTORE, COTERIE_E_STATE_WRITE
  */
-export async function restore(file: string, folder: string): Promise<Restored> {
-  const stores = read(file);
+export async function restore(
+  files: string | readonly string[],
+  folder: string,
+  { owner }: RestoreOptions = {},
+): Promise<Restored> {
+  const stores = await readAll([files].flat());
+  let made: string[] = [];
   try {
-    makeFolderSync(folder, 0o700);
+    made = await makeFolders(resolve(folder));
+    const leftovers = await leftoversIn(folder);
+    if (process.geteuid?.() === 0) owner ??= await stat(made[0] === undefined ? folder : dirname(made[0]));
+    if (owner) for (const path of [...made, folder]) await chown(path, owner.uid, owner.gid);
+    await install(stores, folder, leftovers, owner);
   } catch (cause) {
-    throw new CoterieError('COTERIE_E_RESTORE', `cannot make ${folder}: ${(cause as Error).message}`, {
-      cause,
-    });
+    for (const path of made.reverse()) await rmdir(path).catch(() => undefined);
+    throw cause instanceof CoterieError ? cause : failure(`into ${folder}`, cause);
   }
-  // What a node remembers of its later life would outrank the backup.
-  if (readdirSync(folder).some((name) => name !== 'lost+found'))
-    throw new CoterieError('COTERIE_E_RESTORE', `${folder} is not empty`);
-  const restored: Restored = {};
+  return Object.fromEntries([...stores].map(([name, records]) => [name, records.length]));
+}
+
+async function readAll(files: readonly string[]): Promise<Stores> {
+  const stores: Stores = new Map();
+  for (const file of files) {
+    try {
+      for (const [name, records] of await readBackup(file === '-' ? process.stdin : createReadStream(file))) {
+        if (stores.has(name)) throw new Error(`an earlier file has the state of ${name}, too`);
+        stores.set(name, records);
+      }
+    } catch (cause) {
+      throw failure(file === '-' ? 'the standard input' : file, cause);
+    }
+  }
+  return stores;
+}
+
+/** What an interrupted restore has left. Nothing else may be there: what a node remembers would outrank the backup. */
+async function leftoversIn(folder: string): Promise<string[]> {
+  const names = (await readdir(folder)).filter((name) => name !== 'lost+found');
+  const interrupted = names.some((name) => STAGING.test(name));
+  if (names.every((name) => STAGING.test(name) || (interrupted && RESTORED.test(name)))) return names;
+  throw new CoterieError('COTERIE_E_RESTORE', `${folder} is not empty`);
+}
+
+/** A mount point cannot be replaced by a rename. So the removal of the staging folder is the commit. */
+async function install(
+  stores: Stores,
+  folder: string,
+  leftovers: readonly string[],
+  owner: RestoreOptions['owner'],
+): Promise<void> {
+  const remove = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
+  const staging = join(folder, `restore-${randomBytes(4).toString('hex')}.partial`);
+  const moved: string[] = [];
+  await mkdir(staging, 0o700);
+  await syncFolder(folder);
+  for (const name of leftovers) await remove(join(folder, name));
+  try {
+    for (const [name, records] of stores) await writeStore(staging, name, records);
+    for (const name of await readdir(staging, { recursive: true }))
+      if (owner) await lchown(join(staging, name), owner.uid, owner.gid);
+    for (const name of stores.keys()) {
+      const [from, to] = [join(staging, `${name}.store`), join(folder, `${name}.store`)];
+      await syncFolder(from);
+      await rename(from, to);
+      moved.push(to);
+    }
+    await syncFolder(folder);
+  } catch (error) {
+    for (const path of [...moved, staging]) await remove(path);
+    throw error;
+  }
+  await rmdir(staging);
+  await syncFolder(folder);
+}
+
+async function writeStore(folder: string, name: string, records: readonly StoreRecord[]): Promise<void> {
   // The node writes the mark of the store when it has taken the store over.
   const storage = { read: () => undefined, save: () => Promise.resolve() };
-  for (const [name, records] of stores) {
-    const store = new LevelStore({ folder, name, storage, log: { warn: () => undefined } });
-    const batch = store.batch();
-    for (const [key, value] of records) batch.put(key, value);
-    await promisify(batch.commit)().finally(() => store.close());
-    restored[name] = records.length;
-  }
-  return restored;
+  const store = new LevelStore({ folder, name, storage, log: { warn: () => undefined } });
+  await store.load();
+  const batch = store.batch();
+  for (const [key, value] of records) batch.put(key, value);
+  await promisify(batch.commit)().finally(() => store.close());
 }
 
-function read(path: string): Map<string, StoreRecord[]> {
-  let file: number | undefined;
-  try {
-    return verified((file = openSync(path, 'r')));
-  } catch (cause) {
-    const message = `cannot restore ${path}: ${(cause as Error).message}`;
-    throw new CoterieError('COTERIE_E_RESTORE', message, { cause });
-  } finally {
-    if (file !== undefined) closeSync(file);
-  }
-}
-
-function verified(file: number): Map<string, StoreRecord[]> {
-  const hash = createHash(HASH);
-  let left = fstatSync(file).size;
-  const take = (size: number): Buffer => {
-    if (size > left) throw new Error('it is cut short or damaged');
-    const bytes = Buffer.allocUnsafe(size);
-    if (size > 0 && readSync(file, bytes) !== size) throw new Error('it is cut short');
-    left -= size;
-    return bytes;
-  };
-  const stores = parseBackup((size) => {
-    const bytes = take(size);
-    hash.update(bytes);
-    return bytes;
+function failure(what: string, cause: unknown): CoterieError {
+  return new CoterieError('COTERIE_E_RESTORE', `cannot restore ${what}: ${(cause as Error).message}`, {
+    cause,
   });
-  const digest = hash.digest();
-  if (left !== digest.length || !digest.equals(take(left))) throw new Error('its checksum is wrong');
-  return stores;
 }

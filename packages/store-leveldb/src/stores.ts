@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs';
 import {
   Logger,
   Storage,
@@ -7,12 +8,15 @@ import {
   type DurableStores,
   type NodeId,
 } from '@coterie/sdk';
+import { Backoff } from './backoff.js';
+import { ignoreMissing } from './folders.js';
 import { LevelStore } from './level-store.js';
 
 /** The stores of one node. */
 export class LevelStores implements DurableStores {
   /** By the name of the engine, what a backup gets. */
   readonly sources = new Map<string, CurrentRecords>();
+  private readonly backoffs = new Map<string, Backoff>();
 
   constructor(
     @inject(Storage) private readonly storage: Storage,
@@ -26,6 +30,20 @@ export class LevelStores implements DurableStores {
     if (folder === undefined) return undefined;
     // With the node id, as the file with the ring id: several nodes may share a folder.
     const own = `${name.replace(/[^\w-]/g, '_')}_${node}`;
-    return new LevelStore({ folder, name: own, restoredAs: name, storage, log });
+    const backoff = this.backoffs.get(own) ?? new Backoff();
+    this.backoffs.set(own, backoff);
+    return new LevelStore({ folder, name: own, engine: name, storage, log, backoff });
+  }
+
+  /** The engines that have a store for this node in the folder. @throws the error of node:fs */
+  stored(node: NodeId): string[] {
+    const { folder } = this.storage;
+    const pattern = new RegExp(`^([a-z0-9-]+)(_${node})?\\.store$`);
+    try {
+      return folder === undefined ? [] : readdirSync(folder).flatMap((name) => pattern.exec(name)?.[1] ?? []);
+    } catch (error) {
+      ignoreMissing(error);
+      return [];
+    }
   }
 }

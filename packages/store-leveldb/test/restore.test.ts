@@ -1,16 +1,9 @@
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { restore } from '@coterie/store-leveldb';
-import { backupParts } from '../dist/backup-format.js';
-import { life, temporaryFolders } from './folder.js';
-
-function backupOf(name: string, records: Record<string, string>): Buffer {
-  const stored = Object.entries(records).map(([key, value]) => [key, Buffer.from(value)] as const);
-  const body = Buffer.concat([...backupParts(new Map([[name, stored]]))]);
-  return Buffer.concat([body, createHash('sha256').update(body).digest()]);
-}
+import { backupOf, life, storeIn, temporaryFolders } from './folder.js';
 
 describe('restoring a backup', function () {
   this.timeout(30_000);
@@ -29,6 +22,33 @@ describe('restoring a backup', function () {
     assert.deepEqual(await restore(file, folder), { rows: 2 });
     assert.deepEqual((await life(folder)).records, Object.entries({ a: '1', b: '' }));
     await assert.rejects(restore(file, folder), /is not empty/);
+  });
+
+  it('takes several files, unless they have the same engine', async () => {
+    writeFileSync(file, whole);
+    writeFileSync(`${file}2`, backupOf('other', { c: '3' }));
+    await assert.rejects(restore([file, file], folder), /has the state of rows, too/);
+    assert.deepEqual(await restore([file, `${file}2`], folder), { rows: 2, other: 1 });
+    assert.deepEqual(readdirSync(folder), ['other.store', 'rows.store']);
+  });
+
+  it('takes what a store has set aside, a little in each turn of the event loop', async () => {
+    const source = newFolder();
+    const store = storeIn(source);
+    const setAside = promisify(store.setAside.bind(store));
+    let inThisTurn = 0;
+    function* records(count: number, failure?: Error) {
+      for (let n = 0; n < count; n++) {
+        assert.ok(++inThisTurn < 10);
+        setImmediate(() => (inThisTurn = 0));
+        yield [`k${n}`, Buffer.alloc(100_000, n)] as const;
+      }
+      if (failure) throw failure;
+    }
+    await Promise.all([setAside('aside', records(1)), setAside('aside', records(30))]);
+    await assert.rejects(setAside('aside', records(5, new Error('no codec'))), /no codec/);
+    assert.deepEqual(readdirSync(source), ['aside']);
+    assert.deepEqual(await restore(join(source, 'aside'), folder), { rows: 30 });
   });
 
   it('writes nothing if any byte is wrong, missing or too many, or a name leaves the folder', async () => {

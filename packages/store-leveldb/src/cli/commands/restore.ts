@@ -1,24 +1,61 @@
+import { execFileSync } from 'node:child_process';
+import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { Args, Command, printable } from '@coterie/cli-kit';
-import { restore, type Restored } from '../../index.js';
+import { Args, Command, Flags, printable } from '@coterie/cli-kit';
+import { CoterieError } from '@coterie/sdk';
+import { restore, type Restored, type RestoreOptions } from '../../index.js';
 
 export default class Restore extends Command {
   static override summary = 'Restore a backup into the empty state folder of a stopped node';
   static override description =
-    'Stop all nodes, move their state folders aside, restore the same file on each of them, and start them. Run it as the user of the node.';
+    'Stop all nodes, move their state folders aside, restore the same files on each of them, and start them. Several files must have different engines.';
+  static override usage = 'restore FILE... FOLDER [--owner USER] [--json]';
   static override enableJsonFlag = true;
-  static override examples = ['<%= config.bin %> restore monday.backup /var/lib/coterie'];
+  static override strict = false;
+  static override examples = [
+    '<%= config.bin %> restore monday.backup /var/lib/coterie',
+    '<%= config.bin %> restore - /data --owner 1000:1000 < monday.backup',
+  ];
   static override args = {
-    file: Args.string({ description: 'A file of "coterie backup"', required: true }),
-    folder: Args.string({ description: 'The state folder, empty or missing', required: true }),
+    file: Args.string({
+      description: 'A backup, or - for the standard input',
+      required: true,
+      ignoreStdin: true,
+    }),
+    folder: Args.string({
+      description: 'The state folder, empty or missing',
+      required: true,
+      ignoreStdin: true,
+    }),
+  };
+  static override flags = {
+    owner: Flags.string({
+      description:
+        'The user of the node, or UID:GID. Default for root: the owner of the folder, or else of its parent',
+      helpValue: 'USER',
+    }),
   };
 
   async run(): Promise<{ folder: string; records: Restored }> {
-    const { args } = await this.parse(Restore);
-    const folder = resolve(args.folder);
-    const records = await restore(args.file, folder);
+    const { argv, flags } = await this.parse(Restore);
+    const paths = argv as string[];
+    const folder = resolve(paths.at(-1)!);
+    const records = await restore(paths.slice(0, -1), folder, { owner: ownerOf(flags.owner) });
     this.log(`${printable(folder)} has the state of: ${Object.keys(records).join(', ')}.`);
-    this.log('Restore the same file on the other nodes, then start all of them.');
+    if (process.geteuid?.() === 0) this.log(`It belongs to the user with the id ${statSync(folder).uid}.`);
+    this.log('Restore the same on the other nodes, then start all of them.');
     return { folder, records };
+  }
+}
+
+function ownerOf(user: string | undefined): RestoreOptions['owner'] {
+  if (user === undefined) return undefined;
+  const ids = /^(\d{1,10}):(\d{1,10})$/.exec(user);
+  if (ids) return { uid: Number(ids[1]), gid: Number(ids[2]) };
+  const id = (flag: string): number => Number(execFileSync('id', [flag, '--', user], { stdio: 'pipe' }));
+  try {
+    return { uid: id('-u'), gid: id('-g') };
+  } catch (cause) {
+    throw new CoterieError('COTERIE_E_RESTORE', `--owner: ${user} is neither a user nor UID:GID`, { cause });
   }
 }

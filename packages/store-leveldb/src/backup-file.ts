@@ -1,0 +1,86 @@
+import { createHash } from 'node:crypto';
+import { open, rename, rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import type { StoreRecord } from '@coterie/sdk';
+import { HASH, checkBeginning, parseBackup } from './backup-format.js';
+import { syncFolder } from './folders.js';
+
+const PAGE_BYTES = 256 * 1024;
+
+/** The same bytes in pieces of one size, each of which is little work for a turn of the event loop. */
+export function* pagesOf(parts: Iterable<Uint8Array>): Generator<Uint8Array, undefined> {
+  let page = new Uint8Array(PAGE_BYTES);
+  let size = 0;
+  for (const part of parts) {
+    for (let at = 0; at < part.length;) {
+      const piece = part.subarray(at, at + PAGE_BYTES - size);
+      page.set(piece, size);
+      size += piece.length;
+      at += piece.length;
+      if (size < PAGE_BYTES) continue;
+      yield page;
+      page = new Uint8Array(PAGE_BYTES);
+      size = 0;
+    }
+  }
+  if (size > 0) yield page.subarray(0, size);
+}
+
+/** Replaces a file atomically by these pages and their hash. Returns its size in bytes. */
+export async function writeBackup(
+  path: string,
+  pages: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+): Promise<number> {
+  const partial = `${path}.partial`;
+  try {
+    await rm(partial, { force: true });
+    await using file = await open(partial, 'wx', 0o600);
+    const hash = createHash(HASH);
+    for await (const page of pages) {
+      hash.update(page);
+      await file.appendFile(page);
+    }
+    await file.appendFile(hash.digest());
+    await file.sync();
+    await rename(partial, path);
+    await syncFolder(dirname(path));
+    return (await file.stat()).size;
+  } catch (error) {
+    await rm(partial, { force: true }).catch(() => undefined);
+    throw error;
+  }
+}
+
+/** Reads and checks a whole backup. @throws Error with what is wrong */
+export async function readBackup(stream: AsyncIterable<Buffer>): Promise<Map<string, StoreRecord[]>> {
+  const chunks: Buffer[] = [];
+  let left = 0;
+  for await (const chunk of stream) {
+    // Something else than a backup may never end.
+    checkBeginning(chunk, left);
+    chunks.push(chunk);
+    left += chunk.length;
+  }
+  chunks.reverse();
+  const take = (size: number): Buffer => {
+    if (size > left) throw new Error('it is cut short or damaged');
+    left -= size;
+    const bytes = Buffer.allocUnsafe(size);
+    for (let at = 0; at < size;) {
+      const chunk = chunks.pop()!;
+      const copied = chunk.copy(bytes, at);
+      if (copied < chunk.length) chunks.push(chunk.subarray(copied));
+      at += copied;
+    }
+    return bytes;
+  };
+  const hash = createHash(HASH);
+  const stores = parseBackup((size) => {
+    const bytes = take(size);
+    hash.update(bytes);
+    return bytes;
+  });
+  const digest = hash.digest();
+  if (left !== digest.length || !digest.equals(take(left))) throw new Error('its checksum is wrong');
+  return stores;
+}
