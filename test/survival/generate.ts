@@ -1,0 +1,69 @@
+import { Prng } from '@coterie/testkit';
+import { MACHINES, type Setup } from './driver.js';
+import { INCIDENTS, interruption, type Dice } from './incidents.js';
+import type { Schedule, Step } from './schedule.js';
+
+/** Founds a cluster, interleaves two or three incidents, and recovers. */
+export function generate(seed: number): Schedule {
+  const random = new Prng(seed).fork();
+  const setup = drawSetup(random);
+  const dice = diceOf(random, setup);
+  const names = Object.entries(INCIDENTS).flatMap(([name, { weight, fits }]) =>
+    fits?.(setup) === false ? [] : Array<string>(weight).fill(name),
+  );
+  const incidents = Array.from({ length: random.pick([2, 3, 3]) }, () => random.pick(names));
+  const faults = interleave(
+    dice,
+    incidents.map((name) => INCIDENTS[name]!.phases(dice)),
+  );
+  const steps: Step[] = [...dice.prologue, { do: 'recover' }, ...faults, { do: 'recover' }];
+  // What the cluster has recovered must be on its disks, too.
+  if (setup.durable && random.chance(0.2)) steps.push({ do: 'crash', nodes: MACHINES }, { do: 'recover' });
+  return { seed, setup, incidents, steps };
+}
+
+function drawSetup(random: Prng): Setup {
+  const size = random.chance(0.65) ? 3 : random.pick([1, 2, 2, 5, 5, 5]);
+  const durable = random.chance(0.7);
+  const folders = durable || random.chance(0.6);
+  return {
+    size,
+    durable,
+    folders,
+    twoNode: size === 2 && random.chance(0.6),
+    replication: random.pick(['snapshot', 'entries', 'defined']),
+    host: folders && random.chance(0.55) ? 'daemon' : 'member',
+  };
+}
+
+function diceOf(random: Prng, setup: Setup): Dice {
+  const left = MACHINES.slice(0, setup.size);
+  const all = Array.from({ length: setup.size }, () => left.splice(random.below(left.length), 1)[0]!);
+  // Incidents share these groups, because faults that complement each other are the dangerous ones.
+  const minority = all.slice(0, Math.max(1, setup.size >> 1));
+  const majority = all.slice(setup.size >> 1);
+  const one = (): number[] => [random.pick(all)];
+  return {
+    random,
+    setup,
+    all,
+    prologue: [],
+    some: () => random.pick([one(), one(), minority, minority, minority, majority, majority, majority, all]),
+    ending: () => random.pick(['stop', 'kill', 'crash']),
+  };
+}
+
+function interleave(dice: Dice, incidents: Step[][][]): Step[] {
+  const { random } = dice;
+  const steps: Step[] = [];
+  for (let open = incidents; open.length > 0; open = open.filter((phases) => phases.length > 0)) {
+    if (steps.length > 0 && random.chance(0.75)) steps.push({ do: 'probe' });
+    if (random.chance(0.3)) steps.push({ do: 'load', ms: random.below(random.pick([4, 30, 600])) });
+    steps.push(...random.pick(open).shift()!);
+    const last = steps.at(-1)!;
+    if (last.do === 'start' && last.nodes.length > 0 && random.chance(0.12))
+      steps.push(...interruption(dice, last.nodes));
+  }
+  if (random.chance(0.5)) steps.push({ do: 'probe' });
+  return steps;
+}

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { describeWith } from '@coterie/test-support';
+import { ALL, PROBE, RECOVER, SCENARIOS, STALE_THIRD } from '../scenarios.js';
+import { NEEDS } from './driver.js';
+import { TEST_TIMEOUT_MS, Trial } from './trial.js';
+
+describeWith(NEEDS, 'Acknowledged writes in real processes survive', function () {
+  this.timeout(TEST_TIMEOUT_MS);
+
+  for (const { title, setup = {}, steps } of SCENARIOS)
+    it(title, () => Trial.of(setup, (trial) => trial.play(...steps)));
+
+  it('an endless loop on two nodes beside a stale node', () =>
+    Trial.of({}, async (trial) => {
+      const { driver } = trial;
+      await trial.play(...STALE_THIRD);
+      const looping = [1, 2].map((node) => driver.at(node));
+      await Promise.all(looping.map(({ calls }) => calls.defined('loop')));
+      await trial.until('the watchdogs', () =>
+        looping.every((node) => node.log().includes('COTERIE_E_ENGINE_LOOP')),
+      );
+      await trial.play({ do: 'fail', nodes: [1, 2] }, { do: 'start', nodes: [3] }, PROBE, RECOVER);
+    }));
+
+  it('a state that cannot be transferred, because the rollout stops at the first replica', () =>
+    Trial.of({ host: 'member', durable: false, folders: false }, async (trial) => {
+      const { driver } = trial;
+      await trial.play(RECOVER);
+      const values = await trial.read(2);
+      await trial.until(
+        'the command',
+        async () => (await driver.at(2).calls.defined('link', 'https://shop.test/')) !== undefined,
+      );
+      await trial.play({ do: 'roll', nodes: ALL, how: 'stop', newDisks: false });
+      const { ready, problems } = await driver.status(1);
+      assert.deepEqual([ready, Object.keys(problems)], [false, ['failed']]);
+      assert.match((await driver.coterie(1, 'status')).output, /Not ready: .*ledger/);
+      for (const node of [2, 3]) await trial.mustHave(node, values);
+    }));
+
+  it('the deletion of the files of a running single node', () =>
+    Trial.of({ size: 1 }, async (trial) => {
+      await trial.play(RECOVER);
+      const values = [...(await trial.read(1))];
+      trial.driver.replaceFolder(1);
+      for (let i = 0; i < 20; i++) values.push(await trial.write(1));
+      await trial.play({ do: 'crash', nodes: [1] }, { do: 'start', nodes: [1] });
+      await trial.mustHave(1, values);
+    }));
+
+  it('a second crash of a majority that has just saved a new epoch', () =>
+    Trial.of({}, async (trial) => {
+      const { driver } = trial;
+      const two = [1, 2];
+      await trial.play(RECOVER, { do: 'crash', nodes: ALL });
+      const before = two.map((node) => driver.at(node).volume.files());
+      await trial.play({ do: 'start', nodes: two });
+      await trial.read(1);
+      await trial.play({ do: 'crash', nodes: two });
+      // No signal hits the moment between the two writes reliably. So the stores go back to it: nothing was written since.
+      for (const [i, node] of two.entries()) {
+        const { volume } = driver.at(node);
+        const isStore = ([path]: [string, Buffer]): boolean => /\.(store\/|commit)/.test(path);
+        const epochs = [...volume.files()].filter((file) => !isStore(file));
+        volume.replace(new Map([...epochs, ...[...before[i]!].filter(isStore)]));
+      }
+      await trial.play({ do: 'start', nodes: two });
+      await trial.write(1);
+      await trial.play(PROBE, RECOVER);
+    }));
+});

@@ -1,0 +1,75 @@
+import type { Setup } from './driver.js';
+import type { Step } from './schedule.js';
+
+/** A fixed schedule that both drivers run as a test. */
+export interface Scenario {
+  readonly title: string;
+  readonly setup?: Partial<Setup>;
+  readonly steps: readonly Step[];
+}
+
+export const THREE_DAEMONS: Setup = {
+  size: 3,
+  host: 'daemon',
+  replication: 'defined',
+  durable: true,
+  folders: true,
+  twoNode: false,
+};
+export const ALL = [1, 2, 3];
+export const PROBE: Step = { do: 'probe' };
+export const RECOVER: Step = { do: 'recover' };
+
+/** Nodes 1 and 2 have writes that node 3, which is down, lacks. */
+export const STALE_THIRD: readonly Step[] = [RECOVER, { do: 'kill', nodes: [3] }, PROBE];
+
+export const SCENARIOS: readonly Scenario[] = [
+  {
+    title: 'a node that starts with the folder of an older trial cluster',
+    steps: [
+      { do: 'trial', node: 3, cluster: 'trial' },
+      RECOVER,
+      { do: 'folder', nodes: [3], fault: 'foreign' },
+      { do: 'start', nodes: [3] },
+      PROBE,
+      RECOVER,
+    ],
+  },
+  {
+    title: 'a restart on two full disks beside a stale node',
+    steps: [
+      ...STALE_THIRD,
+      { do: 'kill', nodes: ALL },
+      { do: 'disk', nodes: [1, 2], state: 'full' },
+      { do: 'start', nodes: ALL },
+      PROBE,
+      RECOVER,
+    ],
+  },
+  {
+    title: 'two failed engines beside a stale node',
+    setup: { replication: 'entries', host: 'member' },
+    steps: [...STALE_THIRD, { do: 'fail', nodes: [1, 2] }, { do: 'start', nodes: [3] }, PROBE, RECOVER],
+  },
+  {
+    title: 'a node without the engine that changes sides between two partitions',
+    steps: [
+      RECOVER,
+      { do: 'kill', nodes: [3] },
+      { do: 'uninstall', nodes: [3] },
+      { do: 'folder', nodes: [3], fault: 'empty' },
+      { do: 'start', nodes: [3] },
+      PROBE,
+      { do: 'cut', nodes: [1] },
+      PROBE,
+      { do: 'cut', nodes: [2] },
+      PROBE,
+      RECOVER,
+    ],
+  },
+  {
+    title: 'a crash of all nodes, of which two start again',
+    setup: { replication: 'snapshot' },
+    steps: [RECOVER, { do: 'crash', nodes: ALL }, { do: 'start', nodes: [1, 2] }, PROBE],
+  },
+];

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import type { NodeId } from '@coterie/sdk';
+import { DOWN, type Status } from '../driver.js';
+import { generate } from '../generate.js';
+import type { Rule } from '../oracle.js';
+import { Run } from '../run.js';
+import { ALL, PROBE, RECOVER, SCENARIOS, THREE_DAEMONS } from '../scenarios.js';
+import type { Schedule, Step } from '../schedule.js';
+import { SimulatedDriver } from './driver.js';
+import { simulate } from './simulate.js';
+
+const SAMPLE = 40;
+
+async function mustHold(schedule: Schedule): Promise<void> {
+  const { violations, story, acknowledged } = await simulate(schedule);
+  assert.deepEqual([...violations], [], `seed ${schedule.seed}:\n${story.join('\n')}`);
+  assert.ok(acknowledged > 0);
+}
+
+describe('Acknowledged writes in the simulator survive', function () {
+  this.timeout(120_000);
+
+  for (const { title, setup, steps } of SCENARIOS)
+    it(title, () => mustHold({ seed: 1, incidents: [], setup: { ...THREE_DAEMONS, ...setup }, steps }));
+
+  it('a second crash of a majority after each disk write of its recovery', async () => {
+    const restart: Step[] = [
+      { do: 'crash', nodes: ALL },
+      { do: 'start', nodes: [1, 2] },
+    ];
+    for (let writes = 1; writes <= 12; writes++) {
+      const steps: Step[] = [RECOVER, ...restart, { do: 'await-disk', node: 2, writes }, ...restart, PROBE];
+      await mustHold({ seed: writes, incidents: [], setup: THREE_DAEMONS, steps });
+    }
+  });
+
+  it(`the first ${SAMPLE} schedules of the campaign`, async () => {
+    for (let seed = 1; seed <= SAMPLE; seed++) await mustHold(generate(seed));
+  });
+});
+
+describe('The survival campaign', function () {
+  this.timeout(60_000);
+
+  /** The rules that a restart of all nodes violates, if `plant` changes the driver behind the oracle's back. */
+  async function violated(plant: (driver: SimulatedDriver) => unknown): Promise<Rule[]> {
+    const driver = new SimulatedDriver(THREE_DAEMONS, 1);
+    const run = new Run(driver, THREE_DAEMONS);
+    await driver.time.run(run.play([RECOVER, { do: 'crash', nodes: ALL }]));
+    await driver.time.run(driver.sleep(60_000));
+    plant(driver);
+    const { violations } = await driver.time.run(run.play([{ do: 'start', nodes: ALL }, PROBE, RECOVER]));
+    return [...violations.keys()];
+  }
+
+  it('tells the same story for the same seed', async () => {
+    assert.deepEqual(await simulate(generate(3), true), await simulate(generate(3), true));
+  });
+
+  it('notices lost values', async () => {
+    assert.deepEqual(await violated((driver) => ALL.forEach((node: NodeId) => driver.replaceFolder(node))), [
+      'lost',
+      'destroyed',
+    ]);
+  });
+
+  it('notices a ready node that does not serve', async () => {
+    assert.deepEqual(await violated((driver) => (driver.write = async () => false)), [
+      'ready',
+      'unaided',
+      'advice',
+    ]);
+  });
+
+  it('notices a sound majority that does not recover', async () => {
+    assert.deepEqual(await violated((driver) => (driver.status = async (): Promise<Status> => DOWN)), [
+      'majority',
+      'unaided',
+      'advice',
+    ]);
+  });
+});
