@@ -97,7 +97,10 @@ export class Member implements AsyncDisposable {
     return this.clients.get(engine) as EngineClient<D>;
   }
 
-  /** Goes on with the best state that the present members have, after others are lost for good. Their last writes are lost too. */
+  /**
+   * Goes on with the best state that the present members have, after others are lost for good. Their last writes are lost too. If
+   * the history of this replica conflicts with that of others, it sets its own state aside instead. {@link health} says which.
+   */
   force(): Promise<void> {
     return force({ open: this.open });
   }

@@ -32,7 +32,9 @@ import type { ListedNode } from './nodelist.js';
 import { planOf } from './plan.js';
 import { refused } from './refused.js';
 import { ringIdsFromClock } from './ring-ids.js';
+import { folderOf } from './run-folder.js';
 import { watchSharedNames } from './shared-names.js';
+import { refuseIgnoredData } from './state-folder.js';
 
 const timers = new SystemTimers(systemClock);
 
@@ -86,11 +88,13 @@ export class MemberNode {
       const apart = message.includes(SESSIONS_ENDED);
       outsideOfEngines(() => log(apart ? 'info' : level, message));
     });
-    const storage = options.folder === undefined ? memory() : new FileStorage(options.folder);
+    const folder = options.folder && folderOf(options, options.folder, node);
+    if (folder) refuseIgnoredData(options.folder!, folder, configuration.local.nodeId);
+    const storage = folder === undefined ? memory() : new FileStorage(folder);
     const history =
       options.history === undefined
         ? new MemoryHistory()
-        : new HistoryFiles(options.history, systemClock, logs('main'));
+        : new HistoryFiles(folderOf(options, options.history, node), systemClock, logs('main'));
     const executive = new Executive(configuration, plugins, {
       clock: systemClock,
       timers,

@@ -14,7 +14,7 @@ import type { Discover } from './options.js';
 import { Patience } from './patience.js';
 import { PortStream } from './port-stream.js';
 import { relay } from './relay.js';
-import { folderOf, occupyRunFolder, type Occupied } from './run-folder.js';
+import { occupyRunFolder, type Occupied } from './run-folder.js';
 import type { Guest } from './tenancy.js';
 import { SERVICE } from './wire.js';
 
@@ -166,11 +166,9 @@ export class Resident {
       import('./node.js'),
       import('./port-listener.js'),
     ]);
-    const own = (folder: string | undefined): string | undefined => folder && folderOf(options, folder, id);
     const listener = new PortListener(runFolder && join(runFolder, SOCKET_NAME));
-    const folders = { folder: own(options.folder), history: own(options.history) };
     const carryOver = { states: this.states, wanted: () => leaving.aborted && !this.leaving.signal.aborted };
-    const node = await MemberNode.build({ ...options, ...folders, nodes }, id, listener, this.log, carryOver);
+    const node = await MemberNode.build({ ...options, nodes }, id, listener, this.log, carryOver);
     this.events.running(true);
     const starting = node.start();
     onAbort(leaving, () => node.leave(leaving.reason as string));

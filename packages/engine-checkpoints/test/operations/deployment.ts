@@ -7,6 +7,10 @@ import { NO_LIMITS, Program, plugin, serves, tables, writeOf } from '../program.
 const { CheckpointsRequest, NEVER } = wire;
 const TABLE = { limits: NO_LIMITS, keepFor: NEVER, flags: 1, name: Buffer.from('t') };
 
+export interface DeploymentOptions extends ClusterOptions {
+  readonly durable?: boolean;
+}
+
 /** A simulated cluster that is operated as containers are, and the writes that it has acknowledged. Each has a key of its own. */
 export class Deployment {
   readonly c: SimulatedCluster;
@@ -16,12 +20,12 @@ export class Deployment {
   private written = 0;
   private readonly busy = new Map<NodeId, Program>();
 
-  constructor(options: ClusterOptions) {
+  constructor(private readonly options: DeploymentOptions) {
     this.c = cluster({ plugins: [plugin], ...options });
   }
 
   /** Starts these nodes with a list of them, or all, and writes once. */
-  static async started(options: ClusterOptions, ...ids: readonly NodeId[]): Promise<Deployment> {
+  static async started(options: DeploymentOptions, ...ids: readonly NodeId[]): Promise<Deployment> {
     const deployment = new Deployment(options);
     if (ids.length > 0) deployment.c.list(ids);
     deployment.c.start(...ids);
@@ -67,7 +71,8 @@ export class Deployment {
     this.busy.set(id, program);
     const key = `${id}.${++this.written}`;
     const before = this.highest;
-    program.ask(CheckpointsRequest.open, wire.Open, TABLE, wire.Opened, ({ value: opened }) => {
+    const flags = TABLE.flags | (this.options.durable ? wire.OpenFlag.durable : 0);
+    program.ask(CheckpointsRequest.open, wire.Open, { ...TABLE, flags }, wire.Opened, ({ value: opened }) => {
       if (opened === undefined) return program.client.disconnect();
       const write = writeOf(opened.table, key, 'x'.repeat(size));
       program.ask(CheckpointsRequest.write, wire.Write, write, wire.Version, ({ error, value: written }) => {
