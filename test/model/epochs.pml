@@ -29,6 +29,9 @@
 #ifndef WIPES
 #define WIPES 0
 #endif
+#ifndef RELOADED
+#define RELOADED 0
+#endif
 #include "rules.pml"
 
 /* The folders: the hard state, and the epoch of the store. */
@@ -134,7 +137,7 @@ active proctype cluster() {
     cf[1].epoch = 1; cf[1].members = OLD; cf[1].voters = OLD;
     EACH(i) { if :: IN(i, OLD) -> known[i] = 1; holds[i] = 1 :: else fi }
     votes = OLD; uninterrupted = OLD; current = OLD;
-    updated = (NEW == OLD -> ALL : ALL & ~OLD);
+    updated = (NEW == OLD || RELOADED -> ALL : ALL & ~OLD);
     ring = OLD; live = OLD; loaded = OLD; voting = OLD; now = 1; data = 1;
     save(OLD); wanted = DURABLE * OLD; commit(wanted);
     dataCurrent = 1; begun = 1; writable = 1; confirmed = 1
