@@ -15,6 +15,9 @@ export type Change =
       readonly value: DatabaseValue | undefined;
     };
 
+/** Gets the answer for the client, and the value that the key had right after the change. */
+export type ChangeDone = (error: CsError, value?: DatabaseValue) => void;
+
 /**
  * Makes a change and returns the answer for the client: NAME_TOO_LONG for an invalid key, INVALID_PARAM for a value that does not fit its
  * type or for a step on a key that is not an integer, NOT_EXIST, or FAILED_OPERATION if the key does not have the expected value.

@@ -34,8 +34,8 @@ export interface TrackOptions {
  * of the service: ACCESS (the key is read-only), NAME_TOO_LONG (the key is invalid), INVALID_PARAM (the value does not fit its type),
  * NO_RESOURCES (too many iterators or trackers). They also throw the errors of `Connection.call`.
  *
- * A key below `cluster.` changes on all members: the promise resolves when this node has made the change.
- * TRY_AGAIN means that nothing has changed, because the node is not quorate or the ring was changing. NO_SPACE means that these
+ * A key below `cluster.` changes on all members: the promise resolves when all of them have the change. After TIMEOUT it may or may not last.
+ * TRY_AGAIN means that nothing has changed, because the node is not quorate, waits for the latest map, or the ring was changing. NO_SPACE means that these
  * keys and their values would have more than 4 MiB.
  */
 export class ConfdbClient implements AsyncDisposable {

@@ -4,22 +4,27 @@ import {
   CsError,
   Delivery,
   Logger,
-  QuorumControl,
   ServiceEngine,
+  Stability,
+  Timers,
   inject,
+  replicate,
   type Counter,
   type Engine,
-  type Infer,
   type NodeId,
+  type Synchroniser,
 } from '@coterie/sdk';
-import { ChangeMessage, ClusterMessage, Here, Snapshot } from './cluster-wire.js';
+import { CHANGE, ChangeMessage, MapState } from './cluster-wire.js';
+import { withLegacyTransfer } from './legacy-transfer.js';
+import { Proposals } from './proposals.js';
 import { Replicated, type ReplicatedMap } from './replicated-map.js';
-import { StateTransfer } from './state-transfer.js';
 
 /** Keeps the keys below `cluster.` the same on all members. Clients use them through cmap. */
 @ServiceEngine({ name: 'cluster-map', service: 71 })
 export class ClusterMapEngine implements Engine {
-  readonly sync: StateTransfer;
+  readonly sync: Synchroniser;
+  private readonly replication: Synchroniser;
+  private readonly proposals: Proposals;
   private readonly made: Counter;
   private readonly refused: Counter;
 
@@ -28,28 +33,29 @@ export class ClusterMapEngine implements Engine {
     @inject(Replicated) private readonly map: ReplicatedMap,
     @inject(Counters) counters: Counters,
     @inject(Logger) logger: Logger,
-    @inject(QuorumControl) quorum: QuorumControl,
+    @inject(Stability) stability: Stability,
+    @inject(Timers) timers: Timers,
   ) {
-    map.connect(cluster);
-    this.sync = new StateTransfer(cluster, map, quorum, logger);
+    this.proposals = new Proposals(cluster, stability, timers);
+    map.connect(this.proposals);
+    const replication = withLegacyTransfer(cluster, map, logger, (state) =>
+      replicate(MapState, state, { onDemand: true } as object),
+    );
+    this.replication = replication;
+    // A refused change does not count: nodes would wait for a map that was never written to.
+    this.sync = { ...replication, delivered: () => undefined };
     this.made = counters.counter('made');
     this.refused = counters.counter('refused');
   }
 
-  @Delivery(ClusterMessage.change, ChangeMessage)
-  onChange(message: Infer<typeof ChangeMessage>, from: NodeId): void {
-    const error = this.map.receive(message, from === this.cluster.nodeId);
+  @Delivery(CHANGE, ChangeMessage)
+  onChange(message: ChangeMessage, from: NodeId): void {
+    const { cluster, map } = this;
+    // Its sender knew only that the earlier ring was writable.
+    const error = message.ring === cluster.view.ring.sequence ? map.apply(message) : CsError.TRY_AGAIN;
+    if (error === CsError.OK) this.replication.delivered?.();
     (error === CsError.OK ? this.made : this.refused).value++;
-  }
-
-  @Delivery(ClusterMessage.here, Here)
-  onHere(message: Infer<typeof Here>, from: NodeId): void {
-    this.sync.heardHere(message, from);
-  }
-
-  @Delivery(ClusterMessage.snapshot, Snapshot)
-  onSnapshot(message: Infer<typeof Snapshot>, from: NodeId): void {
-    this.sync.heardSnapshot(message, from);
+    if (from === cluster.nodeId) this.proposals.delivered(message.number, error, map.get(message.key));
   }
 
   dump(): unknown {

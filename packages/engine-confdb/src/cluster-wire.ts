@@ -1,13 +1,16 @@
-import { bytes, i32, list, message, padding, safeU64, slot, u32, u8 } from '@coterie/sdk';
-import { KeyName, KeyValue } from './wire.js';
+import { bytes, i32, list, message, safeU64, slot, struct, u16, u32, u8, type Infer } from '@coterie/sdk';
+import type { Change } from './change.js';
+import { valueFromBytes, valueToBytes } from './value-bytes.js';
+import { KeyName } from './wire.js';
 
-/** Messages of the cluster map between members. `ring` is the sequence of the ring in which a message was sent. */
-export const ClusterMessage = { change: 0, here: 1, snapshot: 2 } as const;
+/** The function of {@link ChangeMessage}. legacy-transfer.ts uses 1 and 2. */
+export const CHANGE = 0;
 
-export const ChangeKind = { set: 0, delete: 1, adjust: 2, exchange: 3 } as const;
+const ChangeKind = { set: 0, delete: 1, adjust: 2, exchange: 3 } as const;
 
 /** Type 0 stands for a missing value. */
 export const ChangeMessage = message({
+  /** The sequence of the ring in which it was sent. */
   ring: safeU64,
   /** The sender's number of this change. */
   number: slot(u32),
@@ -21,17 +24,58 @@ export const ChangeMessage = message({
   value: bytes('length'),
   expected: bytes('expectedLength'),
 });
+export type ChangeMessage = Infer<typeof ChangeMessage>;
 
-/** Tells that the sender runs the cluster map. */
-export const Here = message({ ring: safeU64 });
+const Entry = struct({
+  type: u8,
+  keySize: u8,
+  valueSize: u16,
+  key: bytes('keySize'),
+  value: bytes('valueSize'),
+});
 
-/** A part of a member's map. The parts arrive in order. */
-export const Snapshot = message({
-  ring: safeU64,
+/** The whole map with its stamp, from wire version 2 on. */
+export const MapState = struct({
   quorateIn: safeU64,
   changes: safeU64,
-  last: slot(u8),
-  count: slot(u32),
-  reserved: padding(8),
-  items: list(KeyValue, 'count'),
+  count: u32,
+  entries: list(Entry, 'count'),
 });
+export type MapState = Infer<typeof MapState>;
+
+export function encodeChange(change: Change, ring: number, number: number): ChangeMessage {
+  const value = 'value' in change ? change.value : undefined;
+  const expected = 'expected' in change ? change.expected : undefined;
+  return {
+    ring,
+    number,
+    kind: ChangeKind[change.kind],
+    key: change.key,
+    step: change.kind === 'adjust' ? change.step : 0,
+    type: value?.type ?? 0,
+    value: valueToBytes(value),
+    expectedType: expected?.type ?? 0,
+    expected: valueToBytes(expected),
+  };
+}
+
+/** Returns undefined if a value does not fit its type. */
+export function decodeChange(message: ChangeMessage): Change | undefined {
+  const { kind, key, step } = message;
+  const value = valueFromBytes(message.type, message.value);
+  switch (kind) {
+    case ChangeKind.set:
+      return value && { kind: 'set', key, value };
+    case ChangeKind.delete:
+      return { kind: 'delete', key };
+    case ChangeKind.adjust:
+      return { kind: 'adjust', key, step };
+    case ChangeKind.exchange: {
+      const expected = valueFromBytes(message.expectedType, message.expected);
+      if ((message.type !== 0 && !value) || (message.expectedType !== 0 && !expected)) return undefined;
+      return { kind: 'exchange', key, expected, value };
+    }
+    default:
+      return undefined;
+  }
+}

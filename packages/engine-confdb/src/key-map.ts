@@ -1,5 +1,5 @@
 import { CsError, type Client, type Database, type DatabaseChange, type DatabaseValue } from '@coterie/sdk';
-import { apply, type Change } from './change.js';
+import { apply, type Change, type ChangeDone } from './change.js';
 import { TrackFlag } from './client-wire.js';
 import { CLUSTER, type ReplicatedMap } from './replicated-map.js';
 
@@ -19,7 +19,7 @@ export abstract class KeyMap {
   /** Whether this client may change the key. */
   abstract writable(key: string, client: Client): boolean;
   /** Makes a change that the client is allowed to make. `done` gets the result, for shared keys once all members have made the change. */
-  abstract change(change: Change, done: (error: CsError) => void): void;
+  abstract change(change: Change, done: ChangeDone): void;
 
   get(key: string): DatabaseValue | undefined {
     return this.shows(key) ? this.database.get(key) : undefined;
@@ -56,9 +56,9 @@ export class Configuration extends KeyMap {
     return !key.startsWith(ACCESS_RIGHTS) || client.uid <= 0;
   }
 
-  change(change: Change, done: (error: CsError) => void): void {
+  change(change: Change, done: ChangeDone): void {
     if (change.key.startsWith(CLUSTER)) this.replicated.submit(change, done);
-    else done(apply(this.database, change));
+    else done(apply(this.database, change), this.database.get(change.key));
   }
 
   protected shows(key: string): boolean {
@@ -79,7 +79,7 @@ export class Statistics extends KeyMap {
     return key.startsWith(CLEAR);
   }
 
-  change(change: Change, done: (error: CsError) => void): void {
+  change(change: Change, done: ChangeDone): void {
     const what = clearable.find((name) => change.key.startsWith(CLEAR + name));
     if (change.kind !== 'set' || what === undefined) return done(CsError.NOT_SUPPORTED);
     // The executive tracks these keys and deletes them again.

@@ -169,11 +169,11 @@ export class ObjectsEngine implements Engine {
     if (key === undefined) return client.respond(ObjectsRequest.adjust, CsError.ACCESS);
     if (!this.map.writable(key, client)) return client.respond(ObjectsRequest.adjust, CsError.ACCESS);
     const old = this.map.get(key);
-    this.map.change(adjustment(key, old, step), (error) => {
+    this.map.change(adjustment(key, old, step), (error, adjusted) => {
       // Another client has changed the key in the meantime.
       if (error === CsError.FAILED_OPERATION) return this.adjust({ object, name, step }, client);
       if (error !== CsError.OK) return client.respond(ObjectsRequest.adjust, shownError(error));
-      const value = old && numberOf(this.valueOf(object, name) ?? old);
+      const value = old && numberOf(adjusted ?? old);
       client.respond(ObjectsRequest.adjust, CsError.OK, lib.Adjusted, { value: value ?? 0 });
     });
   }
@@ -244,11 +244,6 @@ export class ObjectsEngine implements Engine {
     return object && this.tree.key(object, name);
   }
 
-  private valueOf(handle: bigint, name: string): DatabaseValue | undefined {
-    const key = this.keyOf(handle, name);
-    return key === undefined ? undefined : this.map.get(key);
-  }
-
   /** Makes a change if the client is allowed to. */
   private change(client: Client, id: number, change: Change | undefined): void {
     if (!change || !this.map.writable(change.key, client)) return client.respond(id, CsError.ACCESS);
@@ -256,9 +251,11 @@ export class ObjectsEngine implements Engine {
   }
 }
 
-/** All errors become ACCESS, unless the client can try again later. */
+/** All errors become ACCESS, unless the client can try again later, or the outcome is unknown. */
 function shownError(error: CsError): CsError {
-  return error === CsError.OK || error === CsError.TRY_AGAIN ? error : CsError.ACCESS;
+  return error === CsError.OK || error === CsError.TRY_AGAIN || error === CsError.TIMEOUT
+    ? error
+    : CsError.ACCESS;
 }
 
 function sessionOf(client: Client): Session {

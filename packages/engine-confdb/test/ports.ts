@@ -129,7 +129,6 @@ export class FakeNode {
       enabled: () => false,
     };
     const replicated = new ReplicatedMap(this.database);
-    replicated.connect(cluster);
     this.engine = new CmapEngine(cluster, this.database, logger, this.outbox, replicated);
     this.engine.start();
   }

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { CsError } from '@coterie/sdk';
-import { Prng, cluster, type SectionSettings, type SimulatedCluster } from '@coterie/testkit';
+import {
+  Prng,
+  cluster,
+  type SectionSettings,
+  type SimulatedCluster,
+  type SimulatedNode,
+} from '@coterie/testkit';
 import { MapMember, contents, disorder, stamp } from './map-member.js';
 
 async function started(nodes: number, config: SectionSettings = {}, seed = 1): Promise<SimulatedCluster> {
@@ -15,6 +21,15 @@ const lenient = { quorum: { two_node: 1, wait_for_all: 0 } };
 
 function members(c: SimulatedCluster): MapMember[] {
   return c.nodes.map((node) => new MapMember(c, node));
+}
+
+function set(c: SimulatedCluster, node: number, key: string): Promise<CsError> {
+  const member = new MapMember(c, c.node(node));
+  return member.answered((done) => member.set(key, '1', done));
+}
+
+function isReady(node: SimulatedNode): boolean {
+  return node.synchronised && node.executive.database.get('runtime.state.ready')?.value === 1;
 }
 
 function same(c: SimulatedCluster, expected: Record<string, unknown>): void {
@@ -152,6 +167,69 @@ describe('The cluster map', () => {
     same(c, { key: '1' });
   });
 
+  it('keeps the keys of a node that is cut off while the others restart', async () => {
+    for (let seed = 1; seed <= 5; seed++) {
+      const c = await started(3, {}, seed);
+      assert.equal(await set(c, 1, 'old'), CsError.OK);
+      c.partition([1], [2, 3]);
+      await c.settled();
+      for (const id of [2, 3]) c.crash(id);
+      c.start(2, 3);
+      await c.run(20_000);
+      const answer = await set(c, 2, 'new');
+      c.heal();
+      await c.settled();
+      same(c, { old: '1' });
+      assert.equal(answer, CsError.TRY_AGAIN);
+      assert.equal(await set(c, 2, 'new'), CsError.OK);
+      same(c, { old: '1', new: '1' });
+    }
+  });
+
+  it('acknowledges no change that only its own node has', async () => {
+    const c = await started(3);
+    c.network.filter = (from, _to, bytes) => {
+      if (from !== 1 || !Buffer.from(bytes).includes('cluster.lonely')) return true;
+      c.partition([1], [2, 3]);
+      return false;
+    };
+    let answer: CsError | undefined;
+    members(c)[0]!.set('lonely', '1', (error) => (answer = error));
+    await c.runUntil(() => answer !== undefined);
+    assert.equal(answer, CsError.TIMEOUT);
+  });
+
+  it('takes a change as soon as its node is ready', async () => {
+    for (let seed = 1; seed <= 5; seed++) {
+      const c = cluster({ nodes: 3, seed });
+      c.start();
+      assert.ok(await c.runUntil(() => isReady(c.node(1)) && c.node(1).view?.members.length === 3));
+      assert.equal(await set(c, 1, 'key'), CsError.OK);
+    }
+  });
+
+  for (const [what, nodes, config, running] of [
+    ['a majority', 3, {}, [1, 2]],
+    ['one node with two_node', 2, lenient, [1]],
+  ] as const)
+    it(`does not make ${what} wait while no key was ever set`, async () => {
+      const c = cluster({ nodes, config });
+      for (let life = 0; life < 2; life++) {
+        c.start(...running);
+        assert.ok(await c.runUntil(() => c.nodes.every(isReady), 3000));
+        await c.run(15_000);
+        assert.deepEqual(
+          c.node(1).log.filter((line) => /accepts no writes|latest state/.test(line)),
+          [],
+        );
+        c.start(nodes);
+        await c.settled();
+        const [a] = members(c) as [MapMember];
+        assert.equal(await a.answered((done) => a.delete('nothing', done)), CsError.NOT_EXIST);
+        for (const id of c.ids) c.crash(id);
+      }
+    });
+
   it('can be looked at alone', async () => {
     const c = await started(1);
     const [a] = members(c) as [MapMember];
@@ -201,12 +279,13 @@ class Chaos {
   /** All programs there have been, and those that are connected by node. */
   readonly all: MapMember[] = [];
   private readonly current = new Map<number, MapMember>();
-  /** Keys that a member has made which was quorate in its next ring too: nobody may lose them. */
-  readonly kept: { key: string; member: MapMember; ring: string }[] = [];
+  /** Keys that were acknowledged: nobody may lose them. */
+  readonly kept: string[] = [];
   private count = 0;
   private talking = true;
   /** Nodes crash, and with all that have a change it is gone. */
   readonly crashes: boolean;
+  readonly crashed = new Set<number>();
 
   constructor(readonly seed: number) {
     this.random = new Prng(seed);
@@ -243,6 +322,7 @@ class Chaos {
     else if (fault === 'loss') c.network.losses.push({ rate: random.between(0, 0.2) });
     else {
       const id = random.pick(c.ids);
+      this.crashed.add(id);
       if (c.alive(id)) c.crash(id);
       if (fault === 'restart') c.start(id);
     }
@@ -256,7 +336,7 @@ class Chaos {
         member = new MapMember(this.cluster, node);
         this.current.set(node.id, member);
         this.all.push(member);
-      } else if (this.random.chance(0.3)) this.change(member);
+      } else if (this.random.chance(0.3) && member.idle) this.change(member);
     }
     this.cluster.schedule.after(this.random.between(5, 50), () => this.tick());
   }
@@ -268,9 +348,7 @@ class Chaos {
     if (roll < 0.4) {
       const key = `own.${number}`;
       member.set(key, number, (error) => {
-        if (error !== CsError.OK) return;
-        const made = member.seen.find(({ what }) => what === `cluster.${key}=${number}`);
-        if (made) this.kept.push({ key, member, ring: made.ring });
+        if (error === CsError.OK) this.kept.push(key);
       });
     } else if (roll < 0.6) member.set(shared, number);
     else if (roll < 0.8) member.delete(shared);
@@ -294,25 +372,13 @@ describe('The cluster map under random faults', function () {
         }
         assert.equal(disorder(all), undefined, `seed ${seed}`);
         assert.ok(chaos.kept.length > 0 || c.ids.length === 2, `seed ${seed}: nothing was changed`);
-        if (!chaos.crashes) mustBeThere(chaos, seed);
+        if (chaos.crashed.size < c.ids.length / 2) mustBeThere(chaos, seed);
       }
     });
   }
 });
 
-/** What a member has acknowledged is there if the next ring of that member was quorate. */
 function mustBeThere({ cluster: c, kept }: Chaos, seed: number): void {
   const there = contents(c.nodes[0]!);
-  const rings = new Map<number, { name: string; quorate: boolean }[]>(c.ids.map((id) => [id, []]));
-  for (const event of c.trace.events) {
-    if (event.kind !== 'regular') continue;
-    const name = `${event.ring.representative}.${event.ring.sequence}`;
-    rings.get(event.node)!.push({ name, quorate: event.members.length > c.ids.length / 2 });
-  }
-  for (const { key, member, ring } of kept) {
-    const way = rings.get(member.node.id)!;
-    const next = way[way.findIndex(({ name }) => name === ring) + 1];
-    if (next === undefined || next.quorate)
-      assert.ok(key in there, `seed ${seed}: ${key} of ring ${ring} is lost`);
-  }
+  for (const key of kept) assert.ok(key in there, `seed ${seed}: ${key} is lost`);
 }

@@ -39,6 +39,11 @@ export class MapMember {
     return this.client.connected;
   }
 
+  /** Real clients have one request underway: a refusal would overtake the answer to an earlier change. */
+  get idle(): boolean {
+    return this.answers.length === 0;
+  }
+
   set(key: string, text: string, done: (error: CsError) => void = () => undefined): void {
     this.ask(MapRequest.set, SetKey, { key: PREFIX + key, ...encoded(text) }, done);
   }

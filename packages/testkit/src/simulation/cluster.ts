@@ -10,7 +10,7 @@ import { Frames } from './frames.js';
 import { BoundSockets, SimulatedMachine } from './machine.js';
 import { SimulatedNetwork } from './network.js';
 import { SimulatedNode } from './node.js';
-import { classicPlugins, type SimulatedPlugin } from './plugins.js';
+import { withClassicPlugins, type SimulatedPlugin } from './plugins.js';
 import { Prng } from './prng.js';
 import { SimulatedProcess } from './process.js';
 import { ProgramHost } from './program-host.js';
@@ -351,7 +351,7 @@ export class SimulatedCluster {
   }
 
   private pluginsOf(id: NodeId): readonly SimulatedPlugin[] {
-    return [...classicPlugins, ...this.plugins(id)];
+    return withClassicPlugins(this.plugins(id));
   }
 
   private configuration(id: NodeId): Configuration {

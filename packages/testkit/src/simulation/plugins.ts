@@ -23,9 +23,14 @@ export interface SimulatedPlugin {
 /** The engines that every cluster of this project has. */
 export const classicPlugins: readonly SimulatedPlugin[] = [
   { name: 'cpg', plugin: cpg },
-  { name: 'confdb', plugin: confdb },
+  { name: 'confdb', plugin: confdb, wire: { min: 1, max: 2 } },
   { name: 'quorum', plugin: quorum, schema: schemaOf('@coterie/engine-quorum') },
 ];
+
+/** A plugin with the name of a classic one replaces that. */
+export function withClassicPlugins(plugins: readonly SimulatedPlugin[]): readonly SimulatedPlugin[] {
+  return [...classicPlugins.filter(({ name }) => !plugins.some((own) => own.name === name)), ...plugins];
+}
 
 /** The plugin in the form in which the executive gets a checked package. */
 export function loaded({

@@ -1,20 +1,47 @@
-import type {
-  Cluster,
-  DatabaseValue,
-  Infer,
-  Logger,
-  NodeId,
-  QuorumControl,
-  SyncView,
-  Synchroniser,
+/** Wire version 1 of the cluster map, for rings with a node of an earlier release. It has no epochs. */
+import {
+  list,
+  message,
+  padding,
+  safeU64,
+  slot,
+  u32,
+  u8,
+  type Cluster,
+  type DatabaseValue,
+  type Infer,
+  type Logger,
+  type NodeId,
+  type ReplicatedState,
+  type SyncDelivery,
+  type SyncView,
+  type Synchroniser,
 } from '@coterie/sdk';
-import { ClusterMessage, Here, Snapshot } from './cluster-wire.js';
+import type { MapState } from './cluster-wire.js';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
+import { KeyValue } from './wire.js';
+
+const LEGACY_WIRE = 1;
+export const LegacyMessage = { here: 1, snapshot: 2 } as const;
+
+/** Tells that the sender runs the cluster map. */
+const Here = message({ ring: safeU64 });
+
+/** A part of a member's map. The parts arrive in order. */
+const Snapshot = message({
+  ring: safeU64,
+  quorateIn: safeU64,
+  changes: safeU64,
+  last: slot(u8),
+  count: slot(u32),
+  reserved: padding(8),
+  items: list(KeyValue, 'count'),
+});
 
 /** The approximate size in bytes of the keys and values in a part of a map. */
 const PART_SIZE = 32 * 1024;
 
-/** The version of a map. */
+/** The version of a map. It is kept up on every ring, because an earlier release may join at any time. */
 export interface Stamp {
   /** The sequence of the last ring with quorum in which the map was; 0 if there was none. */
   readonly quorateIn: number;
@@ -45,11 +72,53 @@ interface Offer {
 }
 
 /**
+ * In wire version 1 the legacy transfer chooses the map. The replication runs beside it, so that it has
+ * an epoch for the map when the last node is upgraded.
+ */
+export function withLegacyTransfer(
+  cluster: Cluster,
+  map: TransferredMap & ReplicatedState<MapState>,
+  logger: Logger,
+  replicate: (state: ReplicatedState<MapState>) => Synchroniser,
+): Required<Synchroniser> {
+  // The members agree on the version between `init` and `process`.
+  const isLegacy = (): boolean => cluster.wire === LEGACY_WIRE;
+  const legacy = new LegacyTransfer(cluster, map, logger);
+  const replication = replicate({
+    snapshot: () => map.snapshot(),
+    restore: (state) => (isLegacy() ? undefined : map.restore(state)),
+  });
+  return {
+    deliveries: [...(replication.deliveries ?? []), ...legacy.deliveries],
+    connect: (connected) => replication.connect?.(connected),
+    delivered: () => replication.delivered?.(),
+    init: (view) => {
+      replication.init(view);
+      legacy.init(view);
+    },
+    process: () => (isLegacy() && legacy.process() === 'again' ? 'again' : replication.process()),
+    activate: () => {
+      replication.activate();
+      legacy.activate();
+      if (isLegacy() && map.stamp.changes > 0) replication.delivered?.();
+    },
+    abort: () => {
+      replication.abort();
+      legacy.abort();
+    },
+  };
+}
+
+/**
  * Gives all members of a ring the same map. Members that have stayed together since they last agreed have the same one, and the
  * lowest of them sends it if there are other members. All members then use the newest map: the one that was quorate in the
  * newest ring, then the one with the most changes, then that of the lowest node. A map without changes is not sent.
  */
-export class StateTransfer implements Synchroniser {
+export class LegacyTransfer implements Synchroniser {
+  readonly deliveries: readonly SyncDelivery[] = [
+    { fn: LegacyMessage.here, codec: Here, deliver: this.heardHere.bind(this) },
+    { fn: LegacyMessage.snapshot, codec: Snapshot, deliver: this.heardSnapshot.bind(this) },
+  ];
   /** The members with which this node last agreed and which have been in all its rings since, with this node. */
   private peers: ReadonlySet<NodeId>;
   private running = false;
@@ -59,21 +128,16 @@ export class StateTransfer implements Synchroniser {
   private unsent: Iterator<Part, undefined> = [].values();
   private part: Part | undefined;
   private announced = false;
-  /** The sequence of the ring whose members last agreed, and of the one about which the quorum provider has last decided. */
+  /** The sequence of the ring whose members last agreed. */
   private agreedIn = 0;
-  private judged = 0;
 
   constructor(
     private readonly cluster: Cluster,
     private readonly map: TransferredMap,
-    private readonly quorum: QuorumControl,
     private readonly logger: Logger,
   ) {
     this.peers = new Set([cluster.nodeId]);
-    quorum.onSet(() => {
-      this.judged = cluster.view.ring.sequence;
-      this.mark();
-    });
+    cluster.onQuorum(() => this.mark());
   }
 
   init({ members, transitional }: SyncView): void {
@@ -91,20 +155,24 @@ export class StateTransfer implements Synchroniser {
 
   process(): 'done' | 'again' {
     const { cluster } = this;
-    this.announced ||= cluster.multicast(ClusterMessage.here, Here, { ring: cluster.view.ring.sequence });
+    this.announced ||= cluster.multicast(LegacyMessage.here, Here, { ring: cluster.view.ring.sequence });
     if (!this.announced) return 'again';
     for (;;) {
       this.part ??= this.unsent.next().value;
       if (this.part === undefined) return 'done';
-      if (!cluster.multicast(ClusterMessage.snapshot, Snapshot, this.part)) return 'again';
+      if (!cluster.multicast(LegacyMessage.snapshot, Snapshot, this.part)) return 'again';
       this.part = undefined;
     }
   }
 
   activate(): void {
     this.running = false;
-    this.peers = new Set(this.present);
     const best = this.best();
+    const { agreement } = this.cluster;
+    // Changes that wait for their acknowledgement end with this node's map.
+    if (best !== undefined && ![...this.peers].some((node) => this.offers.get(node) === best))
+      agreement?.reached(false, agreement.time);
+    this.peers = new Set(this.present);
     this.offers.clear();
     if (best !== undefined) {
       this.logger.debug(`the cluster map: ${best.stamp.changes} changes, ${this.map.stamp.changes} before`);
@@ -147,17 +215,16 @@ export class StateTransfer implements Synchroniser {
     this.logger.warn(`the cluster map of node ${from} is invalid, so it is ignored`);
   }
 
-  /** Updates the stamp. A provider may decide before or after this synchronisation. Until then, `quorate` is about the last ring. */
+  /** Updates the stamp. A provider may decide before or after this synchronisation. */
   private mark(): void {
     const { quorate, view } = this.cluster;
     const { sequence } = view.ring;
-    const decided = this.judged === sequence || !this.quorum.provided;
-    if (quorate && decided && this.agreedIn === sequence) this.map.agreed(sequence);
+    if (quorate && this.agreedIn === sequence) this.map.agreed(sequence);
   }
 
   /** Whether a message belongs to this synchronisation, and not to one that was aborted. */
   private isCurrent(ring: number): boolean {
-    return this.running && ring === this.cluster.view.ring.sequence;
+    return this.running && this.cluster.wire === LEGACY_WIRE && ring === this.cluster.view.ring.sequence;
   }
 
   private best(): Offer | undefined {

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
-import { value, type Cluster, type DatabaseValue, type Logger, type QuorumControl } from '@coterie/sdk';
-import { ClusterMessage } from '../dist/cluster-wire.js';
-import { StateTransfer, type Stamp, type TransferredMap } from '../dist/state-transfer.js';
+import { value, type Cluster, type DatabaseValue, type Logger } from '@coterie/sdk';
+import { LegacyMessage, LegacyTransfer, type Stamp, type TransferredMap } from '../dist/legacy-transfer.js';
 
 const KEYS = 20_000;
 const ring = { representative: 1, sequence: 9 };
 const view = { ring, members: [1, 2], transitional: [] };
 const silent = { debug: () => undefined } as unknown as Logger;
-const noProvider = { provided: false, onSet: () => undefined } as unknown as QuorumControl;
+const member = { view, wire: 1, onQuorum: () => undefined };
 
 /** A map that counts how often its own keys and those of others are read. */
 class CountingMap implements TransferredMap {
@@ -41,20 +40,20 @@ describe('the transfer of a map with many keys', () => {
     const map = new CountingMap({ quorateIn: 5, changes: KEYS }, KEYS);
     const newcomer = new CountingMap({ quorateIn: 0, changes: 0 }, 0);
     let room = 0;
-    const receiver = new StateTransfer(
-      { nodeId: 2, view } as unknown as Cluster,
+    const receiver = new LegacyTransfer(
+      { ...member, nodeId: 2 } as unknown as Cluster,
       newcomer,
-      noProvider,
+
       silent,
     );
     const multicast = (fn: number, _codec: unknown, message: unknown) => {
       if (room === 0) return false;
       room--;
-      if (fn === ClusterMessage.here) receiver.heardHere(message as never, 1);
+      if (fn === LegacyMessage.here) receiver.heardHere(message as never, 1);
       else receiver.heardSnapshot(message as never, 1);
       return true;
     };
-    const sender = new StateTransfer({ nodeId: 1, view, multicast } as never, map, noProvider, silent);
+    const sender = new LegacyTransfer({ ...member, nodeId: 1, multicast } as never, map, silent);
     sender.init(view);
     receiver.init(view);
     assert.equal(map.read, 0);
