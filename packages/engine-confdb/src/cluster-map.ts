@@ -39,7 +39,7 @@ export class ClusterMapEngine implements Engine {
     this.proposals = new Proposals(cluster, stability, timers);
     map.connect(this.proposals);
     const replication = withLegacyTransfer(cluster, map, logger, (state) =>
-      replicate(MapState, state, { onDemand: true } as object),
+      replicate(MapState, state, { onDemand: true }),
     );
     this.replication = replication;
     // A refused change does not count: nodes would wait for a map that was never written to.

@@ -149,6 +149,20 @@ describe('The cluster map', () => {
     same(c, { right: '1', more: '1' });
   });
 
+  for (const [what, config] of Object.entries({ two_node: lenient, 'no provider': { quorum: { provider: undefined as never } } }))
+    it(`of the only part that has changed it wins with ${what}`, async () => {
+      for (const writer of [1, 2]) {
+        const c = await started(2, config);
+        assert.equal(await set(c, 1, 'before'), CsError.OK);
+        c.partition([1], [2]);
+        await c.settled();
+        assert.equal(await set(c, writer, 'apart'), CsError.OK);
+        c.heal();
+        await c.settled();
+        same(c, { before: '1', apart: '1' });
+      }
+    });
+
   it('never is that of a node that has just started', async () => {
     const c = await started(2, lenient);
     const [a] = members(c) as [MapMember];
