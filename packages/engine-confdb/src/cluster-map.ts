@@ -2,6 +2,7 @@ import {
   Cluster,
   Counters,
   CsError,
+  Database,
   Delivery,
   Logger,
   ServiceEngine,
@@ -18,6 +19,7 @@ import { CHANGE, ChangeMessage, MapState } from './cluster-wire.js';
 import { withLegacyTransfer } from './legacy-transfer.js';
 import { Proposals } from './proposals.js';
 import { Replicated, type ReplicatedMap } from './replicated-map.js';
+import { newerOf } from './stamp.js';
 
 /** Keeps the keys below `cluster.` the same on all members. Clients use them through cmap. */
 @ServiceEngine({ name: 'cluster-map', service: 71 })
@@ -35,11 +37,14 @@ export class ClusterMapEngine implements Engine {
     @inject(Logger) logger: Logger,
     @inject(Stability) stability: Stability,
     @inject(Timers) timers: Timers,
+    @inject(Database) private readonly database: Database,
   ) {
     this.proposals = new Proposals(cluster, stability, timers);
     map.connect(this.proposals);
+    // Without a provider there are no epochs, and the larger side would win even if only the other one has written.
+    const merging = database.get('quorum.provider') === undefined ? { merge: newerOf } : {};
     const replication = withLegacyTransfer(cluster, map, logger, (state) =>
-      replicate(MapState, state, { onDemand: true }),
+      replicate(MapState, { ...state, ...merging }, { onDemand: true }),
     );
     this.replication = replication;
     // A refused change does not count: nodes would wait for a map that was never written to.
@@ -55,7 +60,8 @@ export class ClusterMapEngine implements Engine {
     const error = message.ring === cluster.view.ring.sequence ? map.apply(message) : CsError.TRY_AGAIN;
     if (error === CsError.OK) this.replication.delivered?.();
     (error === CsError.OK ? this.made : this.refused).value++;
-    if (from === cluster.nodeId) this.proposals.delivered(message.number, error, map.get(message.key));
+    if (from === cluster.nodeId)
+      this.proposals.delivered(message.number, error, this.database.get(message.key));
   }
 
   dump(): unknown {

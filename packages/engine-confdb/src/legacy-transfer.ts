@@ -18,6 +18,7 @@ import {
   type Synchroniser,
 } from '@coterie/sdk';
 import type { MapState } from './cluster-wire.js';
+import { isNewer, type Stamp } from './stamp.js';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
 import { KeyValue } from './wire.js';
 
@@ -40,14 +41,6 @@ const Snapshot = message({
 
 /** The approximate size in bytes of the keys and values in a part of a map. */
 const PART_SIZE = 32 * 1024;
-
-/** The version of a map. It is kept up on every ring, because an earlier release may join at any time. */
-export interface Stamp {
-  /** The sequence of the last ring with quorum in which the map was; 0 if there was none. */
-  readonly quorateIn: number;
-  /** The number of changes since the map was empty. */
-  readonly changes: number;
-}
 
 /** A map on which the members agree. */
 export interface TransferredMap {
@@ -255,8 +248,4 @@ export class LegacyTransfer implements Synchroniser {
     }
     yield { ring, ...stamp, last: 1, items };
   }
-}
-
-function isNewer(a: Stamp, b: Stamp): boolean {
-  return a.quorateIn === b.quorateIn ? a.changes > b.changes : a.quorateIn > b.quorateIn;
 }

@@ -1,8 +1,9 @@
 import { CsError, Database, inject, token, type DatabaseValue, type ReplicatedState } from '@coterie/sdk';
 import { apply, type Change, type ChangeDone } from './change.js';
 import { decodeChange, type ChangeMessage, type MapState } from './cluster-wire.js';
-import type { Stamp, TransferredMap } from './legacy-transfer.js';
+import type { TransferredMap } from './legacy-transfer.js';
 import type { Proposals } from './proposals.js';
+import type { Stamp } from './stamp.js';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
 
 /** The keys that start with this are the same on all members. */
@@ -30,10 +31,6 @@ export class ReplicatedMap implements ReplicatedState<MapState>, TransferredMap 
   submit(change: Change, done: ChangeDone): void {
     if (this.proposals === undefined) done(CsError.TRY_AGAIN);
     else this.proposals.submit(change, done);
-  }
-
-  get(key: string): DatabaseValue | undefined {
-    return this.database.get(key);
   }
 
   snapshot(): MapState {

@@ -2,6 +2,7 @@ import { plugin } from '@coterie/engine-confdb';
 import {
   Cluster,
   Counters,
+  Database,
   Logger,
   Request,
   ServiceEngine,
@@ -30,8 +31,9 @@ class WithRequest extends ClusterMapEngine {
     @inject(Logger) logger: Logger,
     @inject(Stability) stability: Stability,
     @inject(Timers) timers: Timers,
+    @inject(Database) database: Database,
   ) {
-    super(cluster, keys, counters, logger, stability, timers);
+    super(cluster, keys, counters, logger, stability, timers, database);
   }
 
   @Request(0, Write)

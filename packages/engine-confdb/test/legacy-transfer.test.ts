@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { value, type Cluster, type DatabaseValue, type Logger } from '@coterie/sdk';
-import { LegacyMessage, LegacyTransfer, type Stamp, type TransferredMap } from '../dist/legacy-transfer.js';
+import { LegacyMessage, LegacyTransfer, type TransferredMap } from '../dist/legacy-transfer.js';
+import type { Stamp } from '../dist/stamp.js';
 
 const KEYS = 20_000;
 const ring = { representative: 1, sequence: 9 };

@@ -149,7 +149,10 @@ describe('The cluster map', () => {
     same(c, { right: '1', more: '1' });
   });
 
-  for (const [what, config] of Object.entries({ two_node: lenient, 'no provider': { quorum: { provider: undefined as never } } }))
+  for (const [what, config] of Object.entries({
+    two_node: lenient,
+    'no provider': { quorum: { provider: '' } },
+  }))
     it(`of the only part that has changed it wins with ${what}`, async () => {
       for (const writer of [1, 2]) {
         const c = await started(2, config);
