@@ -2,6 +2,7 @@ import type { SyncView } from '../ports/cluster.js';
 import { sameRing, type NodeId, type RingId, type View } from '../ring.js';
 import { resolve, type Conflict } from './conflicts.js';
 import { compareVersions } from './epoch.js';
+import { compareLogs } from './log-summary.js';
 import type { Reports } from './report.js';
 import { better, type Side } from './sides.js';
 
@@ -18,7 +19,7 @@ export interface Candidate {
 }
 
 /** What ranks two states first, from the present release back to the first. The latest rule that all members know holds. */
-export const RANKINGS = ['version', 'quorum', 'size'] as const;
+export const RANKINGS = ['log', 'version', 'quorum', 'size'] as const;
 export type Ranking = (typeof RANKINGS)[number];
 
 export interface Outcome<C = Candidate> {
@@ -101,7 +102,7 @@ export class Election<C extends Candidate> {
     if (!matchesLogs) return { winner: this.leader(unanimous ? 'version' : fallback) };
     const ranked = this.candidates
       .filter(({ node }) => reports.has(node))
-      .sort((a, b) => Number(this.beats(b, a, 'version')) - Number(this.beats(a, b, 'version')));
+      .sort((a, b) => Number(this.beats(b, a, 'log')) - Number(this.beats(a, b, 'log')));
     return ranked.length === 0 ? { winner: undefined } : resolve(ranked, reports);
   }
 
@@ -120,9 +121,10 @@ export class Election<C extends Candidate> {
   private beats(a: C, b: C, ranking: Ranking): boolean {
     // A side without changes has nothing to lose.
     if (ranking === 'size' || a.side.size > 0 !== b.side.size > 0) return better(a.side, b.side);
-    const [one, other] = [a, b].map(({ node }) => this.ballots.reports.get(node)?.version[0]);
-    const byVersion = ranking === 'version' ? compareVersions(one, other) : 0;
-    const order = byVersion || a.quorateIn - b.quorateIn || b.behind - a.behind;
+    const [one, other] = [a, b].map(({ node }) => this.ballots.reports.get(node));
+    const byVersion = ranking === 'quorum' ? 0 : compareVersions(one?.version[0], other?.version[0]);
+    const byLog = ranking === 'log' ? compareLogs(one?.log, other?.log) : 0;
+    const order = byVersion || a.quorateIn - b.quorateIn || b.behind - a.behind || byLog;
     return order === 0 ? better(a.side, b.side) : order > 0;
   }
 }

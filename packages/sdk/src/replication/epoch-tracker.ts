@@ -392,7 +392,9 @@ export class EpochTracker implements Custodian, Ballots {
       wall: Math.max(0, Math.floor(custody.wall())),
       version: node.version ? [node.version] : [],
       config: node.config ? [node.config] : [],
-      log: this.sent === '' && this.disk !== undefined ? node.log.summary : undefined,
+      // In memory the log only decides between two sides that were quorate at once.
+      log:
+        this.sent === '' && (this.disk !== undefined || !custody.byMajority) ? node.log.summary : undefined,
     };
     if (!this.cluster.multicast(REPORT, Report, report)) return false;
     this.sent = text;

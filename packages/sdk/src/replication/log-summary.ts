@@ -90,6 +90,12 @@ export class RingLog {
   }
 }
 
+/** Positive if `a` is more up to date, as in Raft: its last message is of a later ring, or a later one of the same ring. */
+export function compareLogs(a: LogSummary | undefined, b: LogSummary | undefined): number {
+  const [one = START, other = START] = [a?.rings.at(-1), b?.rings.at(-1)];
+  return one.ring - other.ring || one.index - other.index;
+}
+
 export function isAfter(a: LogPoint, b: LogPoint): boolean {
   return (a.ring - b.ring || a.index - b.index) > 0;
 }
