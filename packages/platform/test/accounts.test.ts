@@ -3,7 +3,8 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { readHost } from '@coterie/config';
-import { accountOf } from '../dist/processes/accounts.js';
+import { describeWith, file } from '@coterie/test-support';
+import { accountOf, processName } from '../dist/processes/accounts.js';
 
 describe('the accounts of this machine', () => {
   const folder = mkdtempSync(join(tmpdir(), 'coterie-accounts-'));
@@ -39,4 +40,8 @@ describe('the accounts of this machine', () => {
     assert.equal(accountOf('cyd'), undefined);
     assert.ok(performance.now() - asked < 10_000, 'the daemon stood still');
   });
+});
+
+describeWith([file('/proc/self/comm')], 'the name of a process', () => {
+  it('is node for every version of Node.js', () => assert.equal(processName(process.pid), 'node'));
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { getPriority } from 'node:os';
 import { describeWith, root } from '@coterie/test-support';
 
 const priority = new URL('../dist/processes/priority.js', import.meta.url).href;
@@ -17,7 +18,8 @@ function run(started: number, code: string): unknown {
     ${code}`;
   const command = [
     '-n',
-    `${started}`,
+    // nice adds to the value with which the tests run.
+    `${started - getPriority()}`,
     'setsid',
     '-w',
     process.execPath,

@@ -31,6 +31,18 @@ describe('the self-test of a sealer', () => {
     );
   });
 
+  it('finds one that throws', () => {
+    class Wrong extends NodeSealer {
+      override seal(): number {
+        throw new Error('refused');
+      }
+    }
+    assert.equal(
+      selfTest((settings, key) => new Wrong(settings, key)),
+      'refused',
+    );
+  });
+
   it('finds one that refuses the second packet', () => {
     class Wrong extends NodeSealer {
       override open(...args: Parameters<NodeSealer['open']>): void {

@@ -10,7 +10,9 @@ const LOOKUP_TIMEOUT_MS = 1000;
 
 /** The name of the program that a process runs. Empty: the system does not tell, or the process has ended. */
 export function processName(pid: number): string {
-  return attempt(() => readFileSync(`/proc/${pid}/comm`, 'utf8'))?.replace(/\n$/, '') ?? '';
+  const name = attempt(() => readFileSync(`/proc/${pid}/comm`, 'utf8'))?.replace(/\n$/, '') ?? '';
+  // Node.js 24 and later name their first thread so, and with it the process.
+  return /^(node-)?MainThread$/.test(name) ? 'node' : name;
 }
 
 type Account = { readonly uid: number; readonly gid: number };

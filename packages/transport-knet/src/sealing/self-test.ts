@@ -17,6 +17,9 @@ export function selfTest(make: (settings: SealingSettings, key: Uint8Array) => S
   try {
     if (!opens(reference, tested)) return 'it encrypts packets incorrectly';
     return opens(tested, reference) ? undefined : 'it fails to decrypt valid packets';
+  } catch (error) {
+    // Some versions of OpenSSL refuse a context that was not restarted, where others compute a wrong hash.
+    return (error as Error).message;
   } finally {
     tested.wipe();
     reference.wipe();
