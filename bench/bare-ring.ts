@@ -1,20 +1,24 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { Hosts } from './hosts.js';
+import { Namespaces } from '@coterie/test-support';
 import type { Measured } from './ring.js';
 
 /** A ring of processes in C that only pass a token on and send: what Coterie and corosync cannot do better than. */
 export class BareRing {
   readonly kind = 'bare';
   readonly network = 'udpu';
-  private readonly hosts: Hosts;
+  private readonly hosts: Namespaces;
 
   /** @param program the compiled token-ring.c */
   constructor(
     readonly nodes: number,
     private readonly program: string,
   ) {
-    this.hosts = new Hosts(nodes);
+    this.hosts = new Namespaces(Array.from({ length: nodes }, (_, i) => i + 1));
+  }
+
+  ready(): Promise<void> {
+    return this.hosts.build();
   }
 
   /** @param size the bytes of a message */
@@ -36,7 +40,7 @@ export class BareRing {
     }
   }
 
-  close(): void {
-    this.hosts.remove();
+  close(): Promise<void> {
+    return this.hosts.dispose();
   }
 }

@@ -1,14 +1,12 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { type ChildProcess } from 'node:child_process';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { CheckpointsClient } from '@coterie/engine-checkpoints/client';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
+import { freeUdpPorts, killAll, launch, temporaryFolder } from '@coterie/test-support';
 
 /*
  * A node joins three daemons with large tables, while programs on the others write. Prints how long the programs have waited, how
@@ -23,7 +21,7 @@ const TOKEN = 1000;
 const PATIENCE = 120_000;
 
 class Daemons {
-  readonly folder = mkdtempSync(join(tmpdir(), 'coterie-bench-'));
+  readonly folder = temporaryFolder('coterie-bench-');
   private readonly children = new Map<number, ChildProcess>();
 
   private constructor(ports: readonly number[]) {
@@ -38,7 +36,7 @@ class Daemons {
   }
 
   static async start(): Promise<Daemons> {
-    const daemons = new Daemons(await freePorts(NODES.length));
+    const daemons = new Daemons(await freeUdpPorts(NODES.length));
     for (const node of NODES) daemons.start(node);
     return daemons;
   }
@@ -50,17 +48,14 @@ class Daemons {
   start(node: number): void {
     const conf = join(this.folder, 'corosync.conf');
     const places = ['--run-dir', this.runDir(node), '--state-dir', join(this.folder, `state-${node}`)];
-    const log = openSync(join(this.folder, `log-${node}`), 'a');
+    const log = join(this.folder, `log-${node}`);
     const args = ['packages/core/bin/coteried.js', '-f', '-c', conf, '--node', `${node}`, ...places];
-    this.children.set(node, spawn(process.execPath, args, { cwd: root, stdio: ['ignore', log, log] }));
-    closeSync(log);
+    this.children.set(node, launch([process.execPath, ...args], { cwd: root, log }));
   }
 
   async kill(node: number): Promise<void> {
     const child = this.children.get(node);
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    child.kill('SIGKILL');
-    await once(child, 'exit');
+    if (child !== undefined) await killAll([child]);
   }
 
   /** MB that the daemon has in memory. */
@@ -101,17 +96,6 @@ class Daemons {
     for (const node of NODES) await this.kill(node);
     rmSync(this.folder, { recursive: true, force: true });
   }
-}
-
-async function freePorts(count: number): Promise<number[]> {
-  const sockets = Array.from({ length: count }, () => createSocket('udp4'));
-  for (const socket of sockets) {
-    socket.bind(0, '127.0.0.1');
-    await once(socket, 'listening');
-  }
-  const ports = sockets.map((socket) => socket.address().port);
-  for (const socket of sockets) socket.close();
-  return ports;
 }
 
 async function fill(runDir: string, megabytes: number): Promise<number> {

@@ -4,13 +4,14 @@
  *
  * usage: npm run bench:define [-- --seconds 2 --rounds 3 --sizes 1000,100000 --at-once 1,64 --folder /var/tmp]
  */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { cpus, release } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { connect, retry } from '@coterie/sdk/client';
 import { use } from '@coterie/sdk/define';
+import { temporaryFolder } from '@coterie/test-support';
 import { Allowed, SERVICE, Take } from './define/decorated.js';
 import { writeProject } from './define/project.js';
 import { inMemory, onDisk } from './define/short.js';
@@ -97,7 +98,7 @@ async function measure(
 const median = (all: readonly number[]): number => all.toSorted((a, b) => a - b)[all.length >> 1]!;
 
 process.stdout.write(`${cpus().length} x ${cpus()[0]!.model}, Linux ${release()}, Node ${process.version}\n`);
-const project = mkdtempSync(join(values.folder, 'coterie-bench-'));
+const project = temporaryFolder('coterie-bench-', values.folder);
 const clusters = new Map<number, Cluster>();
 try {
   writeProject(project, root);

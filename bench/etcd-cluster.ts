@@ -1,10 +1,8 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { type ChildProcess } from 'node:child_process';
+import { rmSync } from 'node:fs';
 import { connect, type ClientHttp2Session } from 'node:http2';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { killAll, launch, temporaryFolder } from '@coterie/test-support';
 import { call, clientUrl, etcdArguments, freePorts } from './locks/etcd.js';
 import { bytesField, fieldsOf } from './locks/protobuf.js';
 
@@ -17,7 +15,7 @@ const PUT = Buffer.concat([bytesField(1, Buffer.from('bench')), bytesField(2, Bu
 
 /** Nodes of etcd with default settings on the loopback interface. This process is their client, over gRPC. */
 export class EtcdCluster {
-  private readonly folder = mkdtempSync(join(tmpdir(), 'coterie-etcd-'));
+  private readonly folder = temporaryFolder('coterie-etcd-');
   private readonly children: ChildProcess[] = [];
   private readonly sessions: ClientHttp2Session[] = [];
   /** Indexes of `children` and `sessions`. The client writes to the first follower. */
@@ -30,10 +28,7 @@ export class EtcdCluster {
   async ready(): Promise<void> {
     const ports = await freePorts(2 * this.nodes);
     const all = Array.from({ length: this.nodes }, (_, i) => i);
-    for (const i of all) {
-      const command = ['--pdeathsig', 'KILL', 'etcd', ...etcdArguments(i + 1, this.folder, ports)];
-      this.children.push(spawn('setpriv', command, { stdio: 'ignore' }));
-    }
+    for (const i of all) this.children.push(launch(['etcd', ...etcdArguments(i + 1, this.folder, ports)]));
     for (const i of all) this.sessions.push(await this.connect(i, clientUrl(i + 1, ports)));
     this.leader = (await Promise.all(this.sessions.map(leads))).indexOf(true);
     if (this.leader < 0) throw new Error('etcd has no leader');
@@ -72,11 +67,7 @@ export class EtcdCluster {
 
   async close(): Promise<void> {
     for (const session of this.sessions) session.destroy();
-    const running = this.children.filter(
-      ({ exitCode, signalCode }) => exitCode === null && signalCode === null,
-    );
-    for (const child of running) child.kill('SIGKILL');
-    await Promise.all(running.map((child) => once(child, 'exit')));
+    await killAll(this.children);
     rmSync(this.folder, { recursive: true, force: true });
   }
 

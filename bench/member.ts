@@ -1,9 +1,9 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { launch, temporaryFolder } from '@coterie/test-support';
 
 /*
  * Compares a program that is a member itself with one beside a daemon, in turns: time until it is in a process group, processor time
@@ -44,7 +44,7 @@ function measure(env: Readonly<Record<string, string>>): Results {
 
 /** The same beside a daemon, which is there already. */
 function besideDaemon(): Results {
-  const folder = mkdtempSync(join(tmpdir(), 'coterie-bench-'));
+  const folder = temporaryFolder('coterie-bench-');
   const conf = join(folder, 'corosync.conf');
   const node = `node {\nnodeid: 1\nring0_addr: 127.0.0.1\nring0_port: ${PORT}\n}\n`;
   writeFileSync(
@@ -62,7 +62,7 @@ function besideDaemon(): Results {
     '--state-dir',
     folder,
   ];
-  const daemon = spawn(process.execPath, args, { cwd: root, stdio: 'ignore' });
+  const daemon = launch([process.execPath, ...args], { cwd: root });
   try {
     const env = { COTERIE_RUN_DIR: folder };
     client(env, 'start');

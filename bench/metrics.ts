@@ -3,16 +3,14 @@
  *
  * usage: node bench/dist/metrics.js [--seconds 20 --rounds 3]
  */
-import { spawn, type ChildProcess } from 'node:child_process';
-import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
-import { cpus, release, tmpdir } from 'node:os';
+import { type ChildProcess } from 'node:child_process';
+import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpus, release } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { freeTcpPort, freeUdpPorts, launch, temporaryFolder } from '@coterie/test-support';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const NODES = [1, 2, 3];
@@ -22,22 +20,6 @@ const { values } = parseArgs({
   options: { seconds: { type: 'string', default: '20' }, rounds: { type: 'string', default: '3' } },
 });
 const [seconds, rounds] = [Number(values.seconds), Number(values.rounds)];
-
-async function freeUdpPorts(): Promise<number[]> {
-  const sockets = NODES.map(() => createSocket('udp4').bind(0, '127.0.0.1'));
-  await Promise.all(sockets.map((socket) => once(socket, 'listening')));
-  const ports = sockets.map((socket) => socket.address().port);
-  for (const socket of sockets) socket.close();
-  return ports;
-}
-
-async function freeTcpPort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  return port;
-}
 
 /** @param metrics the port of node 1 for monitoring; the others have none */
 function start(folder: string, node: number, ports: readonly number[], metrics: number): ChildProcess {
@@ -53,7 +35,7 @@ function start(folder: string, node: number, ports: readonly number[], metrics: 
   );
   const places = ['--run-dir', join(folder, `run-${node}`), '--state-dir', join(folder, `state-${node}`)];
   const args = ['packages/core/bin/coteried.js', '-f', '-c', config, '--node', `${node}`, ...places];
-  return spawn(process.execPath, args, { cwd: root, stdio: 'ignore' });
+  return launch([process.execPath, ...args], { cwd: root });
 }
 
 /** Milliseconds of processor time that all threads of a process have used. */
@@ -80,8 +62,8 @@ async function untilReady(url: string): Promise<void> {
 }
 
 process.stdout.write(`${cpus().length} x ${cpus()[0]!.model}, Linux ${release()}, Node ${process.version}\n`);
-const folder = mkdtempSync(join(tmpdir(), 'coterie-bench-'));
-const [ports, port] = [await freeUdpPorts(), await freeTcpPort()];
+const folder = temporaryFolder('coterie-bench-');
+const [ports, port] = [await freeUdpPorts(NODES.length), await freeTcpPort()];
 const daemons = NODES.map((node) => start(folder, node, ports, port));
 try {
   const url = `http://127.0.0.1:${port}`;

@@ -1,12 +1,11 @@
-import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { execFile, execFileSync, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { Hosts } from './hosts.js';
+import { killAll, launch, Namespaces, temporaryFolder } from '@coterie/test-support';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -39,9 +38,9 @@ const PATIENCE = 60;
 
 /** A ring of daemons of one kind. Each has a host of its own, which is a network namespace and a mount namespace. */
 export class Ring {
-  readonly hosts: Hosts;
+  readonly hosts: Namespaces;
   private readonly daemons: ChildProcess[] = [];
-  private readonly folder = mkdtempSync(join(tmpdir(), 'coterie-bench-'));
+  private readonly folder = temporaryFolder('coterie-bench-');
   private readonly key = join(this.folder, 'authkey');
 
   constructor(
@@ -51,8 +50,7 @@ export class Ring {
     private readonly programs: Programs,
   ) {
     writeFileSync(this.key, randomBytes(256), { mode: 0o400 });
-    this.hosts = new Hosts(nodes);
-    for (let node = 1; node <= nodes; node++) this.start(node);
+    this.hosts = new Namespaces(Array.from({ length: nodes }, (_, i) => i + 1));
   }
 
   private start(node: number): void {
@@ -64,19 +62,18 @@ export class Ring {
       this.kind === 'corosync'
         ? `mount --bind ${own}/run /run && mount --bind ${own}/shm /dev/shm && exec corosync -f -c ${conf}`
         : `mount --bind ${own}/shm /dev/shm && exec ${process.execPath} packages/core/bin/coteried.js -f -c ${conf} --run-dir ${own}/run --state-dir ${own}/state --node ${node}`;
-    const log = openSync(join(own, 'log'), 'a');
-    const daemon = spawn('setpriv', ['--pdeathsig', 'KILL', ...this.hosts.on(node, 'sh', '-c', command)], {
+    const daemon = launch(this.hosts.on(node, 'sh', '-c', command), {
       cwd: this.kind === 'before' ? this.programs.before : root,
-      stdio: ['ignore', log, log],
+      log: join(own, 'log'),
       env: { ...process.env, COTERIE_UDP_SOCKETS: this.kind === 'dgram' ? 'dgram' : 'native' },
     });
-    closeSync(log);
     this.daemons.push(daemon);
   }
 
   private configuration(state: string): string {
     const nodes = Array.from({ length: this.nodes }, (_, i) => i + 1).map(
-      (node) => `  node {\n    ring0_addr: 10.97.0.${node}\n    nodeid: ${node}\n    name: n${node}\n  }`,
+      (node) =>
+        `  node {\n    ring0_addr: ${this.hosts.address(node)}\n    nodeid: ${node}\n    name: n${node}\n  }`,
     );
     const sealed = this.network === 'knet-aes256';
     return `totem {
@@ -106,15 +103,17 @@ system {
 
   /** Waits until the process of node 1 is the daemon. Before that, a command that enters its namespaces would run elsewhere. */
   private async arrived(): Promise<void> {
-    const name = this.kind === 'corosync' ? 'corosync' : 'node';
-    while (readFileSync(`/proc/${this.sender}/comm`, 'utf8').trim() !== name) {
+    const name = this.kind === 'corosync' ? 'corosync' : process.execPath;
+    while (readFileSync(`/proc/${this.sender}/cmdline`, 'utf8').split('\0')[0] !== name) {
       if (this.daemons[0]!.exitCode !== null) throw new Error('the daemon of node 1 has ended');
       await delay(10);
     }
   }
 
-  /** Waits until all nodes are in the ring. */
+  /** Starts the nodes, and waits until all are in the ring. */
   async ready(): Promise<void> {
+    await this.hosts.build();
+    for (let node = 1; node <= this.nodes; node++) this.start(node);
     try {
       await this.arrived();
       this.beside(this.programs.client, 'whole', `${this.nodes}`, `${PATIENCE}`);
@@ -153,17 +152,8 @@ system {
   }
 
   async close(): Promise<void> {
-    const running = this.daemons.filter(
-      ({ exitCode, signalCode }) => exitCode === null && signalCode === null,
-    );
-    await Promise.all(
-      running.map((daemon) => {
-        const gone = new Promise((resolve) => daemon.once('exit', resolve));
-        daemon.kill('SIGKILL');
-        return gone;
-      }),
-    );
-    this.hosts.remove();
+    await killAll(this.daemons);
+    await this.hosts.dispose();
     rmSync(this.folder, { recursive: true, force: true });
   }
 

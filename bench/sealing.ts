@@ -5,12 +5,12 @@
  * usage: npm run bench:sealing [-- SECONDS]
  */
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { openSealer, sealerKind, type PacketList } from '@coterie/transport-knet';
-import { run } from './hosts.js';
+import { temporaryFolder } from '@coterie/test-support';
+import { run } from './run.js';
 
 /** The number of bytes of a frame in a packet of 1500 bytes. */
 const CONTENT = 1409;
@@ -19,7 +19,7 @@ const PACKETS = 46;
 const ROUNDS = 3;
 
 const seconds = Number(process.argv[2] ?? 2);
-const folder = mkdtempSync(join(tmpdir(), 'coterie-bench-'));
+const folder = temporaryFolder('coterie-bench-');
 const program = join(folder, 'knet-sealing');
 run(
   'cc',

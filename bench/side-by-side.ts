@@ -2,13 +2,14 @@
  * corosync, Coterie and etcd in turns on one machine. Each node of a ring is a daemon in a network namespace of its own, on a bridge of
  * its ring. Needs root and Debian's corosync, libcpg-dev, etcd-server and gcc. README.md has the options.
  */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { cpus, release, tmpdir, totalmem } from 'node:os';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpus, release, totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { temporaryFolder } from '@coterie/test-support';
 import { measureFailover } from './failover.js';
-import { run } from './hosts.js';
+import { run } from './run.js';
 import { measureLightLoad } from './light-load.js';
 import { versionOf } from './locks/etcd.js';
 import { print, type Contest } from './report.js';
@@ -87,7 +88,7 @@ if (peers.kinds.includes('etcd') && parts.some((part) => part !== 'throughput'))
   print(`${figures['etcd']}`);
 }
 
-const folder = mkdtempSync(join(tmpdir(), 'coterie-bench-'));
+const folder = temporaryFolder('coterie-bench-');
 function compile(name: string, ...libraries: string[]): string {
   run('cc', '-O2', '-o', join(folder, name), join(root, `bench/clients/${name}.c`), ...libraries);
   return join(folder, name);

@@ -4,12 +4,12 @@
  *
  * usage: node bench/dist/slow-link.js [--queues 50,100,400] [--node 3] [--seconds 8]
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { run } from './hosts.js';
+import { temporaryFolder } from '@coterie/test-support';
+import { run } from './run.js';
 import { Ring, type Kind } from './ring.js';
 import { whileRunning } from './running.js';
 
@@ -24,13 +24,20 @@ const { values } = parseArgs({
   },
 });
 const slowNode = Number(values.node);
-const folder = mkdtempSync(join(tmpdir(), 'coterie-slow-link-'));
+const folder = temporaryFolder('coterie-slow-link-');
 const client = join(folder, 'cpg-bench');
+
+/** Limits both directions of the slow node's cable to 10 Mbit/s. */
+function throttle({ hosts }: Ring, queueMs: number): void {
+  const tbf = ['root', 'tbf', 'rate', '10mbit', 'burst', '16kb', 'latency', `${queueMs}ms`];
+  run('tc', '-n', hosts.switches, 'qdisc', 'add', 'dev', hosts.port(slowNode, 0), ...tbf);
+  run('tc', '-n', hosts.namespace(slowNode), 'qdisc', 'add', 'dev', 'eth0', ...tbf);
+}
 
 /** Returns the Mbit/s of payload that a program on the slow node receives. */
 function measure(kind: Kind, queue: number): Promise<number> {
   return whileRunning(new Ring(kind, 'knet-aes256', 3, { client, before: undefined }), async (ring) => {
-    ring.hosts.throttle(slowNode, queue);
+    throttle(ring, queue);
     const [{ messages, seconds }] = await Promise.all([
       ring.client(slowNode, 'receive', `${WARM_UP_SECONDS}`, values.seconds),
       ring.client(1, 'throughput', `${SIZE}`, `${WARM_UP_SECONDS + Number(values.seconds) + 1}`),

@@ -30,6 +30,7 @@ export async function measureThroughput(
       try {
         for (const kind of kinds) rings.push(new Ring(kind, network, nodes, programs));
         for (const ring of rings) await ring.ready();
+        await bare?.ready();
         // The JIT warms up.
         for (const ring of rings) ring.measure('throughput', '64', '8');
         for (let round = 1; round <= rounds; round++) {
@@ -41,7 +42,7 @@ export async function measureThroughput(
           }
         }
       } finally {
-        bare?.close();
+        await bare?.close();
         for (const ring of rings) await ring.close();
       }
     }

@@ -2,7 +2,7 @@
  * The least that a ring costs: the nodes pass a token on, and node 1 sends as many packets behind it as Coterie does while no other
  * node sends. No message has to be kept, sent again or given to a program.
  *
- * usage: token-ring NODE NODES SIZE SECONDS     node N is 10.97.0.N
+ * usage: token-ring NODE NODES SIZE SECONDS     node N is 10.98.0.N
  * build: cc -O2 -o token-ring token-ring.c
  *
  * Node 1 prints one line of JSON, as cpg-bench does. The others start before it, and say when they are ready.
@@ -47,7 +47,7 @@ static void must(int result, const char *what)
 static struct sockaddr_in address(int node)
 {
 	struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(PORT)};
-	to.sin_addr.s_addr = htonl((10u << 24) + (97u << 16) + node);
+	to.sin_addr.s_addr = htonl((10u << 24) + (98u << 16) + node);
 	return to;
 }
 

@@ -1,8 +1,8 @@
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { execFileSync, type ChildProcess } from 'node:child_process';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { killAll, launch, temporaryFolder } from '@coterie/test-support';
 import { NODES } from '../locks/service.js';
 
 const PATIENCE = 120_000;
@@ -29,7 +29,7 @@ export class Cluster {
     private readonly product: Product,
     parent: string,
   ) {
-    this.folder = mkdtempSync(join(parent, 'coterie-bench-'));
+    this.folder = temporaryFolder('coterie-bench-', parent);
   }
 
   /** Megabytes that the files of node 1 take. */
@@ -48,10 +48,7 @@ export class Cluster {
   /** Returns the milliseconds until each node has acknowledged a write. */
   async start(): Promise<number> {
     const began = performance.now();
-    this.children = NODES.map((node) => {
-      const [program, ...args] = this.product.command(node, this.folder);
-      return spawn(program, args, { stdio: 'ignore' });
-    });
+    this.children = NODES.map((node) => launch(this.product.command(node, this.folder)));
     this.writers = await Promise.all(NODES.map((node) => this.connect(node, began + PATIENCE)));
     return performance.now() - began;
   }
@@ -59,9 +56,7 @@ export class Cluster {
   async kill(): Promise<void> {
     await Promise.all(this.writers.map((writer) => writer.close()));
     this.writers = [];
-    const running = this.children.splice(0).filter(({ exitCode }) => exitCode === null);
-    for (const child of running) child.kill('SIGKILL');
-    await Promise.all(running.map((child) => once(child, 'exit')));
+    await killAll(this.children.splice(0));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

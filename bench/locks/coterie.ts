@@ -1,8 +1,9 @@
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { setTimeout } from 'node:timers/promises';
 import { LocksClient } from '@coterie/engine-locks/client';
+import { launch } from '@coterie/test-support';
 import { NODES, type LockService } from './service.js';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -13,7 +14,7 @@ const PATIENCE = 30_000;
 /** Three daemons with the plugins of this repository. */
 export async function startCoterie(): Promise<LockService> {
   const args = [command, 'dev', '--no-demo', '--nodes', `${NODES.length}`];
-  const child = spawn(process.execPath, args, { cwd: root, stdio: 'ignore' });
+  const child = launch([process.execPath, ...args], { cwd: root });
   const gone = once(child, 'exit');
   const runDirs = new Map<number, string>();
   const deadline = performance.now() + PATIENCE;

@@ -1,10 +1,11 @@
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, type ClientHttp2Session } from 'node:http2';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { launch, temporaryFolder } from '@coterie/test-support';
 import { bytesField, fieldsOf, numberField } from './protobuf.js';
 import { NODES, type Locker, type LockService } from './service.js';
 
@@ -14,11 +15,9 @@ const PATIENCE = 30_000;
 
 /** @param program the path of etcd @param parent the folder in which it keeps its data for the time of the measurement */
 export async function startEtcd(program: string, name: string, parent: string): Promise<LockService> {
-  const folder = mkdtempSync(join(parent, 'coterie-etcd-'));
+  const folder = temporaryFolder('coterie-etcd-', parent);
   const ports = await freePorts(2 * NODES.length);
-  const children = NODES.map((node) =>
-    spawn(program, etcdArguments(node, folder, ports), { stdio: 'ignore' }),
-  );
+  const children = NODES.map((node) => launch([program, ...etcdArguments(node, folder, ports)]));
   return {
     name,
     connect: (node) => EtcdLocker.connect(clientUrl(node, ports)),

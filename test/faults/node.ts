@@ -1,8 +1,8 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import { type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { killSilently } from '@coterie/test-support';
+import { killSilently, launch } from '@coterie/test-support';
 import type { Kind } from '../interop/cluster.js';
 import { project as thisProject, type Outcome } from '../interop/nodes.js';
 import { TrafficClient } from '../interop/traffic-client.js';
@@ -61,10 +61,8 @@ export class Node {
   /** Starts the daemon, and a program that connects as soon as it can. */
   start({ env = {}, args = [], daemon = this.daemon }: StartOptions = {}): void {
     const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-    const [program, ...rest] = this.machine.command('env', ...variables, ...daemon, '-f', ...args);
-    const log = openSync(this.logFile, 'a');
-    const child = spawn(program, rest, { stdio: ['ignore', log, log] });
-    closeSync(log);
+    const command = this.machine.command('env', ...variables, ...daemon, '-f', ...args);
+    const child = launch(command, { log: this.logFile });
     this.child = child;
     child.once('exit', (code, signal) => {
       if (this.child !== child) return;

@@ -1,7 +1,7 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
+import { keepFolder, temporaryFolder } from '@coterie/test-support';
 import type { Kind } from '../interop/cluster.js';
 import { Hosts } from '../interop/hosts.js';
 import { newKey } from '../interop/keys.js';
@@ -29,7 +29,7 @@ export class Site {
   static async create(kind: Kind, setup: Setup): Promise<Site> {
     const ids = Array.from({ length: setup.nodes ?? 3 }, (_, i) => i + 1);
     const hosts = await Hosts.create(ids, setup.wiring);
-    const folder = mkdtempSync(join(tmpdir(), 'coterie-faults-'));
+    const folder = temporaryFolder('coterie-faults-');
     const key = newKey();
     const nodes: Node[] = [];
     for (const id of ids) {
@@ -143,6 +143,7 @@ export class Site {
 
   /** Ends all processes on the machines. With `keep`, the folder stays and gets the events of the programs. */
   async dispose(keep: boolean): Promise<void> {
+    if (keep) keepFolder(this.folder);
     await this.hosts.dispose();
     if (!keep) return rmSync(this.folder, { recursive: true, force: true });
     for (const { id, clients } of this.nodes) {

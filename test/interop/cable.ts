@@ -15,22 +15,9 @@ export class Cable {
     private readonly switches: string,
     private readonly bridge: string,
     private readonly port: string,
+    /** Connects the host, with this address and the length of its network's prefix. */
+    readonly lay: (address: string) => Promise<void>,
   ) {}
-
-  /** Connects the host, with this address and the length of its network's prefix. */
-  async lay(address: string): Promise<void> {
-    const { host, device } = this;
-    const far = ['type', 'veth', 'peer', 'name', device, 'netns', host];
-    await ip('-n', this.switches, 'link', 'add', this.port, ...far);
-    await this.plug(this.bridge);
-    await this.join();
-    // Batches of datagrams must leave the host as single packets, so that a recording shows each of them.
-    await ip('-n', host, 'link', 'set', device, 'gso_max_segs', '1');
-    // No other host has the address, so the kernel need not look for duplicates, which takes two seconds.
-    const sure = address.includes(':') ? ['nodad'] : [];
-    await ip('-n', host, 'addr', 'add', address, 'dev', device, ...sure);
-    await ip('-n', host, 'link', 'set', device, 'up');
-  }
 
   /** Interrupts the cable. The interfaces at both ends notice that they have no carrier. */
   async cut(): Promise<void> {

@@ -1,7 +1,7 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { checkRecorded } from '@coterie/testkit';
+import { keepFolder, temporaryFolder } from '@coterie/test-support';
 import { check } from './checker.js';
 import { corosyncConf } from './corosync-conf.js';
 import type { Wiring } from './hosts.js';
@@ -87,7 +87,7 @@ export class Cluster {
 
   /** @param hosts a network with at least as many hosts as the plan has nodes */
   static create(plan: ClusterPlan, hosts: Network): Cluster {
-    return new Cluster(plan, hosts, mkdtempSync(join(tmpdir(), 'coterie-ring-of-daemons-')));
+    return new Cluster(plan, hosts, temporaryFolder('coterie-ring-of-daemons-'));
   }
 
   /** Milliseconds that a node may need after a crash until it is in a new synchronised ring. */
@@ -224,6 +224,7 @@ export class Cluster {
       rmSync(this.folder, { recursive: true, force: true });
       return undefined;
     }
+    keepFolder(this.folder);
     for (const { id } of this.nodes) {
       const clients = this.everybody.filter((node) => node.id === id).flatMap((node) => node.clients);
       clients.forEach((client, i) => {

@@ -1,9 +1,9 @@
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
-import { chmodSync, closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
+import { execFile, type ChildProcess } from 'node:child_process';
+import { chmodSync, mkdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { killSilently } from '@coterie/test-support';
+import { killSilently, launch } from '@coterie/test-support';
 import type { Network } from './network.js';
 import { hasEnded, threadStates } from './thread-states.js';
 import { TrafficClient } from './traffic-client.js';
@@ -100,10 +100,7 @@ export abstract class ClusterNode {
     // If the old client never reached its daemon, it would connect to the new one.
     this.clients.at(-1)?.kill();
     const { hosts, id } = this.place;
-    const log = openSync(this.logFile, 'a');
-    const [program, ...args] = hosts.on(id, ...this.daemon());
-    const child = spawn(program, args, { stdio: ['ignore', log, log], cwd: this.place.folder });
-    closeSync(log);
+    const child = launch(hosts.on(id, ...this.daemon()), { log: this.logFile, cwd: this.place.folder });
     this.child = child;
     this.ended = new Promise((resolve) => {
       child.once('exit', (code, signal) => {

@@ -21,7 +21,8 @@ export function killSilently(pid: number): void {
   kill(pid, 'SIGKILL');
 }
 
-function kill(pid: number, signal: NodeJS.Signals): void {
+/** Sends a signal to a process that may have ended. */
+export function kill(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch (error) {

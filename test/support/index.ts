@@ -3,6 +3,8 @@ export { FakeClient, type Frame } from './fake-client.js';
 export { FakeOutbox } from './fake-outbox.js';
 export { freeTcpPort, freeUdpPort, freeUdpPorts } from './free-port.js';
 export { isAlive } from './is-alive.js';
+export { keepFolder, killAll, launch, temporaryFolder } from './launch.js';
+export { ip, Namespaces, type Wiring } from './namespaces.js';
 export * from './needs.js';
 export { Policy, schedulingPolicies } from './scheduling.js';
 export { SmallDisk } from './small-disk.js';
