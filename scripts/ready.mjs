@@ -58,7 +58,7 @@ async function compile(...options) {
 
 /** Runs a command of the project in its root, with the output of this process. Returns the exit code. */
 export function run(command, ...args) {
-  const done = spawnSync(command, args, { cwd: root, stdio: 'inherit', shell: process.platform === 'win32' });
+  const done = spawnSync(command, args, { cwd: root, stdio: 'inherit' });
   if (done.error) console.error(`${command}: ${done.error.message}`);
   return done.status ?? 1;
 }
@@ -68,6 +68,12 @@ export function run(command, ...args) {
  * @param tools whether those are wanted that only development needs
  */
 export async function install({ tools }) {
+  if (process.platform === 'win32') {
+    console.error(
+      'Coterie does not run on Windows itself: run it in WSL 2, the Windows Subsystem for Linux.',
+    );
+    return false;
+  }
   const [major, minor] = process.versions.node.split('.').map(Number);
   if (major < 20 || (major === 20 && minor < 19)) {
     console.error(`Coterie needs Node.js 20.19 or later; this is ${process.version}.`);
@@ -94,7 +100,6 @@ async function step(what, command, ...args) {
   const child = spawn(command, args, {
     cwd: root,
     stdio: ['ignore', 'pipe', 'pipe'],
-    shell: process.platform === 'win32',
   });
   const output = [];
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => output.push(chunk));

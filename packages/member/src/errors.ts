@@ -15,6 +15,10 @@ export const errors = declareErrors({
       'A bundler has copied the member into the program. The member needs its installed files: its thread, its engines and their native parts.',
     remedy: 'Mark the packages of Coterie as external, and ship node_modules with the bundle.',
   },
+  COTERIE_E_MEMBER_PLATFORM: {
+    meaning: 'join was called on Windows, which Coterie does not support.',
+    remedy: 'Run the program in WSL 2, or in a Linux container.',
+  },
   COTERIE_W_MEMBER_KEY: {
     meaning:
       'The member has no key, or one that is easy to guess. Whoever reaches its UDP port can join the cluster.',

@@ -1,6 +1,7 @@
 import { hostname, networkInterfaces } from 'node:os';
 import { join as path } from 'node:path';
 import { workerData } from 'node:worker_threads';
+import { CoterieError } from '@coterie/sdk';
 import { configurationOf } from './configuration.js';
 import { ended } from './ended.js';
 import { LOCALHOST, freePorts } from './free-ports.js';
@@ -24,6 +25,11 @@ import type { ThreadData } from './thread.js';
 export async function join(options: JoinOptions | DiscoverOptions): Promise<Member> {
   const { thread = 'worker', signal, log = attention } = options;
   signal?.throwIfAborted();
+  if (process.platform === 'win32')
+    throw new CoterieError(
+      'COTERIE_E_MEMBER_PLATFORM',
+      'Coterie does not run on Windows itself: run it in WSL 2, the Windows Subsystem for Linux.',
+    );
   refuseBundle();
   if ((workerData as Partial<ThreadData> | null)?.isCoterieMember)
     throw needsOwnModule('the module of an engine');

@@ -28,7 +28,9 @@ export function loadNative<Exports>(home: URL): Exports {
   } catch (cause) {
     const musl = /\blibc=musl\b/.test((cause as Error).message) ? ' with musl' : '';
     const platform = `${process.platform}-${process.arch}${musl}`;
-    throw new Error(`${name} has no native part for ${platform}. ${remedy}`, { cause });
+    // The sources are written for Linux.
+    const advice = process.platform === 'linux' ? ` ${remedy}` : '';
+    throw new Error(`${name} has no native part for ${platform}.${advice}`, { cause });
   }
   try {
     return build(folder) as Exports;

@@ -46,7 +46,8 @@ function chooseKind(wanted: string | undefined, log: Logger): OpenSocket {
       cause: found,
     });
   }
-  log.warn(
+  // Only on Linux can the user do something about it.
+  log[process.platform === 'linux' ? 'warn' : 'info'](
     `COTERIE_W_NATIVE_PART: packets are sent unbatched through node:dgram, which is slower and cannot set ip_dscp: ${found.message}`,
   );
   return DgramSocket.open;

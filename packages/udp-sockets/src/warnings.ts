@@ -10,8 +10,8 @@ export function warnOfSmallBuffers(
   const small = granted.find((bytes) => bytes < enough);
   if (small === undefined) return;
   log.warn(
-    `The receive buffer has ${small} bytes instead of ${wanted}, so packets may be dropped under load. ` +
-      `Raise the limit with: sysctl -w net.core.rmem_max=${wanted}`,
+    `The receive buffer has ${small} bytes instead of ${wanted}, so packets may be dropped under load.` +
+      (process.platform === 'linux' ? ` Raise the limit with: sysctl -w net.core.rmem_max=${wanted}` : ''),
   );
 }
 

@@ -79,7 +79,10 @@ export function sealerOpener(log: Logger): typeof openSealer {
     const { reason } = sealerKind();
     if (reason !== undefined && process.env['COTERIE_KNET_SEALING'] === undefined && !told) {
       told = true;
-      log.warn(`COTERIE_W_NATIVE_PART: node:crypto encrypts packets, which is ten times slower: ${reason}`);
+      // Only on Linux can the user do something about it.
+      log[process.platform === 'linux' ? 'warn' : 'info'](
+        `COTERIE_W_NATIVE_PART: node:crypto encrypts packets, which is ten times slower: ${reason}`,
+      );
     }
     return openSealer(settings, key);
   };
