@@ -122,7 +122,9 @@ describe('The command line', function () {
     }`;
     const hooks = `data:text/javascript,${encodeURIComponent(resolve)}`;
     writeFileSync(absent, `import { register } from 'node:module';\nregister(${JSON.stringify(hooks)});`);
-    const run = (...args: string[]) => new Coterie(args, folder, '', ['--import', absent]);
+    // Node.js 26 deprecates register, and 20 lacks its successor.
+    const node = ['--disable-warning=DEP0205', '--import', absent];
+    const run = (...args: string[]) => new Coterie(args, folder, '', node);
     assert.equal(await run('--help').code(), 0);
     for (const args of [['sim'], ['check', absent]]) {
       const command = run(...args);

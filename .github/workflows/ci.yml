@@ -1,0 +1,45 @@
+name: ci
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+permissions:
+  contents: read
+defaults:
+  run:
+    shell: bash
+jobs:
+  test:
+    name: ${{ matrix.suites }} on Node.js ${{ matrix.node }}
+    runs-on: ubuntu-latest
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          # A change gets the short tier. Every night, and on request, all tests run.
+          - node: 24
+            suites: ${{ contains(fromJSON('["push", "pull_request"]'), github.event_name) && 'ci' || 'all' }}
+          - { node: 20, suites: quick }
+          - { node: 22, suites: quick }
+          - { node: 26, suites: quick }
+    timeout-minutes: ${{ matrix.suites == 'all' && 240 || 40 }}
+    # The tests need root, namespaces and the packages of Debian 12.
+    container:
+      image: node:${{ matrix.node }}-bookworm
+      options: --privileged --init --shm-size 2g
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # Tests build earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: TEST_NODE=$(command -v node) .ci/run ${{ matrix.suites }}
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with:
+          name: test-durations-${{ matrix.node }}
+          path: build/test-durations.json
