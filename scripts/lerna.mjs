@@ -11,6 +11,11 @@ import { root, run } from './ready.mjs';
 const folder = join(root, 'scripts', 'lerna');
 const lerna = join(folder, 'node_modules', 'lerna', 'dist', 'cli.js');
 
+// It would leave out the root, the peer dependencies and the manifests.
+if (process.argv[2] === 'version') {
+  console.error('Make a version with "npm version patch".');
+  process.exit(1);
+}
 if (!existsSync(lerna) && run('npm', 'ci', '--prefix', folder) !== 0) process.exit(1);
 const { status } = spawnSync(process.execPath, [lerna, ...process.argv.slice(2)], { stdio: 'inherit' });
 process.exitCode = status ?? 1;

@@ -7,11 +7,18 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { buildPlugins, root } from './ready.mjs';
 
-const { npm_package_resolved: resolved, PNPM_SCRIPT_SRC_DIR, COTERIE_PREPARED } = process.env;
+const {
+  npm_package_resolved: resolved,
+  npm_command: command,
+  PNPM_SCRIPT_SRC_DIR,
+  COTERIE_PREPARED,
+} = process.env;
 /** pnpm runs `npm install` in a temporary clone. */
 const forPnpm = PNPM_SCRIPT_SRC_DIR !== undefined && basename(root).startsWith('_tmp_');
+/** In a clone, `npx coterie` links it into its cache. A build that failed there would break that entry for good. */
+const linkedByNpx = command === 'exec' && /^(null$|file:)/.test(resolved);
 
-if ((resolved !== undefined || forPnpm) && COTERIE_PREPARED === undefined) {
+if ((resolved !== undefined || forPnpm) && !linkedByNpx && COTERIE_PREPARED === undefined) {
   if (!(await buildPlugins())) process.exit(1);
   cpSync(join(root, 'templates'), join(root, 'packages/create-coterie/templates'), { recursive: true });
   if (forPnpm) bundleInDist();
@@ -26,7 +33,7 @@ function bundleInDist() {
   });
   const [{ files }] = Object.values(JSON.parse(listing.toString()));
   for (const { path } of files)
-    if (path.startsWith('node_modules/'))
+    if (/^(node_modules|bin)\//.test(path))
       cpSync(join(root, path), join(root, 'dist', path), { dereference: true });
   const file = join(root, 'package.json');
   const json = JSON.parse(readFileSync(file, 'utf8'));

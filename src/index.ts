@@ -8,6 +8,7 @@ export * from '@coterie/engine-locks/client';
 export * from '@coterie/engine-quorum/client';
 export * from '@coterie/engine-sam/client';
 export * from '@coterie/member';
+export { backup } from '@coterie/store-leveldb/client';
 export { CoterieError, CsError } from '@coterie/sdk';
 export { ServiceError } from '@coterie/sdk/client';
 export { defineEngine, event, use, type EngineClient } from '@coterie/sdk/define';

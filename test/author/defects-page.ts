@@ -102,6 +102,8 @@ function told(output: string, project: string): string[] {
     output
       .replaceAll(project, '/srv/node')
       .replaceAll(ROOT, '/srv/coterie')
+      // The page stays the same from release to release.
+      .replace(/(?<=daemon (has SDK|uses) )0\.1\.\d+/g, '0.1.0')
       .replace(/\s*\n(?=\s*(\(|loaded|\[))/g, ' ')
       // The platform depends on this machine, and the path of node-gyp-build on npm.
       .replace(/platform=.* loaded from/, 'platform=... loaded from')

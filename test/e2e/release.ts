@@ -8,14 +8,18 @@ import { LocalRegistry } from './registry.js';
 
 const run = promisify(execFile);
 
-/** The files from which lerna makes a release. */
-const RELEASED = ['package.json', 'lerna.json', '.gitignore', 'scripts', 'templates', 'packages'];
+/** The files from which a release is made, and the other workspaces. */
+const RELEASED = [
+  ...['package.json', 'package-lock.json', 'lerna.json', '.gitignore', '.npmrc', 'CHANGELOG.md'],
+  ...['scripts', 'templates', 'packages', 'examples', 'test/support', 'docs/tools'],
+];
 
 /** All packages of this repository, published by lerna to a registry on this machine, and an empty folder. */
 export class Release {
   /** The folder with all files of the release. */
   readonly folder = mkdtempSync(join(tmpdir(), 'coterie-release-'));
   readonly empty = join(this.folder, 'empty');
+  readonly clone = join(this.folder, 'clone');
   readonly registry: LocalRegistry;
 
   private constructor() {
@@ -23,12 +27,13 @@ export class Release {
     this.registry = new LocalRegistry(npmConfig('registry'));
   }
 
-  static async publish(): Promise<Release> {
+  /** @param commands what the maintainer types in the clone first */
+  static async publish(commands = ''): Promise<Release> {
     const release = new Release();
     try {
       await release.registry.start();
       release.configureNpm();
-      await release.publishAll();
+      await release.publishAll(commands);
       return release;
     } catch (error) {
       release.remove();
@@ -69,8 +74,8 @@ export class Release {
   }
 
   /** Publishes from a new clone, because lerna refuses a folder with changes. */
-  private async publishAll(): Promise<void> {
-    const clone = join(this.folder, 'clone');
+  private async publishAll(commands: string): Promise<void> {
+    const { clone } = this;
     for (const path of RELEASED) {
       cpSync(join(ROOT, path), join(clone, path), {
         recursive: true,
@@ -78,13 +83,15 @@ export class Release {
       });
     }
     symlinkSync(join(ROOT, 'node_modules'), join(clone, 'node_modules'));
-    const identity = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
     for (const args of [
       ['init', '-q', '-b', 'main'],
+      ['config', 'user.name', 'test'],
+      ['config', 'user.email', 'test@localhost'],
       ['add', '-A'],
-      [...identity, 'commit', '-qm', 'Release'],
+      ['commit', '-qm', 'Release'],
     ])
       execFileSync('git', args, { cwd: clone });
+    await this.type(clone, commands);
     const lerna = join(ROOT, 'node_modules/.bin/lerna');
     // The first use installs lerna, which is not to come from the local registry.
     await run(lerna, ['--version'], { cwd: ROOT });

@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { hostSdk } from '@coterie/core';
+import { freeUdpPort, killAll, launch, until } from '@coterie/test-support';
+import { Release } from './release.js';
+
+const NEXT = hostSdk().version.replace(/\d+$/, (patch) => `${Number(patch) + 1}`);
+
+const OLD_PLUGIN = {
+  'package.json': JSON.stringify({
+    name: '@acme/tally',
+    version: '1.0.0',
+    type: 'module',
+    peerDependencies: { '@coterie/sdk': '^0.1.0' },
+    coterie: {
+      ...{ manifest: 1, kind: 'engine', name: 'tally', entry: './engine.js', sdk: '^0.1.0' },
+      service: { number: 2000, wire: { min: 1, max: 1 } },
+    },
+  }),
+  'engine.js': `import { defineEngine } from '@coterie/sdk/define';
+export const { plugin } = defineEngine({
+  name: 'tally', service: 2000, state: () => ({ sum: 0 }), commands: { add: ({ state }, n) => (state.sum += n) },
+});`,
+};
+
+describe('npm version patch', function () {
+  this.timeout(600_000);
+  let release: Release;
+  before(async () => (release = await Release.publish('npm version patch')));
+  after(() => release?.remove());
+
+  it('commits and tags the version, with its heading in the changelog and a lock file that fits', async () => {
+    const said = await release.type(release.clone, 'git describe --dirty; git log -1 --format=%s');
+    assert.equal(said, `v${NEXT}\nRelease ${NEXT}\n`);
+    assert.ok(readFileSync(join(release.clone, 'CHANGELOG.md'), 'utf8').includes(`\n## [${NEXT}] - `));
+    await release.type(
+      release.folder,
+      'git clone -q clone locked; cd locked; npm ci --dry-run --offline --ignore-scripts',
+    );
+  });
+
+  it('refuses versions outside the range of existing plugins, and changes nothing', async () => {
+    for (const version of ['minor', 'prerelease', '0.1.0'])
+      await assert.rejects(release.type(release.clone, `npm version ${version}`), /need a later 0\.1\.N/);
+    assert.equal(await release.type(release.clone, 'git describe --dirty'), `v${NEXT}\n`);
+  });
+
+  it('gives a daemon that tells its version, and installs and runs a plugin for ^0.1.0', async () => {
+    const [plugin, daemon] = [join(release.empty, 'tally'), join(release.empty, 'my-daemon')];
+    mkdirSync(plugin);
+    for (const [name, text] of Object.entries(OLD_PLUGIN)) writeFileSync(join(plugin, name), text);
+    await release.type(plugin, 'npm publish');
+    await release.type(release.empty, 'npx --yes create-coterie daemon my-daemon');
+    await release.type(daemon, 'npm install --strict-peer-deps @acme/tally');
+    const coterie = (args: string) =>
+      release.type(daemon, `COTERIE_RUN_DIR=$PWD/run node_modules/.bin/coterie ${args}`);
+    assert.equal(await release.type(daemon, 'npx coteried --version'), `${NEXT}\n`);
+    assert.equal((await coterie('--version')).split(' ')[0], `@coterie/cli/${NEXT}`);
+    assert.deepEqual(JSON.parse(await coterie('plugins --installed --json')).problems, []);
+
+    const node = `node {\nnodeid: 1\nring0_addr: 127.0.0.1\nring0_port: ${await freeUdpPort()}\n}`;
+    writeFileSync(
+      join(daemon, 'one.conf'),
+      `totem {\nversion: 2\ncluster_name: next\n}\nnodelist {\n${node}\n}\nquorum {\nprovider: corosync_votequorum\n}\n`,
+    );
+    const log = join(daemon, 'log');
+    const logged = () => readFileSync(log, 'utf8');
+    const places = ['-c', 'one.conf', '--run-dir', join(daemon, 'run'), '--state-dir', join(daemon, 'state')];
+    const child = launch(['node_modules/.bin/coteried', '-f', ...places], { cwd: daemon, log });
+    try {
+      await until(() => logged().includes('ready for clients'), logged, 60_000);
+      assert.equal(await coterie('call tally add 5'), '5\n');
+      assert.deepEqual(JSON.parse(await coterie('status --json')).versions, { 1: NEXT });
+    } finally {
+      await killAll([child]);
+    }
+  });
+});
