@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync, cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith } from '@coterie/test-support';
+import { Workshop } from '../author/workshop.js';
 import { CONFIGURATION, isReady, mainProcess, reloads, saysGoodbye } from './daemon.js';
 import { build, packExample } from './packages.js';
 import { needs, System } from './system.js';
@@ -12,6 +13,7 @@ const MAKE_NEXT_RELEASE = `dpkg-deb --raw-extract "$0" /tmp/next
 sed -i 's/^Version: .*/&+next/' /tmp/next/DEBIAN/control
 dpkg-deb -Znone --build /tmp/next /mnt/next.deb`;
 
+const NPM = ['node', '/mnt/npm/bin/npm-cli.js', '--prefix', '/etc/coterie/plugins', '--offline'];
 const APT = ['apt-get', '-qq', '-y', '--no-install-recommends'];
 
 describeWith(needs, 'The Debian package', function () {
@@ -55,11 +57,30 @@ describeWith(needs, 'The Debian package', function () {
       // Debian's npm comes in some hundred packages.
       const modules = execFileSync('npm', ['root', '--global'], { encoding: 'utf8' }).trim();
       cpSync(join(modules, 'npm'), join(given, 'npm'), { recursive: true });
-      const npm = ['node', '/mnt/npm/bin/npm-cli.js', '--prefix', '/etc/coterie/plugins', '--offline'];
-      system.run(...npm, 'install', '/mnt/acme-counter-0.1.0.tgz');
+      system.run(...NPM, 'install', '/mnt/acme-counter-0.1.0.tgz');
       system.run('systemctl', 'restart', 'coterie');
       await isReady(system);
       assert.match(system.run('coterie', 'plugins'), /^counter +engine .* \/etc\/coterie\/plugins\//m);
+    });
+
+    it('runs generated engines of both kinds from their tarballs', async () => {
+      const workshop = new Workshop();
+      try {
+        for (const name of ['short', 'low-level']) {
+          const cwd = workshop.generate('engine', name, name === 'low-level');
+          execFileSync('npm', ['pack', '--pack-destination', join(system.folder, 'mnt')], {
+            cwd,
+            stdio: 'pipe',
+          });
+          system.run(...NPM, 'install', `/mnt/${name}-0.1.0.tgz`);
+        }
+      } finally {
+        workshop.remove();
+      }
+      system.run('systemctl', 'restart', 'coterie');
+      await isReady(system);
+      assert.equal(system.run('coterie', 'call', 'short', 'take', 'a', '1', '60000'), 'true\n');
+      system.run('coterie', 'low-level', 'say', 'hello');
     });
 
     it('keeps changes of the configuration when it is upgraded, and restarts the daemon', async () => {

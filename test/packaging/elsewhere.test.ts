@@ -6,9 +6,15 @@ import { RELEASED_DEPENDENCIES } from '../author/listed-daemon.js';
 import { MemberProject } from '../e2e/member-program.js';
 import { Walkthrough } from '../e2e/walkthrough.js';
 import { files, root, text } from '../house/sources.js';
+import { documentedImports } from './documented-imports.js';
 import { User } from './user.js';
 
 const DEMONSTRATION = 'npx coterie dev --exit-after-demo';
+const COMMIT = [
+  'git init -q',
+  'git add -A',
+  'git -c user.name=test -c user.email=test@localhost commit -qm All',
+];
 const SHOWN = /the same order everywhere/;
 
 describe('A user without privileges, with a clone and without a registry that has the packages', function () {
@@ -23,11 +29,15 @@ describe('A user without privileges, with a clone and without a registry that ha
       mkdirSync(dirname(join(clone, path)), { recursive: true });
       cpSync(join(root, path), join(clone, path), { verbatimSymlinks: true });
     }
-    const commit = 'git -c user.name=test -c user.email=test@localhost commit';
     user.own(clone);
-    await user.type(clone, 'git init -q', 'git add -A', `${commit} -qm Everything`);
+    await user.type(clone, ...COMMIT);
   });
   after(() => user.remove());
+
+  it('is told to wait for npm start by npx coterie, each time', async () => {
+    for (const time of ['first', 'second'])
+      await assert.rejects(user.type(clone, 'npx coterie status'), { stderr: /not built yet/ }, time);
+  });
 
   it('sees a cluster after npm start, which leaves the check of types to the next build', async () => {
     const wrong = join(clone, 'packages/sdk/src/wrong.ts');
@@ -35,6 +45,10 @@ describe('A user without privileges, with a clone and without a registry that ha
     assert.match(await user.type(clone, 'npm start -- --exit-after-demo'), SHOWN);
     await assert.rejects(user.type(clone, 'npx tsc -b packages/sdk'), { stdout: /wrong\.ts.*TS2322/ });
     rmSync(wrong);
+  });
+
+  it('has a working npx coterie then', async () => {
+    assert.match(await user.type(clone, 'npx coterie --version'), /^@coterie\/cli\//);
   });
 
   it('packs the packages, and runs a cluster with the tarballs elsewhere', async () => {
@@ -99,6 +113,44 @@ describe('A user without privileges, with a clone and without a registry that ha
     assert.match(await user.type(project, 'cd limiter', 'npm test'), / passing \(/);
   });
 
+  it('imports everything that the docs use from that one package', () =>
+    importAll(join(user.home, 'from-git')));
+
+  it('shares generated projects with a colleague, who has neither their folder nor the cache', async () => {
+    const origin = join(user.home, 'from-git');
+    const colleague = new User();
+    try {
+      const kinds = ['engine', 'transport', 'daemon'];
+      for (const kind of kinds) {
+        await user.type(
+          origin,
+          `npx coterie generate ${kind} our-${kind} --yes`,
+          `cd our-${kind}`,
+          'npm install',
+          ...COMMIT,
+        );
+        await colleague.type(colleague.home, `git clone -q ${origin}/our-${kind}`);
+      }
+      rmSync(origin, { recursive: true });
+      const type = (kind: string, ...commands: string[]) =>
+        colleague.type(join(colleague.home, `our-${kind}`), ...commands);
+      for (const kind of ['engine', 'transport'])
+        assert.match(await type(kind, 'npm ci', 'npm test'), / [1-9]\d* passing \(/);
+      await type('daemon', 'npm ci', 'npm test');
+
+      await type('engine', 'npm pack --pack-destination ../our-daemon/vendor');
+      await type('daemon', 'npm install ./vendor/our-engine-0.1.0.tgz', 'npm ci --omit=dev', 'npm test');
+      const plugins = await type('daemon', 'npm run plugins');
+      for (const name of ['our-engine', 'locks', 'checkpoints'])
+        assert.match(plugins, new RegExp(`^${name} +engine`, 'm'));
+      assert.doesNotMatch(plugins, /COTERIE_/);
+      assert.match(await type('daemon', DEMONSTRATION), SHOWN);
+      await assert.rejects(type('daemon', 'echo } >>corosync.conf', 'npm test'), /COTERIE_E_CONFIG/);
+    } finally {
+      colleague.remove();
+    }
+  });
+
   it('installs the git URL with pnpm, after adding the lines that it prints', async () => {
     const project = user.folder('from-git-with-pnpm');
     const add = `npx --yes pnpm@10 add git+file://${clone}`;
@@ -110,7 +162,13 @@ describe('A user without privileges, with a clone and without a registry that ha
     );
     await assertDurable(project);
     await assertFailover(project);
+    await importAll(project);
   });
+
+  async function importAll(project: string): Promise<void> {
+    writeFileSync(join(project, 'imports.mjs'), documentedImports());
+    await user.type(project, 'node imports.mjs');
+  }
 });
 
 /** A table outlives its only member. */

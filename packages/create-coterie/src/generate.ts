@@ -4,6 +4,7 @@ import { CoterieError } from '@coterie/sdk';
 import { makeFolderSync } from '@coterie/sdk/internal';
 import { writeKey } from './key-file.js';
 import { withLocalPackages } from './local-packages.js';
+import { pack } from './pack.js';
 import { KEY, decide, type Project, type Wishes } from './project.js';
 import { shellWord } from './shell-word.js';
 import { filesOf } from './templates.js';
@@ -29,9 +30,9 @@ export interface Generated {
  */
 export function generate(choices: Choices, from: string): Generated {
   const project = decide(choices, from);
-  const files = withLocalPackages(filesOf(project), project.directory);
+  const { files, tarballs } = withLocalPackages(filesOf(project));
   const { directory, encrypt } = project;
-  const paths = [...files.map(({ path }) => path), ...(encrypt ? [KEY] : [])].sort();
+  const paths = [...files.map(({ path }) => path), ...tarballs.keys(), ...(encrypt ? [KEY] : [])].sort();
   const there = paths.filter((path) => existsSync(join(directory, path)));
   if (there.length > 0) {
     throw new CoterieError(
@@ -40,11 +41,13 @@ export function generate(choices: Choices, from: string): Generated {
     );
   }
   if (!choices.dryRun) {
-    for (const { path, text } of files) {
+    const write = (path: string, content: string | Buffer): void => {
       makeFolderSync(dirname(join(directory, path)));
       // Files that have appeared in the meantime are not overwritten.
-      writeFileSync(join(directory, path), text, { flag: 'wx' });
-    }
+      writeFileSync(join(directory, path), content, { flag: 'wx' });
+    };
+    for (const { path, text } of files) write(path, text);
+    for (const [path, local] of tarballs) write(path, pack(local));
     if (encrypt) writeKey(join(directory, KEY));
   }
   return { project, files: paths, next: next(choices, project) };
@@ -57,7 +60,12 @@ function next({ directory }: Wishes, { kind, name }: Project): string[] {
 
 /** Lists the files that were written, and the next commands for the user. */
 export function describe({ project, files, next }: Generated, dryRun: boolean): string {
-  const list = files.map((path) => `  ${path}`).join('\n');
+  const shown = new Set(
+    files.map((path) =>
+      path.startsWith('vendor/') ? 'vendor/ (the packages of Coterie: commit them too)' : path,
+    ),
+  );
+  const list = [...shown].map((path) => `  ${path}`).join('\n');
   if (dryRun) return `${project.directory} would contain\n${list}`;
   return `${project.directory} contains\n${list}\n\nNext:\n${next.map((line) => `  ${line}`).join('\n')}`;
 }

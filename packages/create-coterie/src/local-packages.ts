@@ -1,11 +1,12 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { basename, join, relative, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
+import { tarball } from './project.js';
 import type { File } from './templates.js';
 
 /** The folder in which this package is, beside the others of Coterie: `packages` in a clone, or a `node_modules`. */
 const here = resolve(import.meta.dirname, '../..');
 
-const NPMRC = `# The packages of Coterie come from folders. Copies of them share one SDK with this project, and links would not.
+const NPMRC = `# A plugin from a folder is copied, so that it shares one SDK with this project. A link would not.
 install-links=true
 `;
 
@@ -13,22 +14,29 @@ type Dependencies = Record<string, string>;
 
 interface PackageJson {
   readonly name: string;
+  readonly version: string;
+  readonly files?: readonly string[];
   dependencies?: Dependencies;
   optionalDependencies?: Dependencies;
   devDependencies?: Dependencies;
 }
 
+export interface LocalPackage {
+  readonly path: string;
+  readonly json: PackageJson;
+}
+
 /**
- * Makes `npm install` work in a new project. If this package came from a registry, that registry has the others of Coterie too.
- * Otherwise the project depends on the folders beside this one, also for what they need of each other.
- * @param directory of the project
+ * Makes `npm install` work in a new project, and in its clones. If this package came from a registry, that registry has the others
+ * of Coterie too. Otherwise the project gets tarballs of the packages beside this one, also of what they need of each other.
+ * @returns the changed files, and the package for the path of each tarball
  */
 export function withLocalPackages(
   files: readonly File[],
-  directory: string,
   folder: string = here,
-): readonly File[] {
-  if (isFromRegistry(folder)) return files;
+): { files: readonly File[]; tarballs: ReadonlyMap<string, LocalPackage> } {
+  const tarballs = new Map<string, LocalPackage>();
+  if (isFromRegistry(folder)) return { files, tarballs };
   const local = packagesIn(folder);
   const change = (text: string): string => {
     const json = JSON.parse(text) as PackageJson;
@@ -39,21 +47,22 @@ export function withLocalPackages(
       // The dependencies of a daemon are its plugins, so the others stand apart.
       const list =
         json.dependencies?.[name] === undefined ? (json.devDependencies ??= {}) : json.dependencies;
-      list[name] = `file:${relative(directory, found.path)}`;
+      const path = `vendor/${tarball(name, found.json.version)}`;
+      tarballs.set(path, found);
+      list[name] = `file:${path}`;
       for (const more of Object.keys({ ...found.json.dependencies, ...found.json.optionalDependencies }))
         needed.add(more);
     }
     return `${JSON.stringify(json, undefined, 2)}\n`;
   };
-  return [
-    { path: '.npmrc', text: NPMRC },
-    ...files.map(({ path, text }) => ({ path, text: path === 'package.json' ? change(text) : text })),
-  ];
+  const changed = files.map(({ path, text }) => ({
+    path,
+    text: path === 'package.json' ? change(text) : text,
+  }));
+  return { files: [{ path: '.npmrc', text: NPMRC }, ...changed], tarballs };
 }
 
-function packagesIn(
-  folder: string,
-): ReadonlyMap<string, { readonly path: string; readonly json: PackageJson }> {
+function packagesIn(folder: string): ReadonlyMap<string, LocalPackage> {
   const within = (parent: string): string[] => readdirSync(parent).map((name) => join(parent, name));
   const paths =
     basename(folder) === 'node_modules'

@@ -97,7 +97,7 @@ export function variableName(name: string): string {
   }
 }
 
-/** The name that `npm pack` gives to the tarball. Its version is that of the template. */
+/** The name that `npm pack` gives to the tarball. */
 export function tarball(packageName: string, version: string): string {
   return `${packageName.replace(/^@/, '').replace('/', '-')}-${version}.tgz`;
 }

@@ -16,7 +16,9 @@ export interface File {
  * the package is one that npm is packing, or an old one.
  */
 const isPacked = !existsSync(new URL('../src', import.meta.url));
-const folder = fileURLToPath(new URL(isPacked ? '../templates' : '../../../templates', import.meta.url));
+export const TEMPLATES: string = fileURLToPath(
+  new URL(isPacked ? '../templates' : '../../../templates', import.meta.url),
+);
 
 /** The version of the packages that a project starts with. They are released together with this package. */
 const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as {
@@ -25,7 +27,10 @@ const { version } = JSON.parse(readFileSync(new URL('../package.json', import.me
 
 /** The files of the template for this kind of project, with the names filled in. */
 export function filesOf(project: Project): readonly File[] {
-  const root = join(folder, project.kind === 'engine' && !project.lowLevel ? 'engine-short' : project.kind);
+  const root = join(
+    TEMPLATES,
+    project.kind === 'engine' && !project.lowLevel ? 'engine-short' : project.kind,
+  );
   const fill = filler(project);
   return readdirSync(root, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())

@@ -31,11 +31,21 @@ describe('generate', () => {
       const { project, files } = generate({ kind, packageName: `@acme/my-${kind}` }, folder);
       assert.equal(project.directory, join(folder, `my-${kind}`));
       assert.ok(files.includes('.gitignore'), 'npm would leave it out under that name');
-      for (const path of files) {
+      for (const path of files.filter((each) => !each.endsWith('.tgz'))) {
         const text = readFileSync(join(project.directory, path), 'utf8');
         assert.doesNotMatch(path + text, /__[A-Za-z]+__/, path);
       }
     }
+  });
+
+  it('gives a daemon the plugins that the README shows', () => {
+    const namesIn = (json: string) => Object.keys(JSON.parse(json).dependencies).sort();
+    const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8');
+    const { project } = generate({ kind: 'daemon', packageName: 'my-daemon' }, folder);
+    assert.deepEqual(
+      namesIn(readFileSync(join(project.directory, 'package.json'), 'utf8')),
+      namesIn(/```json\n([^]*?)```/.exec(readme)![1]!),
+    );
   });
 
   it('writes manifests that a daemon accepts', () => {
@@ -162,12 +172,12 @@ describe('The dependencies of a new project', () => {
       cli: {},
     })) {
       mkdirSync(join(folder, '@coterie', name), { recursive: true });
-      const json = JSON.stringify({ name: `@coterie/${name}`, dependencies });
+      const json = JSON.stringify({ name: `@coterie/${name}`, version: '0.1.0', dependencies });
       writeFileSync(join(folder, '@coterie', name, 'package.json'), json);
     }
     writeFileSync(join(folder, '.package-lock.json'), JSON.stringify(lock));
     const files = [{ path: 'package.json', text: JSON.stringify(PROJECT) }];
-    const written = withLocalPackages(files, join(folder, '../project'), folder);
+    const written = withLocalPackages(files, folder).files;
     return Object.fromEntries(written.map(({ path, text }) => [path, text]));
   }
 
@@ -176,13 +186,13 @@ describe('The dependencies of a new project', () => {
     assert.deepEqual(installedFrom(address), { 'package.json': JSON.stringify(PROJECT) });
   });
 
-  it('are the folders beside the generator if it came from anywhere else, with what they need', () => {
+  it('are tarballs of the packages beside the generator if it came from anywhere else, with what they need', () => {
     for (const address of ['file:../a.tgz', 'https://releases.example/0.1.0/create-coterie-0.1.0.tgz']) {
       const files = installedFrom(address);
       assert.match(files['.npmrc']!, /^install-links=true$/m);
       assert.deepEqual(JSON.parse(files['package.json']!), {
-        dependencies: { '@coterie/core': 'file:../node_modules/@coterie/core', other: '^1.0.0' },
-        devDependencies: { '@coterie/totem': 'file:../node_modules/@coterie/totem' },
+        dependencies: { '@coterie/core': 'file:vendor/coterie-core-0.1.0.tgz', other: '^1.0.0' },
+        devDependencies: { '@coterie/totem': 'file:vendor/coterie-totem-0.1.0.tgz' },
       });
     }
   });
