@@ -1,17 +1,17 @@
-import { defineEngine } from '@coterie/sdk/define';
+import { defineEngine, table } from '@coterie/sdk/define';
 
 export const limiter = defineEngine({
   name: 'limiter',
-  state: () => new Map<string, number>(),
+  tables: { counts: table<number>() },
   schemas: { take: [{ type: 'string' }, { type: 'integer' }, { type: 'integer' }] },
+  internal: { forget: ({ counts }, key: string) => counts.delete(key) },
   commands: {
-    take({ state, after }, key: string, limit: number, ms: number) {
-      const used = state.get(key) ?? 0;
+    take({ counts, after }, key: string, limit: number, ms: number) {
+      const used = counts.get(key) ?? 0;
       if (used === 0) after(ms, 'forget', key);
-      state.set(key, used + 1);
+      counts.set(key, used + 1);
       return used < limit;
     },
-    forget: ({ state }, key: string) => state.delete(key),
   },
 });
 

@@ -1,24 +1,24 @@
-import { defineEngine, event } from '@coterie/sdk/define';
+import { defineEngine, event, table } from '@coterie/sdk/define';
 
 export const presence = defineEngine({
   name: 'presence',
   /** The name of each caller. */
-  state: () => new Map<string, string>(),
+  tables: { names: table<string>() },
   events: { joined: event<string>(), left: event<string>() },
   schemas: { join: [{ type: 'string', maxLength: 100 }] },
   commands: {
-    join({ state, caller, emit }, name: string) {
-      if (state.has(caller)) throw new Error(`already present as ${state.get(caller)}`);
-      state.set(caller, name);
+    join({ names, caller, emit }, name: string) {
+      if (names.has(caller)) throw new Error(`already present as ${names.get(caller)}`);
+      names.set(caller, name);
       emit('joined', name);
     },
   },
-  queries: { list: ({ state }) => [...state.values()] },
+  queries: { list: ({ names }) => [...names.values()].sort() },
   /** The caller has disconnected, or its node has failed. */
-  gone({ state, caller, emit }) {
-    const name = state.get(caller);
+  gone({ names, caller, emit }) {
+    const name = names.get(caller);
     if (name === undefined) return;
-    state.delete(caller);
+    names.delete(caller);
     emit('left', name);
   },
 });

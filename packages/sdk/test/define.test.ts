@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { Logger } from '@coterie/sdk';
-import { defineEngine, event, isEngineDefinition, serviceOf, use } from '@coterie/sdk/define';
+import { defineEngine, event, isEngineDefinition, serviceOf, table, use } from '@coterie/sdk/define';
 import { validateManifest } from '@coterie/sdk/manifest';
-import { Agenda } from '../dist/define/agenda.js';
 import { readState, readValue, writeState, writeValue } from '../dist/define/values.js';
 
 const least = { name: 'least', state: () => ({}), commands: {} };
@@ -75,6 +74,63 @@ describe('defineEngine', () => {
     assert.equal(add, wrong);
     // @ts-expect-error there is no such event
     assert.throws(() => client.on('other', () => undefined), /typed has no event other/);
+  });
+
+  const tableMistakes: Record<string, object> = {
+    'it needs either "tables" or "state"': { state: () => ({}) },
+    'tables.rows must come from table': { tables: { rows: new Map() } },
+    'choose another name for the table': { tables: { now: table() } },
+    '"index" is not one of the lists': { tables: { rows: table({ index: ['a'] } as object) } },
+    'has two indexes on the same fields': { tables: { rows: table({ indexes: ['a'], unique: [['a']] }) } },
+    'a migration needs the functions': {
+      tables: { rows: table({ migrations: [{ up: Number }] } as object) },
+    },
+    'every client has a member "migrate"': { commands: { migrate: () => 1 } },
+    'get is internal and public': { commands: { get: () => 1 }, internal: { get: () => 1 } },
+    'is durable, so this must be too': {
+      upgrade: { from: defineEngine({ ...least, durable: true }), migrate: () => ({}) },
+    },
+  };
+  for (const [message, mistake] of Object.entries(tableMistakes))
+    it(`says of tables that ${message}`, () =>
+      assert.throws(
+        () => defineEngine({ name: 'least', tables: {}, commands: {}, ...mistake }),
+        new RegExp(message),
+      ));
+
+  it('gives the compiler the types of tables, indexes and timers, and hides internal commands', async () => {
+    const typed = defineEngine({
+      name: 'typed',
+      tables: { users: table<{ age: number; city: string }>({ indexes: ['age', ['city', 'age']] }) },
+      internal: {
+        expire({ users, after }, id: string) {
+          after(1, 'expire', id);
+          // @ts-expect-error there is no such command
+          after(1, 'other');
+          users.delete(id);
+        },
+      },
+      commands: {
+        add({ users, after }, id: string) {
+          // @ts-expect-error it takes a string
+          after(1, 'expire', 5);
+          // @ts-expect-error a field is missing
+          users.set(id, { age: 1 });
+          // @ts-expect-error the index has numbers
+          users.by('age').get('1');
+          users.by('city', 'age').range({ prefix: ['Oslo'] });
+          return after(1, 'expire', id);
+        },
+      },
+      // @ts-expect-error a query cannot write
+      queries: { drop: ({ users }) => users.clear() },
+    });
+    await using client = use(typed);
+    const add: (id: string) => Promise<number> = client.withOptions({ timeout: 1 }).add;
+    // @ts-expect-error it is internal
+    assert.deepEqual([typeof add, client.expire], ['function', undefined]);
+    // @ts-expect-error there is no such option
+    assert.throws(() => client.withOptions({ idempotency: 'a' }), /"idempotency" is not one of/);
   });
 
   it('has a client that fails at once if there is no daemon, and after it is closed', async () => {
@@ -166,24 +222,5 @@ describe('the values of a defined engine', () => {
   it('are refused in JSON with deep nesting or a prototype', () => {
     assert.throws(() => readValue(`j${'['.repeat(200_000)}${']'.repeat(200_000)}`), RangeError);
     assert.throws(() => readValue('j{"__proto__":{}}'), /__proto__/);
-  });
-});
-
-describe('the timers of a defined engine', () => {
-  it('come in the order of their times and numbers, also after cancelling and saving', () => {
-    fc.assert(
-      fc.property(fc.array(fc.tuple(fc.nat(20), fc.nat(3)), { size: 'large', maxLength: 400 }), (timers) => {
-        let agenda = new Agenda();
-        const all = timers.map(([due, kept]) => ({ due, kept, id: agenda.add(due, '') }));
-        for (const { id, kept } of all) if (kept > 0) agenda.delete(id);
-        if (all.length % 2 === 0) agenda = new Agenda(agenda.save());
-        for (const { id } of all.filter(({ kept }) => kept === 0).sort((a, b) => a.due - b.due)) {
-          assert.equal(agenda.first?.id, id);
-          agenda.delete(id);
-        }
-        assert.equal(agenda.first, undefined);
-      }),
-      { seed: 1 },
-    );
   });
 });

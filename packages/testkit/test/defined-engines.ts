@@ -63,3 +63,24 @@ export async function restart(c: SimulatedCluster, id: number): Promise<void> {
   await c.settled();
   await c.run(500);
 }
+
+/** Three nodes with the code `first`. `install` restarts nodes with other code, one after the other. */
+export async function deployed(first: EngineDefinition, options: Partial<ClusterOptions> = {}) {
+  const code = new Map<number, EngineDefinition>();
+  const c = await started((id) => [code.get(id) ?? first], options);
+  const install = async (definition: EngineDefinition, ids = c.ids): Promise<void> => {
+    for (const id of ids) await (code.set(id, definition), restart(c, id));
+  };
+  return { c, code, install };
+}
+
+/** A Standard Schema that returns what `parse` does. */
+export function schemaOf(parse: (value: never) => unknown): object {
+  return {
+    '~standard': { version: 1, vendor: 'test', validate: (value: never) => ({ value: parse(value) }) },
+  };
+}
+
+export function logged(c: SimulatedCluster, pattern: RegExp): number[] {
+  return c.nodes.filter(({ log }) => log.some((line) => pattern.test(line))).map(({ id }) => id);
+}

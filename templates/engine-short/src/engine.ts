@@ -1,19 +1,19 @@
-import { defineEngine } from '@coterie/sdk/define';
+import { defineEngine, table } from '@coterie/sdk/define';
 
-/** A rate limiter, to begin with. Every node runs each command in the same order, so all have the same state. */
+/** A rate limiter, to begin with. Each command is a transaction, and all nodes get what it has changed. */
 export const __variable__ = defineEngine({
   name: '__name__',__serviceLine__
-  state: () => new Map<string, number>(),
+  tables: { counts: table<number>() },
   schemas: { take: [{ type: 'string' }, { type: 'integer' }, { type: 'integer' }] },
+  internal: { forget: ({ counts }, key: string) => counts.delete(key) },
   commands: {
     /** Whether `key` was taken fewer than `limit` times in its window of `ms` milliseconds. */
-    take({ state, after }, key: string, limit: number, ms: number) {
-      const used = state.get(key) ?? 0;
+    take({ counts, after }, key: string, limit: number, ms: number) {
+      const used = counts.get(key) ?? 0;
       if (used === 0) after(ms, 'forget', key);
-      state.set(key, used + 1);
+      counts.set(key, used + 1);
       return used < limit;
     },
-    forget: ({ state }, key: string) => state.delete(key),
   },
 });
 

@@ -5,12 +5,22 @@ import { ServiceError } from '../client/service-error.js';
 import { CoterieError } from '../coterie-error.js';
 import { CsError } from '../cs-error.js';
 import type { Timer } from '../ports/runtime.js';
-import { Calls, type Call } from './calls.js';
+import { Calls, type CallOptions } from './calls.js';
 import type { EngineDescription } from './definition.js';
 import type { ClientHost, Link } from './host.js';
 import type { Subscriptions } from './subscriptions.js';
 import { writeValue } from './values.js';
-import { EventId, Lines, NO_LINES, RequestId, WINDOW, inBatches } from './wire.js';
+import {
+  EventId,
+  KEYED,
+  LINEARIZABLE,
+  Lines,
+  NO_LINES,
+  RequestId,
+  WINDOW,
+  inBatches,
+  isIdempotencyKey,
+} from './wire.js';
 
 /** Milliseconds before a refused call is sent again, and before a lost connection is opened again. */
 const BUSY_PAUSE = 50;
@@ -18,6 +28,10 @@ const ABSENT_PAUSE = 200;
 const MOST_WAITING = 100_000;
 /** Queries that are underway at once: their answers have to fit into the daemon's queue. */
 const QUERY_WINDOW = 32;
+/** Of the commands that are underway at once: a refusal makes the client send them all again. */
+const MAX_SENT_CHARS = 2 * 1024 * 1024;
+/** An invalid call in place of one that nobody waits for any more: numbers must have no gaps. */
+const GIVEN_UP = 'j[]';
 
 const NO_QUORUM = 'the node has no quorum, or its ring changes';
 const REFUSALS: Readonly<Record<number, string>> = {
@@ -31,8 +45,9 @@ const REFUSALS: Readonly<Record<number, string>> = {
  * numbered batches. After any refusal or loss it attaches again, and repeats all that has no answer: see `Callers`.
  */
 export class Caller {
-  private readonly commands = new Calls();
-  private readonly queries = new Calls();
+  private readonly commands = new Calls(({ signal }) => this.countSignal(signal, -1));
+  private readonly queries = new Calls(({ signal }) => this.countSignal(signal, -1));
+  private readonly signals = new Map<AbortSignal, number>();
   private readonly queryNames: ReadonlySet<string>;
   private id: string;
   /** True: the members have known {@link id}. */
@@ -45,6 +60,7 @@ export class Caller {
   private obstacle: string | undefined;
   private readonly pause: Timer;
   private readonly expiry: Timer;
+  private expiresAt = Infinity;
 
   constructor(
     private readonly engine: EngineDescription,
@@ -62,14 +78,31 @@ export class Caller {
     return this.phase === 'closed';
   }
 
-  call(name: string, args: readonly unknown[]): Promise<unknown> {
+  call(name: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
+    const site = new Error();
     return new Promise((resolve, reject) => {
-      const { commands, queries, timeout } = this;
-      const line = this.admit(name, args);
+      const { commands, queries } = this;
+      const { timeout = this.timeout, signal } = options;
+      const line = this.admit(name, args, options);
       const deadline = this.host.now() + timeout;
-      const call = { name, line, deadline, after: commands.last, doubts: 0, resolve, reject };
+      const call = {
+        name,
+        line,
+        timeout,
+        deadline,
+        signal,
+        site,
+        after: commands.last,
+        doubts: 0,
+        resolve,
+        reject,
+      };
       (this.queryNames.has(name) ? queries : commands).add(call);
-      if (!this.expiry.running && timeout < Infinity) this.expiry.start(timeout);
+      this.countSignal(signal, 1);
+      if (deadline < this.expiresAt) {
+        this.expiresAt = deadline;
+        this.expiry.start(timeout);
+      }
       this.flushSoon();
     });
   }
@@ -94,10 +127,12 @@ export class Caller {
     await link?.close();
   }
 
-  private admit(name: string, args: readonly unknown[]): string {
+  private admit(name: string, args: readonly unknown[], options: CallOptions): string {
     try {
       if (this.phase === 'closed') throw this.closed();
-      if (this.commands.size + this.queries.size < MOST_WAITING) return writeValue([name, ...args]);
+      if (options.signal?.aborted === true) throw this.aborted(name, options.signal);
+      if (this.commands.size + this.queries.size < MOST_WAITING)
+        return this.prefix(name, options) + writeValue([name, ...args]);
       throw new CoterieError(
         'COTERIE_E_CLIENT_OVERFLOW',
         `${this.engine.name}: ${MOST_WAITING} calls wait already`,
@@ -107,6 +142,13 @@ export class Caller {
       const message = `${this.engine.name}.${name}: ${(cause as Error).message}`;
       throw withEffect(new CoterieError('COTERIE_E_CALL_INVALID', message, { cause }), false);
     }
+  }
+
+  private prefix(name: string, { linearizable, idempotencyKey }: CallOptions): string {
+    if (this.queryNames.has(name)) return linearizable ? LINEARIZABLE : '';
+    if (idempotencyKey === undefined) return '';
+    if (!isIdempotencyKey(idempotencyKey)) throw new TypeError('an idempotency key has 1 to 255 characters');
+    return `${KEYED}${JSON.stringify(idempotencyKey)}\t`;
   }
 
   private flushSoon(): void {
@@ -146,17 +188,16 @@ export class Caller {
     const { commands } = this;
     const { floor } = commands;
     const end = Math.min(commands.last + 1, floor + WINDOW);
-    while (commands.unsent < end) {
-      const first = commands.unsent;
-      const lines: string[] = [];
-      for (let call: Call | undefined; commands.unsent < end && (call = commands.get(commands.unsent++));) {
-        call.doubts++;
-        lines.push(call.line);
-      }
-      inBatches(lines, (text, from) =>
-        link.send(RequestId.calls, Lines, { first: first + from, floor, text }),
-      );
+    const first = commands.unsent;
+    const lines: string[] = [];
+    while (commands.unsent < end && commands.sentChars < MAX_SENT_CHARS) {
+      const call = commands.get(commands.unsent++);
+      lines.push(call?.line ?? GIVEN_UP);
+      if (call === undefined) continue;
+      call.doubts++;
+      commands.sentChars += call.line.length;
     }
+    inBatches(lines, (text, from) => link.send(RequestId.calls, Lines, { first: first + from, floor, text }));
   }
 
   private attach(link: Link): void {
@@ -186,8 +227,8 @@ export class Caller {
     for (let number = commands.floor; number <= commands.last; number++)
       if ((commands.get(number)?.doubts ?? 0) > 0) doubtful = number;
     const message = 'the cluster has forgotten this caller, and whether the command has run';
-    commands.fail(({ name }) =>
-      commands.floor > doubtful
+    commands.fail(({ name }, number) =>
+      number > doubtful
         ? undefined
         : new CoterieError('COTERIE_E_CALL_UNANSWERED', `${this.engine.name}.${name}: ${message}`),
     );
@@ -211,20 +252,20 @@ export class Caller {
       text.split('\n').forEach((line, at) => commands.answer(first + at, line));
       this.flushSoon();
     });
-    link.on(EventId.again, Lines, ({ first, floor }) => {
+    link.on(EventId.again, Lines, ({ first, floor, text }) => {
       for (let number = first; number < Math.min(floor, first + WINDOW); number++) {
         const call = commands.get(number);
         if (call !== undefined) call.doubts--;
       }
       if (this.phase !== 'attached') return;
       this.phase = 'open';
-      this.wait(NO_QUORUM);
+      this.wait(text || NO_QUORUM);
     });
-    link.on(EventId.result, Lines, ({ first, text }) => {
+    link.on(EventId.result, Lines, ({ first, floor, text }) => {
       if (text !== '') queries.answer(first, text);
       else {
         queries.rewind();
-        this.wait(NO_QUORUM);
+        this.wait(floor === 1 ? 'an index is being built' : NO_QUORUM);
       }
       this.flushSoon();
     });
@@ -257,20 +298,47 @@ export class Caller {
   }
 
   private expire(): void {
-    const { commands, queries, engine, timeout } = this;
+    const { commands, queries, engine } = this;
     const now = this.host.now();
-    const why = `no answer within ${timeout / 1000} s${this.obstacle === undefined ? '' : `: ${this.obstacle}`}`;
+    const why = this.obstacle === undefined ? '' : `: ${this.obstacle}`;
+    this.expiresAt = Infinity;
     for (const calls of [commands, queries])
-      calls.fail(({ name, deadline }) =>
-        deadline > now
-          ? undefined
-          : new CoterieError('COTERIE_E_CALL_TIMEOUT', `${engine.name}.${name}: ${why}`),
-      );
-    const next = Math.min(
-      ...[commands, queries].map((calls) => calls.get(calls.floor)?.deadline ?? Infinity),
-    );
-    if (next < Infinity) this.expiry.start(Math.ceil(next - now));
+      calls.fail(({ name, deadline, timeout }) => {
+        if (deadline > now) return void (this.expiresAt = Math.min(this.expiresAt, deadline));
+        return new CoterieError(
+          'COTERIE_E_CALL_TIMEOUT',
+          `${engine.name}.${name}: no answer within ${timeout / 1000} s${why}`,
+        );
+      });
+    // Each round looks at all calls, so many calls make the rounds rarer.
+    if (this.expiresAt < Infinity)
+      this.expiry.start(Math.ceil(Math.max(this.expiresAt - now, (commands.size + queries.size) / 1000)));
     this.flush();
+  }
+
+  /** A signal has one listener, however many calls wait with it. */
+  private countSignal(signal: AbortSignal | undefined, change: 1 | -1): void {
+    if (signal === undefined) return;
+    const count = (this.signals.get(signal) ?? 0) + change;
+    if (count > 0) {
+      this.signals.set(signal, count);
+      signal.addEventListener('abort', this.onAbort);
+    } else {
+      this.signals.delete(signal);
+      signal.removeEventListener('abort', this.onAbort);
+    }
+  }
+
+  private readonly onAbort = (): void => {
+    for (const calls of [this.commands, this.queries])
+      calls.fail(({ name, signal }) => (signal?.aborted === true ? this.aborted(name, signal) : undefined));
+    this.flushSoon();
+  };
+
+  private aborted(name: string, { reason }: AbortSignal): CoterieError {
+    return new CoterieError('COTERIE_E_CALL_ABORTED', `${this.engine.name}.${name}: the call was aborted`, {
+      cause: reason,
+    });
   }
 
   private fail(reason: Error): void {

@@ -1,6 +1,6 @@
 import { keyOf } from '../by-session.js';
 import type { Session } from '../ports/sessions.js';
-import { WINDOW, failure } from './wire.js';
+import { StepKind, VALUE, WINDOW, failure, type Step } from './wire.js';
 
 /** Milliseconds for which the members remember a caller that has lost its connection, and how many such callers at most. */
 const REMEMBERED_FOR = 10 * 60_000;
@@ -8,6 +8,8 @@ const MOST_ABSENT = 10_000;
 /** Characters of the answers that are kept for one caller, and for all absent ones together. */
 const MOST_KEPT = 4 * 1024 * 1024;
 const MOST_KEPT_ABSENT = 64 * 1024 * 1024;
+/** With more than this unread, a caller's next call waits: its answer could displace one that has not arrived. */
+export const MAX_UNREAD_CHARS = 3_000_000;
 
 const NOBODY: readonly string[] = [];
 const DROPPED = failure({ kind: 'UNANSWERED', message: 'it has taken effect, but its answer was not kept' });
@@ -37,6 +39,8 @@ export interface SavedCallers {
 export class Callers {
   /** Callers for which `gone` has yet to run. */
   readonly gone: string[] = [];
+  /** Hears of each change of a record. `moved`: it is now the last of the present or of the absent ones. */
+  changed: ((id: string, moved: boolean) => void) | undefined;
   private readonly present = new Map<string, CallerRecord>();
   private readonly bySession = new Map<string, CallerRecord>();
   /** In the order in which they have left. */
@@ -44,8 +48,12 @@ export class Callers {
   private absentSize = 0;
 
   constructor(saved?: SavedCallers) {
-    for (const record of saved?.records ?? []) this.add(record);
-    for (const id of saved?.gone ?? []) this.gone.push(id);
+    if (saved !== undefined) this.restore(saved);
+  }
+
+  restore({ records, gone }: SavedCallers): void {
+    for (const record of records) this.add(record);
+    for (const id of gone) this.gone.push(id);
   }
 
   save(): SavedCallers {
@@ -64,8 +72,46 @@ export class Callers {
     return this.bySession.get(keyOf(session));
   }
 
+  get(id: string): CallerRecord | undefined {
+    return this.present.get(id) ?? this.absent.get(id);
+  }
+
+  /** Follows the steps that begin and end sessions. False: an `attach` was refused. */
+  apply({ kind, session, first, text }: Step, now: number): boolean {
+    if (kind === StepKind.attach) return this.attach(text, session, first === 1, now);
+    if (kind === StepKind.leave) this.forget(this.end(session, now) ?? '');
+    if (kind === StepKind.ended) this.end(session, now);
+    return true;
+  }
+
+  /**
+   * Returns the answers to `count` calls, or undefined if they are out of turn.
+   * @param answer for each call that has not run before; undefined leaves out this one and the rest
+   */
+  run(
+    { session, first, floor }: Pick<Step, 'session' | 'first' | 'floor'>,
+    count: number,
+    answer: (at: number, record: CallerRecord) => string | undefined,
+  ): string[] | undefined {
+    const record = this.of(session);
+    if (record === undefined || first < floor) return undefined;
+    this.changed?.(record.id, false);
+    acknowledge(record, floor);
+    // An earlier call was refused. The caller sends them again in their order.
+    if (first > record.last + 1) return undefined;
+    const answers: string[] = [];
+    for (let at = 0; at < count; at++) {
+      const isRepeated = first + at <= record.last;
+      const line = isRepeated ? kept(record, first + at) : answer(at, record);
+      if (line === undefined) break;
+      if (!isRepeated) keep(record, line);
+      answers.push(line);
+    }
+    return answers;
+  }
+
   /** From now on only this session speaks for the caller. False: it has to be `known`, and is not. */
-  attach(id: string, { node, life, client }: Session, known: boolean, now: number): boolean {
+  private attach(id: string, { node, life, client }: Session, known: boolean, now: number): boolean {
     const session = { node, life, client };
     if (this.of(session)?.id === id) return true;
     this.end(session, now);
@@ -89,9 +135,9 @@ export class Callers {
     return record.id;
   }
 
-  forget(id: string): void {
+  private forget(id: string): void {
     this.absentSize -= this.absent.get(id)?.size ?? 0;
-    this.absent.delete(id);
+    if (this.absent.delete(id)) this.changed?.(id, false);
   }
 
   /** Returns the callers for which `gone` runs now. Their absence counts from here, because a session ends without a time. */
@@ -101,7 +147,9 @@ export class Callers {
     const gone = this.gone.splice(0);
     for (const id of gone) {
       const record = absent.get(id);
-      if (record !== undefined) record.left = now;
+      if (record === undefined) continue;
+      record.left = now;
+      this.changed?.(id, false);
     }
 
     for (const { id, left } of absent.values()) {
@@ -113,6 +161,7 @@ export class Callers {
   }
 
   private add(record: CallerRecord): void {
+    this.changed?.(record.id, true);
     if (record.session === undefined) {
       this.absent.set(record.id, record);
       this.absentSize += record.size;
@@ -123,14 +172,22 @@ export class Callers {
   }
 }
 
+/** Characters of the kept results from call `floor` on. The texts of errors differ between versions of Node.js, so they do not count. */
+export function unreadChars({ answers, last }: CallerRecord, floor: number): number {
+  let chars = 0;
+  for (let at = Math.max(0, answers.length - 1 - (last - floor)); at < answers.length; at++)
+    if (answers[at]![0] === VALUE) chars += answers[at]!.length;
+  return chars;
+}
+
 /** The caller waits for no call below `floor`: it has their answers, or has given them up. */
-export function acknowledge(record: CallerRecord, floor: number): void {
+function acknowledge(record: CallerRecord, floor: number): void {
   drop(record, floor - 1 - (record.last - record.answers.length));
   record.last = Math.max(record.last, floor - 1);
 }
 
 /** Notes the answer to the caller's next call. */
-export function keep(record: CallerRecord, answer: string): void {
+function keep(record: CallerRecord, answer: string): void {
   record.last++;
   record.answers.push(answer);
   record.size += answer.length;
@@ -138,7 +195,7 @@ export function keep(record: CallerRecord, answer: string): void {
 }
 
 /** The answer to a call that has run. */
-export function kept({ answers, last }: CallerRecord, number: number): string {
+function kept({ answers, last }: CallerRecord, number: number): string {
   return answers[answers.length - 1 - (last - number)] ?? DROPPED;
 }
 

@@ -3,10 +3,28 @@ import { CoterieError } from '../coterie-error.js';
 import { readValue } from './values.js';
 import { VALUE, type Failure } from './wire.js';
 
+export interface CallOptions {
+  /** Milliseconds, in place of the client's. */
+  readonly timeout?: number | undefined;
+  /** Ends the wait. A command that was sent may still take effect. */
+  readonly signal?: AbortSignal | undefined;
+  /**
+   * For commands of an engine with tables: 1 to 255 characters. For 24 hours after a call with this key has succeeded, the same
+   * call from any client gets its answer and does not run.
+   */
+  readonly idempotencyKey?: string | undefined;
+  /** For queries: it sees every command that any client has had an answer to. That costs a message through the ring. */
+  readonly linearizable?: boolean | undefined;
+}
+
 export interface Call {
   readonly name: string;
   readonly line: string;
+  readonly timeout: number;
   readonly deadline: number;
+  readonly signal: AbortSignal | undefined;
+  /** Has the stack of the program that has called. */
+  readonly site: Error;
   /** For a query: the number of the last command before it. */
   readonly after: number;
   /** How often it was sent and not refused. Above 0, a command may have taken effect. */
@@ -21,7 +39,11 @@ export class Calls {
   floor = 1;
   unsent = 1;
   last = 0;
+  /** Characters of the commands that were sent and wait. */
+  sentChars = 0;
   private readonly waiting = new Map<number, Call>();
+
+  constructor(private readonly ended: (call: Call) => void) {}
 
   get size(): number {
     return this.waiting.size;
@@ -38,6 +60,7 @@ export class Calls {
   /** All that waits has to be sent again. */
   rewind(): void {
     this.unsent = this.floor;
+    this.sentChars = 0;
   }
 
   answer(number: number, line: string): void {
@@ -45,32 +68,47 @@ export class Calls {
     if (call === undefined) return;
     try {
       if (line[0] === VALUE) return call.resolve(readValue(line.slice(1)));
-      const { kind, message, ...thrown } = JSON.parse(line.slice(1)) as Failure;
-      const cause =
-        thrown.name === undefined ? undefined : { cause: Object.assign(new Error(message), thrown) };
-      const error = new CoterieError(`COTERIE_E_CALL_${kind}`, message, cause);
-      call.reject(withEffect(error, kind !== 'INVALID' && call.doubts > 0));
+      const failure = JSON.parse(line.slice(1)) as Failure;
+      reject(call, errorOf(failure), failure.kind !== 'INVALID' && failure.rolledBack !== true);
     } catch (cause) {
-      call.reject(
+      reject(
+        call,
         new CoterieError('COTERIE_E_CLIENT_PROTOCOL', `${call.name}: an invalid answer`, { cause }),
       );
     }
   }
 
-  /** Rejects calls from the first on, as long as `reason` returns an error. */
-  fail(reason: (call: Call) => Error | undefined): void {
+  /** Rejects the calls for which `reason` returns an error. */
+  fail(reason: (call: Call, number: number) => Error | undefined): void {
     for (const [number, call] of this.waiting) {
-      const error = reason(call);
-      if (error === undefined) return;
-      this.take(number)!.reject(withEffect(error, call.doubts > 0));
+      const error = reason(call, number);
+      if (error !== undefined) reject(this.take(number)!, error);
     }
   }
 
   private take(number: number): Call | undefined {
     const call = this.waiting.get(number);
+    if (call === undefined) return undefined;
     this.waiting.delete(number);
+    this.ended(call);
+    if (number < this.unsent) this.sentChars -= call.line.length;
     while (this.floor <= this.last && !this.waiting.has(this.floor)) this.floor++;
     this.unsent = Math.max(this.unsent, this.floor);
     return call;
   }
+}
+
+/** The error has the data fields of the thrown one, except those that it has itself. Its `cause` has all. */
+function errorOf({ kind, message, name, code, data = '' }: Failure): CoterieError {
+  const fields = { ...(readValue(data) as object | undefined), ...(name && { name }), ...(code && { code }) };
+  const cause =
+    name === undefined && data === '' ? undefined : { cause: Object.assign(new Error(message), fields) };
+  const error = new CoterieError(`COTERIE_E_CALL_${kind}`, message, cause);
+  return Object.assign(error, Object.fromEntries(Object.entries(fields).filter(([key]) => !(key in error))));
+}
+
+function reject(call: Call, error: Error, mayHaveRun = true): void {
+  if (error instanceof CoterieError)
+    error.stack = `${error.name}: ${error.message}${String(call.site.stack).replace(/^.*/, '')}`;
+  call.reject(withEffect(error, mayHaveRun && call.doubts > 0));
 }

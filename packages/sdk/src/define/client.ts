@@ -1,9 +1,13 @@
 import { Caller } from './caller.js';
+import type { CallOptions } from './calls.js';
 import type { EngineDefinition, EngineDescription, EventTypes, PayloadOf } from './definition.js';
 import type { ClientHost } from './host.js';
 import { Subscriptions } from './subscriptions.js';
 
+export type { CallOptions };
+
 const TIMEOUT = 30_000;
+const CALL_OPTIONS = ['timeout', 'signal', 'idempotencyKey', 'linearizable'];
 
 export interface UseOptions {
   /** Milliseconds for which a call waits for quorum, a connection and its answer. Default 30,000. */
@@ -14,6 +18,8 @@ export interface UseOptions {
 export interface ClientBase<E = EventTypes> extends AsyncDisposable {
   /** Calls a command or a query by its name. */
   call(name: string, ...args: unknown[]): Promise<unknown>;
+  /** The same client, with options for the calls made through the result: `bank.withOptions({ idempotencyKey }).pay(30)`. */
+  withOptions(options: CallOptions): this;
   /** Calls `listener` for each such event from now on. Returns the function that removes it. */
   on<K extends keyof E & string>(name: K, listener: (payload: PayloadOf<E[K]>) => void): () => void;
   /** As {@link on}, for `for await`. The loop ends with the client, and throws if the daemon refuses it for good. */
@@ -45,8 +51,7 @@ export function clientOn<D extends EngineDescription>(
     if (engine.events.includes(name)) return name;
     throw new TypeError(`${engine.name} has no event ${name}`);
   };
-  const base: ClientBase = {
-    call: (name, ...args) => caller.call(name, args),
+  const base: Omit<ClientBase, 'call' | 'withOptions'> = {
     on: (name, listener) => subscriptions.on(declared(name), listener),
     events: (name) => {
       const loop = subscriptions.loop(declared(name));
@@ -58,6 +63,23 @@ export function clientOn<D extends EngineDescription>(
     [Symbol.asyncDispose]: () => caller.close(),
   };
   const names = [...engine.commands, ...engine.queries];
-  const calls = names.map((name) => [name, (...args: unknown[]) => caller.call(name, args)]);
-  return { ...Object.fromEntries(calls), ...base } as EngineClient<D>;
+  const clientWith = (options: CallOptions): object => ({
+    // First, because a definition with `state` may have a command of this name.
+    withOptions: (more: CallOptions) => clientWith({ ...options, ...checked(engine.name, more) }),
+    ...Object.fromEntries(
+      names.map((name) => [name, (...args: unknown[]) => caller.call(name, args, options)]),
+    ),
+    call: (name: string, ...args: unknown[]) => caller.call(name, args, options),
+    ...base,
+  });
+  return clientWith({}) as EngineClient<D>;
+}
+
+/** A misspelt option would silently lose its guarantee. */
+function checked(engine: string, options: CallOptions): CallOptions {
+  const unknown = Object.keys(options).find((key) => !CALL_OPTIONS.includes(key));
+  if (unknown !== undefined)
+    throw new TypeError(`${engine}: "${unknown}" is not one of ${CALL_OPTIONS.join(', ')}`);
+  if (!((options.timeout ?? 1) > 0)) throw new RangeError(`${engine}: a timeout of ${options.timeout} ms`);
+  return options;
 }

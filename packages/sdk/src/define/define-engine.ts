@@ -12,30 +12,30 @@ import type {
   EventTypes,
   Handlers,
   Injected,
+  Migratable,
   QueryContext,
+  ReadContext,
   SettingValues,
+  TablesSpec,
   Tokens,
+  TransactionContext,
   Widened,
 } from './definition.js';
-import { DefinedEngine, PORTS, type Ports } from './engine.js';
+import { DefinedEngine } from './engine.js';
+import { PORTS, type Ports } from './ports.js';
+import type { MapsOf, TableTypes } from './tables/table.js';
 import { writeState } from './values.js';
 import { versionOf, type Spec, type Version } from './version.js';
+import { MIGRATE } from './wire.js';
 
 const VERSIONS = Symbol.for('@coterie/sdk/versions@1');
 const FIRST_SERVICE = 1024;
+const WATCHDOG_MARGIN_MS = 10_000;
 
 type Nothing = Record<never, never>;
 
 /**
- * Makes a replicated service of a state and the functions that change and read it. The result is a plugin, and `use` makes a
- * typed client of it. Quorum, flow control, state transfer, retries and safe answers are taken care of: see docs/sdk.md.
- *
- * @example
- * export const counter = defineEngine({
- *   name: 'counter',
- *   state: () => ({ sum: 0 }),
- *   commands: { add: ({ state }, amount: number) => (state.sum += amount) },
- * });
+ * Makes a replicated service of one `state` object, on which every member runs every command. New engines use `tables`.
  * @throws TypeError that says what is wrong with the definition
  */
 export function defineEngine<
@@ -48,20 +48,44 @@ export function defineEngine<
   I extends Tokens = Nothing,
   Old = never,
 >(spec: EngineSpec<S, N, C, Q, E, T, I, Old>): EngineDefinition<S, CallsOf<C & Q>, E>;
+/**
+ * Makes a replicated service of tables and the transactions that change and read them. The result is a plugin, and `use` makes a
+ * typed client of it. Quorum, flow control, state transfer, retries and safe answers are taken care of: see docs/sdk.md.
+ *
+ * @example
+ * export const counter = defineEngine({
+ *   name: 'counter',
+ *   tables: { sums: table<number>() },
+ *   commands: { add: ({ sums }, key: string, amount: number) => sums.set(key, (sums.get(key) ?? 0) + amount) },
+ * });
+ * @throws TypeError that says what is wrong with the definition
+ */
+export function defineEngine<
+  B extends TableTypes,
+  C,
+  Q extends Handlers<ReadContext<B, Widened<T>> & Injected<I>> | Nothing,
+  P,
+  N extends string = never,
+  E extends EventTypes = Nothing,
+  T extends SettingValues = Nothing,
+  I extends Tokens = Nothing,
+  Old = never,
+>(spec: TablesSpec<B, N, P, C, Q, E, T, I, Old>): EngineDefinition<MapsOf<B>, CallsOf<C & Q> & Migratable, E>;
 export function defineEngine(given: object): EngineDefinition {
   const spec = given as Spec;
   const earlier = versionsOf(spec.upgrade?.from) ?? [];
   const latest = versionOf(spec, earlier.at(-1));
   const versions = [...earlier, latest];
-  checkFirstState(spec);
+  if (latest.tables === undefined) checkFirstState(spec);
   const { name, durable = false } = spec;
   const service = versions.findLast((each) => each.spec.service)?.spec.service ?? serviceOf(name);
   const handlers = Object.entries({ ...spec.commands, ...spec.queries });
   const description: EngineDescription = {
     name,
     service,
-    commands: [...latest.commands.keys()],
+    commands: [...Object.keys(spec.commands), ...(latest.tables === undefined ? [] : [MIGRATE])],
     queries: [...latest.queries.keys()],
+    ...(latest.tables && { tables: latest.tables.map((each) => each.name) }),
     events: Object.keys(spec.events ?? {}),
     arity: Object.fromEntries(handlers.map(([key, { length }]) => [key, Math.max(0, length - 1)])),
   };
@@ -118,7 +142,9 @@ function classOf(description: EngineDescription, versions: readonly Version[]): 
   const pick = (named: Tokens, values: readonly unknown[]): object =>
     Object.fromEntries(Object.entries(named).map(([key, token]) => [key, values[tokens.indexOf(token)]]));
   const { name, service } = description;
-  const { onFailure = 'disable', handlerTimeout } = versions.at(-1)!.spec;
+  const { onFailure = 'disable', handlerTimeout: given, tables } = versions.at(-1)!.spec;
+  // Transactions have a time limit of their own, which must come before the watchdog's.
+  const handlerTimeout = tables === undefined || given === undefined ? given : given + WATCHDOG_MARGIN_MS;
 
   @ServiceEngine({ name, service, onFailure, ...(handlerTimeout !== undefined && { handlerTimeout }) })
   class Defined extends DefinedEngine {

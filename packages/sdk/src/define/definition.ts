@@ -1,6 +1,7 @@
 import type { FailurePolicy } from '../plugin/engine.js';
 import type { Injectable, Plugin } from '../plugin/plugin.js';
 import type { Token } from '../ports/token.js';
+import type { ReadonlyTablesOf, RowsOf, TablesOf } from './tables/table.js';
 
 declare const carries: unique symbol;
 
@@ -61,7 +62,7 @@ export interface CommandContext<
 /** A Standard Schema (Zod, Valibot, ArkType) that validates synchronously, or a JSON Schema. `true` takes any argument. */
 export type ArgumentSchema = object | true;
 
-/** What `defineEngine` takes. Handlers are synchronous, and commands use nothing but their context and arguments. */
+/** What `defineEngine` takes for a `state`. Handlers are synchronous, and commands use nothing but their context and arguments. */
 export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
   /** A lower-case letter, then 1 to 39 of a-z, 0-9 and `-`. */
   readonly name: string;
@@ -97,6 +98,57 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
   readonly handlerTimeout?: number;
 }
 
+/** The first parameter of a query of an engine with the tables `B`. */
+export type ReadContext<B, T = unknown> = ReadonlyTablesOf<B> & Omit<QueryContext<never, T>, 'state'>;
+
+/** The first parameter of a command of an engine with the tables `B` and the internal commands `P`. */
+export type TransactionContext<B, P = Record<never, never>, E = EventTypes, T = unknown> = TablesOf<B> &
+  Omit<CommandContext<never, never, E, T>, 'state' | 'random' | 'after'> & {
+    /** Runs an internal command once, so many milliseconds from now or later. Returns the timer's number. */
+    readonly after: <K extends keyof P>(
+      milliseconds: number,
+      command: K,
+      ...args: P[K] extends (context: never, ...args: infer A) => unknown ? A : unknown[]
+    ) => number;
+  };
+
+/** What `defineEngine` takes. Handlers are synchronous. One may run several times for a call, and only its last run counts. */
+export interface TablesSpec<B, N extends string, P, C, Q, E, T, I, Old> extends Pick<
+  EngineSpec<never, never, never, Q, E, T, I, never>,
+  'name' | 'service' | 'queries' | 'events' | 'settings' | 'inject' | 'durable' | 'version' | 'onFailure'
+> {
+  /** Each is a member of the context: `{ accounts: table<Account>() }`. */
+  readonly tables: B;
+  /** Commands for `after`, which no client can call. Write them above `commands`, which take their types from here. */
+  readonly internal?: P &
+    Readonly<Record<N, unknown>> &
+    Handlers<NoInfer<TransactionContext<B, Record<N, unknown>, E, Widened<T>> & Injected<I>>>;
+  /** Each is a serialisable transaction on its caller's node. One that throws changes nothing. */
+  readonly commands: C & Handlers<NoInfer<TransactionContext<B, P, E, Widened<T>> & Injected<I>>>;
+  /** Runs as a command when `caller` has closed its client or lost its connection, or its node has left. */
+  readonly gone?: NoInfer<(context: TransactionContext<B, P, E, Widened<T>> & Injected<I>) => void>;
+  /** For commands and queries by name: a schema for each argument. A call is refused if its schema would drop a field. */
+  readonly schemas?: NoInfer<{ readonly [K in keyof C | keyof Q]?: readonly ArgumentSchema[] }>;
+  /** Serialised bytes of all rows, indexes, timers and idempotency keys, beyond which nothing may grow. Default 256 MiB. */
+  readonly maxBytes?: number;
+  /** Milliseconds after which a handler is stopped, and its call fails. The ring waits so long. Default 250. */
+  readonly handlerTimeout?: number;
+  /** Takes over the data of a definition with `state`, which stays in force until `migrate` is called. */
+  readonly upgrade?: {
+    readonly from: { readonly engine: Injectable<{ readonly state: Old }> };
+    readonly migrate: (state: Old) => NoInfer<RowsOf<B>>;
+  };
+}
+
+/** What the client of every engine with tables has. */
+export interface Migratable {
+  /**
+   * Starts the migrations that the code has and the data lacks. Earlier code cannot run afterwards. It fails unless every node
+   * runs this code. Call it again to learn whether migrations and new indexes are done.
+   */
+  migrate(): Promise<'running' | 'done'>;
+}
+
 /** What a client has to know of an engine. */
 export interface EngineDescription {
   readonly name: string;
@@ -104,6 +156,8 @@ export interface EngineDescription {
   readonly commands: readonly string[];
   readonly queries: readonly string[];
   readonly events: readonly string[];
+  /** Absent: it has `state`. */
+  readonly tables?: readonly string[];
   /** For each command and query: the number of its parameters before the first default, without the context. */
   readonly arity: Readonly<Record<string, number>>;
 }
@@ -137,6 +191,6 @@ export interface EngineDefinition<S = unknown, Calls = unknown, E = unknown>
 /** Handlers as a client calls them. */
 export type CallsOf<H> = {
   readonly [K in keyof H]: H[K] extends (context: never, ...args: infer A) => infer R
-    ? (...args: A) => Promise<R>
+    ? (...args: A) => Promise<R extends { by: (...fields: never) => unknown } ? void : R>
     : never;
 } & {};

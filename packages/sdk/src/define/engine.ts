@@ -1,43 +1,45 @@
 import { empty } from '../codec/scalars.js';
 import { CsError } from '../cs-error.js';
 import { Delivery, Request, type Engine } from '../plugin/engine.js';
-import { AgreedClock } from './agreed-clock.js';
 import type { Client } from '../ports/clients.js';
-import { Cluster } from '../ports/cluster.js';
-import { Config } from '../ports/config.js';
-import { Outbox } from '../ports/outbox.js';
-import { Clock, Counters, Logger, Random, Timers, type Timer } from '../ports/runtime.js';
-import { Sessions, type Session } from '../ports/sessions.js';
-import { Stability } from '../ports/stability.js';
+import type { Cluster } from '../ports/cluster.js';
+import type { Session } from '../ports/sessions.js';
 import type { StateSynchroniser } from '../replication/durably.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
-import type { EngineDescription, Injected, SettingValues } from './definition.js';
+import { AgreedClock } from './agreed-clock.js';
+import { Alarm } from './alarm.js';
+import type { EngineDescription } from './definition.js';
+import { errorLog } from './error-log.js';
+import type { Form, StepSender } from './form.js';
+import { unusable } from './invocation.js';
 import { Listeners } from './listeners.js';
-import type { Outcome } from './machine.js';
+import { tokenTrigger, type Ports } from './ports.js';
+import { Queries, type Query } from './queries.js';
 import { Replica } from './replica.js';
+import { refuse } from './replies.js';
+import { StateForm } from './state/form.js';
+import { Importer } from './state/importer.js';
+import { ResultCheck } from './state/result-check.js';
+import { TablesForm } from './tables/form.js';
 import type { Version } from './version.js';
-import { EventId, Lines, NO_LINES, NO_STEP, RequestId, Step, StepKind, inBatches } from './wire.js';
+import {
+  Lines,
+  MessageId,
+  NO_LINES,
+  NO_STEP,
+  RequestId,
+  Step,
+  StepKind,
+  TABLES_VERSION,
+  hasCalls,
+  lineCount,
+} from './wire.js';
 
-/** What every defined engine injects. */
-export const PORTS = {
-  Cluster,
-  Sessions,
-  Stability,
-  Outbox,
-  Config,
-  Clock,
-  Timers,
-  Random,
-  Logger,
-  Counters,
-};
-export type Ports = Injected<typeof PORTS>;
-
-/** Milliseconds between two members: the first one says that a timer is due, and the next one only if nothing was heard. */
-const TURN = 100;
 /** Milliseconds that a node which leaves waits for the snapshot to reach the disks. */
 const LAST_SNAPSHOT = 5000;
-const LONGEST_TIMER = 2 ** 30;
+/** A tick for which linearizable queries wait. */
+const BARRIER: Lines = { ...NO_LINES, first: 1 };
+const MAX_EVENT_NAMES = 1000;
 const LONGEST_ID = 64;
 
 /** Whether the state after a step is safe. Undefined: not known yet. */
@@ -53,8 +55,10 @@ export class DefinedEngine implements Engine {
   private readonly replica: Replica;
   private readonly clock: AgreedClock;
   private readonly listeners = new Listeners();
-  private readonly alarm: Timer;
-  private alarmAt = Infinity;
+  private readonly tablesForm: TablesForm | undefined;
+  private readonly stateForm: StateForm;
+  private readonly queries: Queries;
+  private readonly alarm: Alarm;
   /** About the last step. */
   private verdict: Verdict = { safe: true, waiting: undefined };
   /** The last ring to which this node has sent a step. */
@@ -65,18 +69,43 @@ export class DefinedEngine implements Engine {
 
   constructor(
     private readonly description: EngineDescription,
-    private readonly versions: readonly Version[],
+    versions: readonly Version[],
     private readonly ports: Ports,
     injected: (version: Version) => object,
   ) {
     this.cluster = ports.Cluster;
     this.clock = new AgreedClock(ports.Clock);
-    this.replica = new Replica(versions, ports, injected, (now) => {
+    const surroundings = { injected, threw: errorLog(ports) };
+    const sender: StepSender = {
+      writable: () => this.refusal === undefined,
+      now: () => this.clock.read(this.replica.machine.now),
+      send: (kind, lines, client) => this.send(kind, lines, client),
+      requestToken: tokenTrigger(ports, () => this.form.atToken()),
+    };
+    const results = new ResultCheck(ports, sender.requestToken);
+    const replica = (this.replica = new Replica(versions, ports, surroundings, [results.delivery], () => {
       this.verdict = { safe: false, waiting: undefined };
-      if (now !== undefined) this.clock.heard(now);
+      // The disk is read before the first ring. Its time says nothing about the present.
+      if (ports.Cluster.view.ring.sequence > 0 && replica.machine.now > 0)
+        this.clock.heard(replica.machine.now);
+    }));
+    this.sync = replica.sync;
+    const latest = versions.at(-1)!;
+    this.tablesForm = latest.tables && new TablesForm(latest, replica, surroundings, ports, sender);
+    const importer = this.tablesForm && new Importer(this.tablesForm.runtime, replica.peers, ports, sender);
+    this.stateForm = new StateForm(versions, replica, results, importer, ports, sender);
+    this.alarm = new Alarm(
+      ports,
+      () => (replica.complete ? this.form.due : Infinity),
+      sender.now,
+      () => sender.writable() && this.form.wake(),
+    );
+    this.queries = new Queries(ports, {
+      evaluate: (queries) => this.evaluate(queries),
+      whenSafe: (listener) =>
+        this.verdict.safe === undefined ? (this.verdict.waiting ??= []).push(listener) : listener(true),
+      sendBarrier: () => sender.writable() && (this.send(StepKind.tick, BARRIER), true),
     });
-    this.sync = this.replica.sync;
-    this.alarm = ports.Timers.timer(() => this.alarmed());
     ports.Sessions.onEnd((ended, only) => this.ended(ended, only));
     ports.Cluster.onQuorum(() => this.greet());
     if (versions.every(({ spec }) => spec.settings === undefined)) return;
@@ -90,22 +119,29 @@ export class DefinedEngine implements Engine {
 
   /** This node's copy, for tests. */
   get state(): object {
-    const { machine } = this.replica;
-    return machine.version === undefined ? this.agreedVersion.spec.state() : machine.state;
+    return this.form.contents;
+  }
+
+  onView(): void {
+    this.tablesForm?.reset();
+    this.stateForm.reset();
+    this.queries.reset();
   }
 
   onSynchronised(): void {
     this.replica.complete = true;
+    this.tablesForm?.checkShapes();
     this.greet();
   }
 
   onDisconnect(client: Client): void {
     this.listeners.set(client, []);
+    this.tablesForm?.drop(client);
   }
 
   /** The next start may have other code, which should find a snapshot and no commands to replay. */
   quiesce(): Promise<void> {
-    if (!this.replica.hasSteps || this.refusal !== undefined) return Promise.resolve();
+    if (!this.replica.state.hasSteps || this.refusal !== undefined) return Promise.resolve();
     this.send(StepKind.snapshot);
     return new Promise((resolve) => {
       this.snapshotStored = resolve;
@@ -114,8 +150,12 @@ export class DefinedEngine implements Engine {
   }
 
   dump(): unknown {
-    const { version, now, callers } = this.replica.machine;
-    return { version: version?.number, now, callers: callers.size };
+    const { machine, state, tables, complete } = this.replica;
+    if (!complete) return { complete };
+    const own = tables.started
+      ? { revision: tables.revision, catalog: tables.catalog }
+      : { version: state.machine.version?.number };
+    return { ...own, now: machine.now, callers: machine.callers.size };
   }
 
   @Request(RequestId.attach, Lines, { flowControl: true })
@@ -128,40 +168,25 @@ export class DefinedEngine implements Engine {
 
   @Request(RequestId.calls, Lines, { flowControl: true, oneWay: true })
   calls(lines: Lines, client: Client): void {
-    if (this.refusal === undefined) this.send(StepKind.calls, lines, client);
-    else refuse(client, lines);
+    if (this.refusal === undefined) this.form.submit(lines, client);
+    else refuse(client, lines.first, lineCount(lines.text));
   }
 
   @Request(RequestId.leave, Lines, { oneWay: true })
   leave(_: Lines, client: Client): void {
+    this.tablesForm?.drop(client);
     if (this.refusal === undefined) this.send(StepKind.leave, NO_LINES, client);
   }
 
   @Request(RequestId.query, Lines, { oneWay: true, readOnly: true })
-  query({ first, text }: Lines, client: Client): void {
-    const { verdict, agreedVersion } = this;
-    const { machine } = this.replica;
-    const answer = (line: string): void =>
-      void client.dispatch(EventId.result, Lines, { first, floor: 0, text: line });
-    if (!this.isCurrent || machine.precedes(agreedVersion.number)) return answer('');
-    if (verdict.safe === false && machine.version !== undefined) {
-      if (this.refusal === undefined) this.send(StepKind.tick);
-      return answer('');
-    }
-    const settings = this.ports.Config.section as SettingValues;
-    const line = machine.query(text, this.clock.read(machine.now), agreedVersion, settings);
-    if (verdict.safe !== undefined) answer(line);
-    else (verdict.waiting ??= []).push((safe) => answer(safe ? line : ''));
+  query(lines: Lines, client: Client): void {
+    this.queries.add(client, lines, this.replica.usesTables);
   }
 
+  /** Nodes with later code may emit events that this one does not declare. */
   @Request(RequestId.listen, Lines, { oneWay: true, readOnly: true })
   listen({ text }: Lines, client: Client): void {
-    const wanted = new Set(text.split('\n'));
-    const declared = this.versions.flatMap(({ spec }) => Object.keys(spec.events ?? {}));
-    this.listeners.set(
-      client,
-      declared.filter((name) => wanted.has(name)),
-    );
+    this.listeners.set(client, text === '' ? [] : text.split('\n', MAX_EVENT_NAMES));
   }
 
   @Request(RequestId.describe, empty, { readOnly: true })
@@ -172,52 +197,71 @@ export class DefinedEngine implements Engine {
     });
   }
 
-  @Delivery(0, Step)
+  @Delivery(MessageId.step, Step)
   delivered(step: Step, from: NodeId): void {
     const { cluster, replica } = this;
-    if (step.session.node !== from || step.kind >= StepKind.ended) return;
+    if (step.session.node !== from || step.kind === StepKind.ended || step.kind > StepKind.import) return;
     const client = this.ports.Sessions.client(step.session);
     // A step that has waited for the next ring was sent without knowing whether that ring has quorum.
-    if (!sameRing(step, cluster.view.ring)) return client && this.answer(client, step, undefined, true);
+    if (!sameRing(step, cluster.view.ring)) {
+      this.sync.housekeeping?.();
+      return client && refuseStep(client, step);
+    }
     const isOwn = from === cluster.nodeId;
-    if (isOwn && step.kind === StepKind.settings && step.text === this.proposal?.text)
-      this.proposal = undefined;
-    const { machine } = replica;
     // After a stop of all nodes the wall clock tells how long that has lasted.
-    if (machine.version !== undefined) this.clock.heard(this.clock.read(step.now));
-    else this.clock.heard(step.now);
-    const { answers, events } = replica.apply(step);
+    this.clock.heard(replica.machine.started ? this.clock.read(step.now) : step.now);
+    const applied = this.isOfThisForm(step) ? this.form.apply(step) : undefined;
+    if (applied?.significant !== true) this.sync.housekeeping?.();
+    if (isOwn && step.kind === StepKind.tick && step.first === BARRIER.first) {
+      if (applied === undefined) this.queries.reset();
+      else this.queries.barrierDelivered();
+    }
+    if (isOwn && step.kind === StepKind.settings && step.text === this.proposal?.text)
+      this.proposal = applied === undefined ? { text: step.text } : undefined;
+    if (applied === undefined) return client && refuseStep(client, step);
     const verdict: Verdict = (this.verdict = { safe: undefined, waiting: undefined });
     this.ports.Stability.reached((safe) => {
       verdict.safe = safe;
-      if (events.length > 0) this.listeners.tell(events, safe);
-      if (client !== undefined) this.answer(client, step, answers, safe);
+      if (applied.events.length > 0) this.listeners.tell(applied.events, safe);
+      applied.reply?.(safe);
+      if (step.kind === StepKind.attach)
+        client?.respond(RequestId.attach, this.attached(step, applied.unknownCaller === true, safe));
       if (verdict.waiting !== undefined) for (const tell of verdict.waiting.splice(0)) tell(safe);
       if (isOwn && step.kind === StepKind.snapshot) this.snapshotStored?.();
     });
-    this.setAlarm();
+    this.alarm.update();
   }
 
-  private answer(client: Client, step: Step, answers: Outcome['answers'], safe: boolean): void {
-    if (step.kind === StepKind.attach) {
-      const known = answers === undefined ? CsError.NOT_EXIST : CsError.OK;
-      const decided = safe && (answers !== undefined || sameRing(step, this.cluster.view.ring));
-      client.respond(RequestId.attach, decided ? known : CsError.TRY_AGAIN);
-    } else if (step.kind !== StepKind.calls) return;
-    else if (answers === undefined) refuse(client, step);
-    else if (!safe) client.dispatch(EventId.again, Lines, NO_LINES);
-    else
-      inBatches(answers, (text, from) =>
-        client.dispatch(EventId.answers, Lines, { first: step.first + from, floor: 0, text }),
-      );
+  private get form(): Form {
+    return this.replica.usesTables ? this.tablesForm! : this.stateForm;
+  }
+
+  /** False: it was sent before the migration to tables had ended. @throws CoterieError COTERIE_E_STATE_UNUSABLE */
+  private isOfThisForm({ version, session }: Step): boolean {
+    if ((version === TABLES_VERSION) === this.replica.usesTables) return true;
+    if (this.replica.machine.started) return false;
+    throw unusable(
+      `of this node and node ${session.node}, one has tables and the other "state": see "upgrade"`,
+    );
+  }
+
+  private attached(step: Step, unknown: boolean, safe: boolean): CsError {
+    if (!safe || (unknown && !sameRing(step, this.cluster.view.ring))) return CsError.TRY_AGAIN;
+    return unknown ? CsError.NOT_EXIST : CsError.OK;
+  }
+
+  private evaluate(queries: readonly Query[]): string[] | undefined {
+    if (!this.isCurrent) return undefined;
+    if (this.verdict.safe !== false || !this.replica.machine.started) return this.form.evaluate(queries);
+    if (this.refusal === undefined) this.send(StepKind.tick);
+    return undefined;
   }
 
   private ended(ended: (session: Session) => boolean, only: Session | undefined): void {
     const { callers } = this.replica.machine;
     for (const session of only === undefined ? callers.sessions.filter(ended) : [only])
-      if (callers.of(session) !== undefined)
-        this.replica.apply({ ...NO_STEP, kind: StepKind.ended, session });
-    this.setAlarm();
+      if (callers.of(session) !== undefined) this.form.apply({ ...NO_STEP, kind: StepKind.ended, session });
+    this.alarm.update();
   }
 
   /** True: no other part of the cluster can have a later state. */
@@ -232,17 +276,12 @@ export class DefinedEngine implements Engine {
     return disks === 'ok' ? undefined : disks === 'missing' ? CsError.NOT_SUPPORTED : CsError.NO_SPACE;
   }
 
-  private get agreedVersion(): Version {
-    return this.versions.findLast(({ number }) => number <= this.cluster.wire) ?? this.versions[0]!;
-  }
-
   /** A new ring has to hear the time, the version and the settings. An engine that nobody has used stays silent. */
   private greet(): void {
-    if (this.replica.machine.version === undefined || this.refusal !== undefined) return;
+    if (!this.replica.machine.started || this.refusal !== undefined) return;
     if (this.greeted === undefined || !sameRing(this.greeted, this.cluster.view.ring))
       this.send(StepKind.tick);
-    this.alarmAt = Infinity;
-    this.setAlarm();
+    this.alarm.restart();
   }
 
   private send(kind: number, { first, floor, text }: Lines = NO_LINES, client?: Client): void {
@@ -253,41 +292,23 @@ export class DefinedEngine implements Engine {
       this.send(StepKind.settings, { ...NO_LINES, text: proposal.text });
     }
     this.greeted = ring;
-    ports.Outbox.send(0, Step, {
+    ports.Outbox.send(MessageId.step, Step, {
       sequence: ring.sequence,
       now: this.clock.read(this.replica.machine.now),
       first,
       floor,
       representative: ring.representative,
       kind,
-      version: this.agreedVersion.number,
+      version: this.form.stepVersion,
       seed: ports.Random.below(0xffffffff),
       session:
         client === undefined ? { node: cluster.nodeId, life: 0, client: 0 } : ports.Sessions.of(client),
       text,
     });
   }
-
-  private setAlarm(): void {
-    const { due, now } = this.replica.machine;
-    // More timers may be due at this time than one step runs.
-    if (due === this.alarmAt && due > now) return;
-    this.alarmAt = due;
-    if (due === Infinity) return this.alarm.stop();
-    const turn = Math.max(0, this.cluster.view.members.indexOf(this.cluster.nodeId)) * TURN;
-    this.alarm.start(Math.min(LONGEST_TIMER, Math.max(1, Math.ceil(due - this.clock.read(now))) + turn));
-  }
-
-  private alarmed(): void {
-    const { due, now } = this.replica.machine;
-    this.alarmAt = Infinity;
-    if (this.clock.read(now) < due) return this.setAlarm();
-    if (this.refusal === undefined) this.send(StepKind.tick);
-    // In case the tick gets lost with its ring.
-    this.alarm.start(10 * TURN);
-  }
 }
 
-function refuse(client: Client, { first, text }: Lines): void {
-  client.dispatch(EventId.again, Lines, { first, floor: first + text.split('\n').length, text: '' });
+function refuseStep(client: Client, step: Step): void {
+  if (step.kind === StepKind.attach) client.respond(RequestId.attach, CsError.TRY_AGAIN);
+  else if (hasCalls(step)) refuse(client, step.first, lineCount(step.text));
 }

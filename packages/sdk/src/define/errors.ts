@@ -1,15 +1,21 @@
 import { declareErrors } from '../declared-errors.js';
 
 export const errors = declareErrors({
+  COTERIE_E_CALL_ABORTED: {
+    meaning:
+      'The signal of a call was aborted. "cause" is its reason, and "mayHaveTakenEffect" says whether the call may have changed the state, or still may.',
+    remedy: 'To repeat a command safely, give it an idempotency key.',
+  },
   COTERIE_E_CALL_FAILED: {
     meaning:
-      'A command or query of an engine has thrown, or has returned what cannot be sent. The message is that of its error. What the command had changed before stays.',
+      'A command or query of an engine has thrown, has exceeded a limit, or has returned what cannot be sent. The message and the data fields are those of its error. With tables nothing has changed; with "state", what the command had changed before stays.',
     remedy:
       'See the message. The log of the node has the stack of a TypeError, ReferenceError or RangeError.',
   },
   COTERIE_E_CALL_INVALID: {
     meaning: 'The engine has no such command or query, or it refuses the arguments. Nothing has changed.',
-    remedy: 'Correct the call. During an upgrade, new commands work once every member has the new version.',
+    remedy:
+      'Correct the call. During a rollout, new commands and fields work on the nodes that have the new code; with "state", once every member has it.',
   },
   COTERIE_E_CALL_TIMEOUT: {
     meaning:
@@ -18,7 +24,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_CALL_UNANSWERED: {
     meaning:
-      'A command has taken effect once or not at all, and its answer is lost: the cluster has forgotten the caller, or had no room for the answer.',
+      'A command has taken effect once or not at all, and its answer is lost: the cluster has forgotten the caller, or had no room for the answer, or the members have different answers.',
     remedy: 'Read the state before you repeat the command.',
   },
   COTERIE_E_STATE_UNUSABLE: {

@@ -1,6 +1,6 @@
 import './errors.js';
 
-export { clientOn, type ClientBase, type EngineClient, type UseOptions } from './client.js';
+export { clientOn, type CallOptions, type ClientBase, type EngineClient, type UseOptions } from './client.js';
 export { defineEngine, isEngineDefinition, serviceOf } from './define-engine.js';
 export {
   event,
@@ -12,8 +12,26 @@ export {
   type EngineSpec,
   type EventType,
   type Injected,
+  type Migratable,
   type QueryContext,
+  type ReadContext,
+  type TablesSpec,
+  type TransactionContext,
   type Widened,
 } from './definition.js';
 export type { ClientHost, Link, LinkListener } from './host.js';
+export {
+  table,
+  type EngineTable,
+  type EngineTableOptions,
+  type KeyRange,
+  type MapsOf,
+  type ReadonlyEngineTable,
+  type ReadonlyTablesOf,
+  type RowKey,
+  type RowMigration,
+  type TableIndex,
+  type TablesOf,
+  type TableType,
+} from './tables/table.js';
 export { describeEngine, use } from './use.js';

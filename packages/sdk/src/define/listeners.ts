@@ -1,5 +1,5 @@
 import type { Client } from '../ports/clients.js';
-import type { Outcome } from './machine.js';
+import type { Emitted } from './invocation.js';
 import { EventId, Lines, NO_LINES, inBatches } from './wire.js';
 
 /** The clients of this node that listen to events, each with the names that it wants. */
@@ -12,7 +12,7 @@ export class Listeners {
   }
 
   /** @param safe false: the step that has emitted them may be lost, so the clients only hear that they miss something */
-  tell(events: Outcome['events'], safe: boolean): void {
+  tell(events: readonly Emitted[], safe: boolean): void {
     for (const [client, names] of this.names) {
       const lines = events.filter(([name]) => names.has(name)).map(([, line]) => line);
       if (safe) inBatches(lines, (text) => client.dispatch(EventId.emitted, Lines, { ...NO_LINES, text }));

@@ -1,129 +1,130 @@
-import type { AuditedAgreement } from '../ports/audit.js';
-import type { Cluster } from '../ports/cluster.js';
-import type { Clock, Counters, Logger } from '../ports/runtime.js';
+import type { SyncDelivery } from '../ports/cluster.js';
 import type { StateSynchroniser } from '../replication/durably.js';
 import { replicateEntries } from '../replication/replicate-entries.js';
-import { Entry, EntryKind, Journal, stepsOf, textEntry } from './journal.js';
-import { Machine, describe, unusable, type Outcome, type Surroundings } from './machine.js';
+import { unusable, type Surroundings } from './invocation.js';
+import { Peers } from './peers.js';
+import type { Ports } from './ports.js';
+import type { Machine } from './state/machine.js';
+import { StateReplica } from './state/state-replica.js';
+import { Entry, EntryKind, TABLES_MARKER } from './storage/entry.js';
+import { TableMachine } from './tables/machine.js';
 import type { Version } from './version.js';
-import { StepKind, type Step } from './wire.js';
 
-/** Milliseconds between two lines of the log about errors of handlers. */
-const QUIET = 1000;
-
-interface Ports {
-  readonly Cluster: Cluster;
-  readonly Clock: Clock;
-  readonly Logger: Logger;
-  readonly Counters: Counters;
-}
-
-/** This node's copy of the state machine: it goes to other members as a snapshot, and to the disk through a journal. */
+/** This node's copy of an engine's data, as the replication sees it: tables, or a `state`, but never both. */
 export class Replica {
   readonly sync: StateSynchroniser;
-  machine: Machine;
+  readonly peers: Peers;
+  readonly state: StateReplica;
+  tables = new TableMachine();
   /** False: it is getting the state of another member. */
   complete = true;
-  private readonly journal: Journal | undefined;
-  private readonly surroundings: Surroundings;
-  private replaying = false;
-  private quietUntil = -Infinity;
+  private readonly latest: Version;
+  /** With a `state`, each commit to the disk compares all entries. */
+  private rescan: (() => void) | undefined;
 
-  /** @param replaced gets the time of another member's state, and nothing for the state of this node's disk */
+  /** @param loaded hears of each entry of the disk or of another member */
   constructor(
     private readonly versions: readonly Version[],
     private readonly ports: Ports,
-    injected: Surroundings['injected'],
-    replaced: (now: number | undefined) => void,
+    surroundings: Surroundings,
+    deliveries: readonly SyncDelivery[],
+    private readonly loaded: () => void,
   ) {
-    const errors = ports.Counters.counter('errors');
-    this.surroundings = {
-      injected,
-      threw: (where, error, answered) => {
-        if (this.replaying) return;
-        errors.value++;
-        this.report(where, error, answered);
-      },
-    };
-    this.machine = new Machine(versions, this.surroundings);
-    const { durable = false } = versions.at(-1)!.spec;
-    const snapshot = (): Buffer | undefined => {
-      const entry = this.snapshot();
-      return entry[0] === EntryKind.snapshot ? entry : undefined;
-    };
-    if (durable) this.journal = new Journal(snapshot);
-    this.sync = replicateEntries(
+    this.latest = versions.at(-1)!;
+    const { durable = false } = this.latest.spec;
+    this.peers = new Peers(ports.Cluster, this.latest);
+    this.state = new StateReplica(
+      versions.filter(({ tables }) => tables === undefined),
+      durable,
+      ports,
+      surroundings,
+    );
+    const replication = replicateEntries<Entry>(
       Entry,
       {
-        entries: () => (this.machine.version === undefined ? [] : [this.snapshot()]),
-        keyed: () => (this.machine.version === undefined ? [] : this.journal!.keyed()),
+        entries: () =>
+          this.tables.started
+            ? [TABLES_MARKER, ...this.tables.store.entries()]
+            : this.state.entries(this.peers.allAnnounced),
+        keyed: () => (this.tables.started ? this.keyedTables() : this.state.keyed()),
         clear: () => {
           this.complete = false;
-          this.machine = new Machine(versions, this.surroundings);
-          this.journal?.clear();
+          this.adopt(new TableMachine());
         },
-        add: (entry) => {
-          this.add(entry);
-          // The disk is read before the first ring.
-          replaced(ports.Cluster.view.ring.sequence === 0 ? undefined : this.machine.now);
-        },
+        add: (entry) => this.load(entry),
+        ...(this.latest.tables !== undefined && {
+          track: (changed, rescan) => {
+            this.tables.store.changed = changed;
+            this.rescan = rescan;
+          },
+        }),
       },
-      { durable, compare: () => this.machine.state },
+      {
+        durable,
+        compare: () => (this.tables.started ? this.tables.store.entries() : this.state.machine.state),
+      },
+    );
+    this.sync = this.extend(replication, deliveries);
+  }
+
+  /** An engine that nobody has used begins with the latest version that all members have. */
+  get usesTables(): boolean {
+    const { latest } = this;
+    if (this.tables.started || this.state.machine.started) return this.tables.started;
+    return (
+      latest.tables !== undefined &&
+      (latest.earlier === undefined || latest.number <= this.ports.Cluster.wire)
     );
   }
 
-  get hasSteps(): boolean {
-    return this.journal?.hasSteps === true;
+  get machine(): TableMachine | Machine {
+    return this.usesTables ? this.tables : this.state.machine;
   }
 
-  apply(step: Step): Outcome {
-    const { machine, journal } = this;
-    const before = machine.version;
-    const outcome = machine.apply(step);
-    const migrated = before !== undefined && machine.version !== before;
-    if (migrated) this.ports.Logger.info(`has migrated its state to version ${machine.version!.number}`);
-    journal?.add(step, machine.failures);
-    if (this.hasSteps && (migrated || step.kind === StepKind.snapshot)) journal!.compact();
-    return outcome;
+  /** These tables replace all data. */
+  adopt(tables: TableMachine): void {
+    tables.store.changed = this.tables.store.changed;
+    this.tables = tables;
+    this.state.clear();
   }
 
-  /** A state that cannot be serialised stops the node that lacks it, and not those that have it. */
-  private snapshot(): Buffer {
-    try {
-      return textEntry(EntryKind.snapshot, this.machine.snapshot());
-    } catch (error) {
-      const message = `its state cannot be serialised: ${describe(error).message}`;
-      this.ports.Logger.error(message, { code: 'COTERIE_E_STATE_UNUSABLE' });
-      return textEntry(EntryKind.unusable, message);
-    }
+  private *keyedTables(): Generator<readonly [string, Entry], void> {
+    yield ['', TABLES_MARKER];
+    yield* this.tables.store.keyed();
   }
 
-  private add(entry: Buffer): void {
-    if (entry[0] === EntryKind.unusable) throw unusable(entry.toString('utf8', 1));
-    if (entry[0] === EntryKind.snapshot) {
-      this.machine = new Machine(this.versions, this.surroundings, entry.toString('utf8', 1));
-      return;
-    }
-    this.replaying = true;
-    for (const [step, failures] of stepsOf(entry)) {
-      this.machine.apply(step);
-      if (this.machine.failures !== failures)
-        throw unusable(
-          'its journal has commands whose outcome differs with this code: start the code that has written it',
-        );
-    }
-    this.replaying = false;
+  private *load(entry: Entry): Generator<undefined, void> {
+    if (typeof entry === 'string') this.tables.load(entry);
+    else if (entry[0] === EntryKind.unusable) {
+      if (this.latest.tables === undefined || !entry.equals(TABLES_MARKER))
+        throw unusable(entry.toString('utf8', 1));
+    } else if (this.versions[0]!.tables !== undefined)
+      throw unusable('its data is that of a definition with "state": name that in "upgrade.from"');
+    else yield* this.state.load(entry);
+    this.loaded();
   }
 
-  /** An error that its caller gets is the engine's way to refuse, unless its type says that it is a bug. */
-  private report(where: string, error: unknown, answered: boolean): void {
-    const isBug =
-      error instanceof TypeError || error instanceof ReferenceError || error instanceof RangeError;
-    const now = this.ports.Clock.now();
-    if ((answered && !isBug) || now < this.quietUntil) return;
-    this.quietUntil = now + QUIET;
-    const text = (error instanceof Error ? error.stack : undefined) ?? describe(error).message;
-    (this.ports.Cluster.agreement as AuditedAgreement | undefined)?.audit?.threw(where, error);
-    this.ports.Logger.error(`${where} threw: ${text}`, { code: 'COTERIE_E_CALL_FAILED' });
+  private extend(inner: StateSynchroniser, deliveries: readonly SyncDelivery[]): StateSynchroniser {
+    const { peers } = this;
+    return {
+      get disks() {
+        return inner.disks ?? 'ok';
+      },
+      deliveries: [...inner.deliveries!, peers.delivery, ...deliveries],
+      housekeeping: () => inner.housekeeping?.(),
+      connect: (cluster) => inner.connect!(cluster),
+      delivered: () => {
+        inner.delivered!();
+        // That includes the step with which the tables begin.
+        if (!this.tables.started) this.rescan?.();
+      },
+      init: (view) => {
+        peers.init(view);
+        inner.init(view);
+      },
+      process: () => (peers.announce() ? inner.process() : 'again'),
+      activate: () => inner.activate(),
+      abort: () => inner.abort(),
+    };
   }
 }

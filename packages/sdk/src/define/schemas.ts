@@ -1,5 +1,6 @@
 import { createAjv } from '../schema-validators.js';
 import type { ArgumentSchema } from './definition.js';
+import { droppedField } from './dropped-fields.js';
 
 let ajv: ReturnType<typeof createAjv> | undefined;
 
@@ -17,15 +18,21 @@ interface Issue {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[];
 }
 
+/** @param lossless refuses an argument of which its schema would drop a field */
+export type ArgumentCheck = (args: unknown[], lossless: boolean) => unknown[];
+
 /** Compiles a schema for each argument into a function that returns the arguments, or throws. @throws Error for an invalid schema */
-export function argumentCheck(schemas: readonly ArgumentSchema[]): (args: unknown[]) => unknown[] {
+export function argumentCheck(schemas: readonly ArgumentSchema[]): ArgumentCheck {
   const checks = schemas.map(checkOf);
-  return (args) => {
+  return (args, lossless) => {
     if (args.length > checks.length)
       throw new TypeError(`${args.length} arguments, for ${checks.length} at most`);
     return checks.map((check, at) => {
       try {
-        return check(args[at]);
+        const value = check(args[at]);
+        const dropped = lossless ? droppedField(args[at], value, check) : undefined;
+        if (dropped !== undefined) throw new TypeError(`${dropped} is unknown to the schema on this node`);
+        return value;
       } catch (error) {
         throw new TypeError(`argument ${at + 1}: ${(error as Error).message}`, { cause: error });
       }

@@ -6,20 +6,24 @@ export const MOST_BYTES = 1_000_000;
 const MOST_DEPTH = 100;
 
 /** devalue would send the whole pool behind a Buffer, and parse a hostile date in the time zone of each node. */
-const reducers = {
-  Leaf(value: unknown): string | undefined {
-    if (typeof value !== 'object' || value === null || isContainer(value)) return undefined;
-    const prototype: unknown = Object.getPrototypeOf(value);
-    if (prototype === Date.prototype) return `D${(value as Date).getTime()}`;
-    if (prototype === Buffer.prototype) return `B${(value as Buffer).toString('base64')}`;
-    if (prototype === Uint8Array.prototype) return `U${Buffer.from(value as Uint8Array).toString('base64')}`;
-    throw notData(value);
-  },
-};
+export function writeLeaf(value: unknown): string | undefined {
+  if (typeof value !== 'object' || value === null || isContainer(value)) return undefined;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  if (prototype === Date.prototype) return `D${(value as Date).getTime()}`;
+  if (prototype === Buffer.prototype) return `B${(value as Buffer).toString('base64')}`;
+  if (prototype === Uint8Array.prototype) return `U${Buffer.from(value as Uint8Array).toString('base64')}`;
+  throw notData(value);
+}
 
-/** A state, as one line of text. Objects that it shares stay shared. @throws Error unless it is plain data */
+export function readLeaf(leaf: string): unknown {
+  if (leaf[0] === 'D') return new Date(Number(leaf.slice(1)));
+  const bytes = Buffer.from(leaf.slice(1), 'base64');
+  return leaf[0] === 'B' ? bytes : new Uint8Array(bytes);
+}
+
+/** Plain data, as one line of text. Objects that it shares stay shared. @throws Error unless it is plain data */
 export function writeState(state: unknown): string {
-  return stringify(state, reducers);
+  return stringify(state, { Leaf: writeLeaf });
 }
 
 /** @throws Error if {@link writeState} has not written the text */
@@ -28,9 +32,7 @@ export function readState(text: string, mostBytes = Infinity): unknown {
   const Leaf = (leaf: string): unknown => {
     // Many leaves can refer to one long string.
     if (typeof leaf !== 'string' || (left -= leaf.length) < 0) throw new RangeError('too large');
-    if (leaf[0] === 'D') return new Date(Number(leaf.slice(1)));
-    const bytes = Buffer.from(leaf.slice(1), 'base64');
-    return leaf[0] === 'B' ? bytes : new Uint8Array(bytes);
+    return readLeaf(leaf);
   };
   const refuse = (): never => {
     throw new TypeError('not a leaf');
@@ -52,9 +54,14 @@ export function writeValue(value: unknown): string {
 /** For hostile text: time and memory are linear, also for whoever walks the value. @throws Error as {@link writeValue} */
 export function readValue(text: string): unknown {
   if (text === '') return undefined;
-  const value: unknown = text[0] === PLAIN ? JSON.parse(text.slice(1)) : readState(text, 2 * MOST_BYTES);
+  const value: unknown = parseValue(text);
   inspect(value);
   return value;
+}
+
+/** For text that {@link writeValue} has written. */
+export function parseValue(text: string): unknown {
+  return text[0] === PLAIN ? JSON.parse(text.slice(1)) : readState(text, 2 * MOST_BYTES);
 }
 
 interface Walk {
@@ -112,6 +119,8 @@ function isContainer(value: object): boolean {
 }
 
 function notData(value: object | symbol): TypeError {
+  if (value.constructor === Object)
+    return new TypeError('an object whose __proto__ was set is not plain data');
   const what = typeof value === 'object' ? `an instance of ${value.constructor?.name}` : `a ${typeof value}`;
   return new TypeError(`${what} is not plain data`);
 }

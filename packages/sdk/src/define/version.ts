@@ -1,9 +1,15 @@
 import type { EngineSpec, EventTypes, Handlers, SettingValues, Tokens } from './definition.js';
-import { argumentCheck } from './schemas.js';
+import { argumentCheck, type ArgumentCheck } from './schemas.js';
+import { schemasOf, type TableSchema } from './tables/schema.js';
+import type { TableTypes } from './tables/table.js';
+import { MIGRATE } from './wire.js';
 
-/** An `EngineSpec` without its types. */
+/** An `EngineSpec` or a `TablesSpec` without its types. */
 export interface Spec extends Omit<Untyped, 'gone'> {
-  readonly gone?: (context: object) => void;
+  readonly gone?: (context: object) => unknown;
+  readonly tables?: TableTypes;
+  readonly internal?: Handlers<object>;
+  readonly maxBytes?: number;
 }
 type Untyped = EngineSpec<
   object,
@@ -18,26 +24,31 @@ type Untyped = EngineSpec<
 
 export interface Handler {
   readonly run: Handlers<object>[string];
-  readonly check: ((args: unknown[]) => unknown[]) | undefined;
+  readonly check: ArgumentCheck | undefined;
+  /** True: only timers run it. */
+  readonly internal: boolean;
 }
 
 /** One version of an engine's code. */
 export interface Version {
   readonly number: number;
   readonly spec: Spec;
+  readonly earlier: Version | undefined;
+  /** Undefined: it has `state`. */
+  readonly tables: readonly TableSchema[] | undefined;
   readonly commands: ReadonlyMap<string, Handler>;
   readonly queries: ReadonlyMap<string, Handler>;
 }
 
 const OPTIONS =
-  'name service state commands queries events gone schemas settings inject durable version upgrade onFailure handlerTimeout';
+  'name service commands queries events gone schemas settings inject durable version upgrade onFailure handlerTimeout';
 /** The members of every client, and those that JavaScript looks for in any object. */
 const OF_CLIENTS = ['call', 'on', 'events', 'onResync', 'close', 'then'];
 const OF_CONTEXTS = ['state', 'now', 'settings', 'caller', 'random', 'after', 'cancel', 'emit'];
 
 /** Checks all that a compiler would, because JavaScript has none. @throws TypeError that says what is wrong */
 export function versionOf(spec: Spec, earlier: Version | undefined): Version {
-  const { name, commands, queries = {}, schemas = {}, upgrade } = spec;
+  const { name, commands, queries = {}, internal = {}, schemas = {}, upgrade } = spec;
   const demand = (holds: boolean, otherwise: string): void => {
     if (!holds) throw new TypeError(`defineEngine ${String(name)}: ${otherwise}`);
   };
@@ -48,17 +59,21 @@ export function versionOf(spec: Spec, earlier: Version | undefined): Version {
         demand(isSynchronous(run), `${key} must be a synchronous function`);
         demand(!OF_CLIENTS.includes(key), `every client has a member "${key}": choose another name`);
         const check = Object.hasOwn(schemas, key) ? argumentCheck(schemas[key]!) : undefined;
-        return [key, { run: run.bind(all), check }];
+        return [key, { run: run.bind(all), check, internal: all === internal }];
       }),
     );
 
   const named = typeof name === 'string' && /^[a-z][a-z0-9-]{1,39}$/.test(name);
   demand(named, 'a name is a lower-case letter, then 1 to 39 of a-z, 0-9 and -');
-  const known = OPTIONS.split(' ');
+  const known = `${spec.tables === undefined ? 'state' : 'tables internal maxBytes'} ${OPTIONS}`.split(' ');
+  demand((spec.tables === undefined) !== (spec.state === undefined), 'it needs either "tables" or "state"');
   for (const key of Object.keys(spec))
     demand(known.includes(key), `"${key}" is not known; known are ${known.join(', ')}`);
   demand(isWithin(spec.service ?? 1024, 1024, 65535), 'a service number is 1024 to 65535');
-  demand(isSynchronous(spec.state), '"state" must be a function that returns the first state');
+  demand(
+    spec.tables !== undefined || isSynchronous(spec.state),
+    '"state" must be a function that returns the first state',
+  );
   demand(typeof commands === 'object' && commands !== null, '"commands" must be an object with functions');
   demand(spec.gone === undefined || isSynchronous(spec.gone), '"gone" must be a synchronous function');
   for (const key of Object.keys(queries))
@@ -79,14 +94,47 @@ export function versionOf(spec: Spec, earlier: Version | undefined): Version {
     demand(typeof token === 'symbol', `inject.${key} is not a token`);
     demand(!OF_CONTEXTS.includes(key), `every context has a member "${key}": choose another name`);
   }
+  const tables = spec.tables && schemasOf(spec.tables, demand);
+  if (tables !== undefined) {
+    const offered = { ...commands, ...queries };
+    for (const { name: key } of tables)
+      demand(
+        !OF_CONTEXTS.includes(key) && !Object.hasOwn(spec.inject ?? {}, key),
+        `the context has a member "${key}": choose another name for the table`,
+      );
+    for (const key of [MIGRATE, 'withOptions'])
+      demand(!Object.hasOwn(offered, key), `every client has a member "${key}": choose another name`);
+    for (const key of Object.keys(internal))
+      demand(!Object.hasOwn(offered, key), `${key} is internal and public`);
+    demand((spec.maxBytes ?? 1) > 0, '"maxBytes" must be a positive number');
+    demand(
+      spec.handlerTimeout === Infinity || isWithin(spec.handlerTimeout ?? 10, 10, 60_000),
+      '"handlerTimeout" is 10 to 60,000 ms, or Infinity',
+    );
+  }
   if (upgrade !== undefined) {
+    demand(
+      earlier?.tables === undefined,
+      '"upgrade.from" must have "state": tables change by their "migrations"',
+    );
+    demand(
+      tables === undefined || spec.durable === true || earlier?.spec.durable !== true,
+      '"upgrade.from" is durable, so this must be too',
+    );
     demand(earlier?.spec.name === name, '"upgrade.from" must be the definition of an engine with this name');
     demand(isSynchronous(upgrade.migrate), '"upgrade.migrate" must be a synchronous function');
   }
   const least = (earlier?.number ?? 0) + 1;
   const number = spec.version ?? least;
   demand(isWithin(number, least, 255), `its version must be ${least} to 255`);
-  return { number, spec, commands: handlers(commands), queries: handlers(queries) };
+  return {
+    number,
+    spec,
+    earlier,
+    tables,
+    commands: new Map([...handlers(commands), ...handlers(internal)]),
+    queries: handlers(queries),
+  };
 }
 
 function isWithin(value: number, least: number, most: number): boolean {

@@ -1,4 +1,5 @@
 import type { Codec, Infer } from '../codec/codec.js';
+import { list } from '../codec/list.js';
 import { safeU64, u32 } from '../codec/scalars.js';
 import { struct } from '../codec/struct.js';
 import { Session } from '../ports/sessions.js';
@@ -27,7 +28,7 @@ export const BATCH = 16 * 1024;
 /** Messages come in a few blocks of pooled memory. */
 const buffers = new WeakMap<DataView, Buffer>();
 
-function bufferOf(view: DataView): Buffer {
+export function bufferOf(view: DataView): Buffer {
   let buffer = buffers.get(view);
   if (buffer === undefined)
     buffers.set(view, (buffer = Buffer.from(view.buffer, view.byteOffset, view.byteLength)));
@@ -57,12 +58,35 @@ function withText<H extends object>(head: Codec<H>, blank: H): Codec<H & { reado
 /**
  * Between a client and its node. `first` numbers the first line of `text`. `floor`: the caller waits for no call below it.
  * - `attach`: the caller's id; `first` is 1 if the members must know it already.
- * - `again`: the calls from `first` to below `floor` have certainly changed nothing.
- * - `result`: the answer to a query, or no text if it has to be asked again.
+ * - `again`: the calls from `first` to below `floor` have certainly changed nothing. `text` may say what they wait for.
+ * - `result`: the answer to a query, or no text if it has to be asked again; `floor` is 1 if it waits for an index.
  */
 export const Lines = withText(struct({ first: safeU64, floor: safeU64 }), { first: 0, floor: 0 });
 export type Lines = Infer<typeof Lines>;
 export const NO_LINES: Lines = { first: 0, floor: 0, text: '' };
+
+/** Before the line of a command: this character, the idempotency key in JSON, and a tab. Before that of a query: the other one. */
+export const KEYED = '@';
+export const LINEARIZABLE = '^';
+/** The command that every engine with tables has. */
+export const MIGRATE = 'migrate';
+export const MIGRATE_LINE = `j["${MIGRATE}"]`;
+
+export function isIdempotencyKey(key: unknown): key is string {
+  return typeof key === 'string' && key.length > 0 && key.length <= 255;
+}
+
+/** The functions of the messages between members. An SDK from before tables knows only steps, up to the kind `ended`. */
+export const MessageId = { step: 0, hello: 1, results: 2 } as const;
+
+/** A `CodeSummary` in JSON. */
+export const Hello = withText(struct({ sequence: safeU64, representative: u32 }), {
+  sequence: 0,
+  representative: 0,
+});
+/** The digests of the results of a ring's steps, from number `first` on. */
+export const Results = struct({ sequence: safeU64, first: safeU64, representative: u32, digests: list(u32) });
+export type Results = Infer<typeof Results>;
 
 /** `ended` is in journals only: the executive tells all members when a session ends. */
 export const StepKind = {
@@ -73,7 +97,20 @@ export const StepKind = {
   settings: 4,
   snapshot: 5,
   ended: 6,
+  /** As `calls`. A line is {@link VALUE} and a call that has passed its schemas, {@link UNVALIDATED} and a call, or a failure. */
+  validated: 7,
+  /** A `CommitRecord` that has read revision `first`. */
+  commit: 8,
+  claim: 9,
+  import: 10,
 } as const;
+export const UNVALIDATED = '?';
+/** `version` of the steps of an engine with tables. */
+export const TABLES_VERSION = 0;
+
+export function hasCalls({ kind }: Step): boolean {
+  return kind === StepKind.calls || kind === StepKind.validated;
+}
 
 export const NO_STEP = {
   sequence: 0,
@@ -88,7 +125,7 @@ export const NO_STEP = {
   text: '',
 };
 
-/** The one message between members, and the record of the journal: all that the state depends on. */
+/** The main message between members, and the record of the journal: all that the state depends on. */
 export const Step = withText(
   struct({
     /** With `representative`: the ring on which the sender had quorum. */
@@ -116,10 +153,18 @@ export interface Failure {
   /** Of the error that was thrown. */
   readonly name?: string;
   readonly code?: string;
+  /** Its data fields, as a value. */
+  readonly data?: string;
+  /** True: the call has changed nothing. */
+  readonly rolledBack?: boolean;
 }
 
 export function failure(what: Failure): string {
   return FAILURE + JSON.stringify({ ...what, message: what.message.slice(0, 10_000) });
+}
+
+export function lineCount(text: string): number {
+  return text.split('\n', WINDOW).length;
 }
 
 /** Joins lines to texts of about {@link BATCH} characters. A longer line has a text of its own. */

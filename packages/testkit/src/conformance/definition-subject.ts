@@ -2,13 +2,27 @@ import type { EngineClient, EngineDefinition } from '@coterie/sdk/define';
 import type { Settings } from '../simulation/configuration.js';
 import type { EngineSubject } from './engine-bench.js';
 
+/** One version of an engine's code, and calls that its programs make. */
+export interface Release {
+  readonly definition: EngineDefinition;
+  change(client: never, n: number): unknown;
+}
+
 /** An engine that `defineEngine` has made. */
-export interface DefinitionSubject<D extends EngineDefinition> {
+export interface DefinitionSubject<
+  D extends EngineDefinition,
+  Earlier extends EngineDefinition = EngineDefinition,
+> {
   readonly definition: D;
   /** Makes calls that change the state for good; `n` is another number each time, from 1. */
   change(client: EngineClient<D>, n: number): unknown;
   /** Of its package, if it has one. The suite then loads that as a daemon would: import the definition from the built package. */
   readonly folder?: string | URL;
+  /** For an engine with tables: the release in production. The suite rolls out from it, and back to it. Default: this one. */
+  readonly earlier?: {
+    readonly definition: Earlier;
+    change(client: EngineClient<Earlier>, n: number): unknown;
+  };
   readonly settings?: Settings;
 }
 

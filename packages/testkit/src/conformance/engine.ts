@@ -22,6 +22,7 @@ import type { Demand } from './demand.js';
 import { EngineBench, type EngineSubject } from './engine-bench.js';
 import { longMessagesDuringJoin, operations, quorateSideWins, survives } from './operations.js';
 import { packageUnderTest } from './package-under-test.js';
+import { rollsOutAndBack } from './rollout.js';
 
 export type { EngineSubject } from './engine-bench.js';
 
@@ -30,14 +31,15 @@ const NONSENSE = 200;
 const LONGEST_NONSENSE = 300;
 /** Schedules in which the ring changes while members synchronise. */
 const UNREST = 5;
+const DETERMINISTIC = 'is deterministic: the same seed gives the same run';
 
 /**
  * What an engine has to do whose members keep a common state, on simulated clusters of three nodes and more:
  *
  * @example for (const { title, run } of engineConformance(subject)) it(title, run);
  */
-export function engineConformance<D extends EngineDefinition>(
-  subject: DefinitionSubject<D>,
+export function engineConformance<D extends EngineDefinition, Earlier extends EngineDefinition = D>(
+  subject: DefinitionSubject<D, Earlier>,
 ): readonly Demand[];
 export function engineConformance<E extends object>(subject: EngineSubject<E>): readonly Demand[];
 export function engineConformance(
@@ -45,7 +47,14 @@ export function engineConformance(
 ): readonly Demand[] {
   if (!('definition' in subject)) return demandsOn(subject);
   const errors: unknown[] = [];
-  return demandsOn(subjectOf(subject, (error) => errors.push(error))).map(({ title, run }) => ({
+  let demands = demandsOn(subjectOf(subject, (error) => errors.push(error)));
+  // A transaction runs on one node, so it need not be deterministic.
+  if (subject.definition.tables !== undefined)
+    demands = [
+      ...demands.filter(({ title }) => title !== DETERMINISTIC),
+      { title: 'rolls out node by node, rolls back, and migrates', run: () => rollsOutAndBack(subject) },
+    ];
+  return demands.map(({ title, run }) => ({
     title,
     run: async () => {
       errors.length = 0;
@@ -88,7 +97,7 @@ function demandsOn<E extends object>(subject: EngineSubject<E>): readonly Demand
     on('survives malformed requests', hostileRequests),
     on('survives malformed messages', hostileMessages),
     on('leaves the ring when it is asked to', leaves),
-    on('is deterministic: the same seed gives the same run', deterministic),
+    on(DETERMINISTIC, deterministic),
   ];
 }
 

@@ -1,33 +1,15 @@
-import type { Codec } from '../codec/codec.js';
-import { Step } from './wire.js';
-
-/** The first byte of an entry. `unusable` has the reason why there is no snapshot. */
-export const EntryKind = { snapshot: 0, steps: 1, unusable: 2 } as const;
+import { EntryKind } from '../storage/entry.js';
+import { Step } from '../wire.js';
 
 /** Bytes of steps after which a snapshot replaces them: so many, or twice as many as the last snapshot had. */
 const LEAST_BYTES = 256 * 1024;
 /** So many entries of one level become one of the next, which keeps their number logarithmic. */
 const FAN_IN = 16;
+/** To take a larger snapshot may outlast the token, and then each new ring would ask for another. So it is used again. */
+const LARGE_SNAPSHOT_BYTES = 1024 * 1024;
 
-/** Owns its bytes: an entry outlives the message that it came in. */
-export const Entry: Codec<Buffer> = {
-  size: (entry) => entry.length,
-  encode(entry, into, offset) {
-    new Uint8Array(into.buffer, into.byteOffset + offset).set(entry);
-    return offset + entry.length;
-  },
-  decode: (from, offset, length) => ({
-    ok: true,
-    value: Buffer.from(new Uint8Array(from.buffer, from.byteOffset + offset, length)),
-  }),
-};
-
-export function textEntry(kind: number, text: string): Buffer {
-  return Buffer.from(String.fromCharCode(kind) + text);
-}
-
-/** A step, with the number of its commands that have failed: a replay with other code shows by another number. */
-type Written = readonly [step: Step, failures: number];
+/** A step, with what `Machine.hasResults` takes: a replay with other code shows by another number. */
+type Written = readonly [step: Step, results: number];
 /** Bytes before each step: its size, and that number. */
 const PREFIX = 8;
 
@@ -57,20 +39,28 @@ export class Journal {
   private bytes = 0;
   private limit = LEAST_BYTES;
   private keys = 0;
+  /** True: the parts come from the disk or from another member. */
+  private inherited = false;
 
-  /** @param snapshot returns undefined if there can be none */
-  constructor(private readonly snapshot: () => Buffer | undefined) {}
+  /**
+   * @param snapshot returns undefined if there can be none
+   * @param durable false: it only keeps a large snapshot for a while after a transfer
+   */
+  constructor(
+    private readonly snapshot: () => Buffer | undefined,
+    private readonly durable: boolean,
+  ) {}
 
   /** True: a restart would have to replay steps. */
   get hasSteps(): boolean {
     return this.bytes > 0;
   }
 
-  add(step: Step, failures: number): void {
+  add(step: Step, results: number): void {
     if (this.parts.length === 0) return;
-    this.unwritten.push([step, failures]);
+    this.unwritten.push([step, results]);
     this.bytes += PREFIX + Step.size(step);
-    if (this.bytes > this.limit) this.compact();
+    if (this.bytes > this.limit) this.truncate();
   }
 
   /** The state was replaced. */
@@ -78,23 +68,63 @@ export class Journal {
     this.parts = [];
     this.unwritten = [];
     this.bytes = 0;
+    this.inherited = false;
   }
 
-  /** Without a snapshot the steps stay, so that nothing is lost. */
-  compact(): void {
-    const entry = this.snapshot();
-    if (entry === undefined) return void (this.limit = 2 * Math.max(this.limit, this.bytes));
-    this.clear();
-    this.parts.push({ key: '', level: Infinity, entry });
-    this.limit = Math.max(LEAST_BYTES, 2 * entry.length);
+  /** The state was made of this entry, after those before it. */
+  inherit(entry: Buffer): void {
+    if (!this.durable) return;
+    if (entry[0] === EntryKind.snapshot) this.begin(entry);
+    else {
+      this.parts.push({ key: this.nextKey(), level: Infinity, entry });
+      this.bytes += entry.length;
+    }
+    this.inherited = true;
+  }
+
+  /** Gets rid of the steps. */
+  truncate(): void {
+    if (this.durable) this.compact();
+    else this.clear();
+  }
+
+  /** The entries for another member. Undefined: there is no snapshot. */
+  transferable(withSteps: boolean): Buffer[] | undefined {
+    if (!this.isLarge || !withSteps) this.compact();
+    if (this.parts.length === 0 || (this.hasSteps && !withSteps)) return undefined;
+    const entries = this.keyed().map(([, entry]) => entry);
+    if (!this.durable && !this.isLarge) this.clear();
+    return entries;
   }
 
   /** The entries of the store. @throws TypeError if the state has no snapshot */
   keyed(): (readonly [string, Buffer])[] {
-    if (this.parts.length === 0) this.compact();
+    if (this.parts.length === 0 || (this.inherited && this.hasSteps && !this.isLarge)) this.compact();
+    this.inherited = false;
     if (this.parts.length === 0) throw new TypeError('its state cannot be stored');
     if (this.unwritten.length > 0) this.append();
     return this.parts.map(({ key, entry }) => [key, entry]);
+  }
+
+  private get isLarge(): boolean {
+    return (this.parts[0]?.entry.length ?? 0) > LARGE_SNAPSHOT_BYTES;
+  }
+
+  /** Without a snapshot the steps stay, so that nothing is lost. */
+  private compact(): void {
+    const entry = this.snapshot();
+    if (entry === undefined) this.limit = Math.max(this.limit, 2 * this.bytes);
+    else this.begin(entry);
+  }
+
+  private begin(snapshot: Buffer): void {
+    this.clear();
+    this.parts.push({ key: '', level: Infinity, entry: snapshot });
+    this.limit = Math.max(LEAST_BYTES, 2 * snapshot.length);
+  }
+
+  private nextKey(): string {
+    return (this.keys++).toString(36).padStart(11, '0');
   }
 
   private append(): void {
@@ -106,10 +136,10 @@ export class Journal {
     );
     const view = new DataView(entry.buffer, entry.byteOffset, entry.length);
     let at = 1;
-    for (const [step, failures] of steps) {
+    for (const [step, results] of steps) {
       const end = Step.encode(step, view, at + PREFIX);
       view.setUint32(at, end - at - PREFIX, true);
-      view.setUint32(at + 4, failures, true);
+      view.setUint32(at + 4, results, true);
       at = end;
     }
     let level = 0;
@@ -117,6 +147,6 @@ export class Journal {
       const [first, ...others] = [...parts.splice(1 - FAN_IN).map((part) => part.entry), entry];
       entry = Buffer.concat([first, ...others.map((other) => other.subarray(1))]);
     }
-    parts.push({ key: (this.keys++).toString(36).padStart(11, '0'), level, entry });
+    parts.push({ key: this.nextKey(), level, entry });
   }
 }

@@ -1,0 +1,45 @@
+import type { Client } from '../ports/clients.js';
+import type { Emitted } from './invocation.js';
+import type { Query } from './queries.js';
+import type { Lines, Step } from './wire.js';
+
+/** What a form needs of its engine. */
+export interface StepSender {
+  /** False: this node may send no changes now. */
+  writable(): boolean;
+  /** The agreed time. */
+  now(): number;
+  send(kind: number, lines?: Lines, client?: Client): void;
+  /** Has {@link Form.atToken} called. */
+  requestToken(): void;
+}
+
+/** A step has taken effect on this node. */
+export interface Applied {
+  readonly events: readonly Emitted[];
+  /** True: a program may rely on what it has changed, so it is no housekeeping. */
+  readonly significant?: boolean;
+  /** For `attach`: the members have forgotten the caller. */
+  readonly unknownCaller?: boolean;
+  /** Answers the calls of this node's clients, once it is known whether the step is safe. */
+  readonly reply?: ((safe: boolean) => void) | undefined;
+}
+
+/** What differs between a definition with tables, which replicates effects, and one with `state`, which replicates calls. */
+export interface Form {
+  /** For the steps that this node sends. */
+  readonly stepVersion: number;
+  /** When there is something to do without any call, and how this node gets it done. */
+  readonly due: number;
+  wake(): void;
+  /** This node's copy, for tests. */
+  readonly contents: object;
+  submit(calls: Lines, client: Client): void;
+  /** As in `QuerySource`. */
+  evaluate(queries: readonly Query[]): string[] | undefined;
+  /** Undefined: it was refused, and has changed nothing. */
+  apply(step: Step): Applied | undefined;
+  atToken(): void;
+  /** The ring has changed. */
+  reset(): void;
+}

@@ -1,0 +1,155 @@
+import { attempt } from '../attempt.js';
+import { CoterieError } from '../coterie-error.js';
+import type { WriteSet } from './storage/write-set.js';
+import { addTimer, deleteTimer } from './timer-queue.js';
+import { readValue, writeValue } from './values.js';
+import type { Handler, Version } from './version.js';
+import { failure, type Failure } from './wire.js';
+
+/* How a line becomes a call of a handler, and its result an answer: the same with tables and with `state`. */
+
+const MAX_ERROR_DATA_CHARS = 10_000;
+
+export type Emitted = readonly [name: string, line: string];
+
+/** What handlers get from their node. Nothing that it returns reaches the state. */
+export interface Surroundings {
+  injected(version: Version): object;
+  /** A handler has thrown. @param answered a caller gets the error */
+  threw(where: string, error: unknown, answered: boolean): void;
+}
+
+export interface Invocation {
+  readonly name: string;
+  readonly handler: Handler;
+  readonly args: unknown[];
+}
+
+/** `lossless` also refuses an argument of which its schema would drop a field. */
+export type Validation = 'none' | 'schema' | 'lossless';
+
+/** Returns the answer in place of the invocation if the call is invalid. */
+export function resolve(
+  line: string,
+  version: Version,
+  kind: 'command' | 'query' | 'timer',
+  validation: Validation,
+): Invocation | string {
+  let name: string, args: unknown[];
+  try {
+    [name, ...args] = readValue(line) as [string, ...unknown[]];
+  } catch {
+    return invalid('the call cannot be read, or is beyond the limits');
+  }
+  try {
+    const handler = (kind === 'query' ? version.queries : version.commands).get(name);
+    if (handler === undefined)
+      throw new TypeError(
+        version.tables === undefined
+          ? `version ${version.number} is in force, and has no such ${kind}`
+          : `the code of this node has no such ${kind}`,
+      );
+    if (handler.internal && kind !== 'timer') throw new TypeError('the command is internal');
+    if (validation !== 'none' && handler.check !== undefined)
+      args = handler.check(args, validation === 'lossless');
+    return { name, handler, args };
+  } catch (error) {
+    return invalid(
+      `${version.spec.name}.${typeof name === 'string' ? name : '?'}: ${describe(error).message}`,
+    );
+  }
+}
+
+/** The command or query of a line, which may have an idempotency key. */
+export function nameOf(line: string): string {
+  return attempt(() => String((readValue(line.slice(line.indexOf('\t') + 1)) as unknown[])[0])) ?? '?';
+}
+
+/** @throws what the handler throws */
+export function invoke({ handler, args }: Invocation, context: object): unknown {
+  return synchronous(handler.run(context, ...args));
+}
+
+/** @throws TypeError for a promise */
+export function synchronous(result: unknown): unknown {
+  if (!(result instanceof Promise)) return result;
+  result.catch(() => undefined);
+  throw new TypeError('a handler must not return a promise');
+}
+
+/** Where the timers and events of the running command go. */
+export interface Effects {
+  readonly now: number;
+  readonly writes: WriteSet;
+  readonly events: Emitted[];
+}
+
+/** `after`, `cancel` and `emit` of a context. @param running throws unless a command runs */
+export function effectsContext(version: Version, running: () => Effects): object {
+  return {
+    cancel: (timer: number) => deleteTimer(running().writes, timer),
+    after: (milliseconds: number, ...call: [string, ...unknown[]]) => {
+      const { writes, now } = running();
+      if (!Number.isFinite(milliseconds))
+        throw new RangeError(`after: ${String(milliseconds)} is not a delay`);
+      if (!version.commands.has(call[0]))
+        throw new TypeError(`after: there is no command ${String(call[0])}`);
+      return addTimer(writes, now + Math.max(0, milliseconds), call[0], writeValue(call));
+    },
+    emit: (name: string, payload: unknown) => {
+      const { events } = running();
+      if (!Object.hasOwn(version.spec.events ?? {}, name))
+        throw new TypeError(`emit: "events" lacks ${name}`);
+      events.push([name, writeValue([name, payload])]);
+    },
+  };
+}
+
+export function invalid(message: string): string {
+  return failure({ kind: 'INVALID', message });
+}
+
+/** The answer for what a handler has thrown. */
+export function failed(error: unknown, rolledBack: boolean): string {
+  const data = attempt(() => dataOf(error));
+  return failure({
+    kind: 'FAILED',
+    ...describe(error),
+    ...(data && { data }),
+    ...(rolledBack && { rolledBack }),
+  });
+}
+
+export function unusable(message: string): CoterieError {
+  return new CoterieError('COTERIE_E_STATE_UNUSABLE', message);
+}
+
+/** JavaScript can throw anything, also what has no text. */
+export function describe(error: unknown): Pick<Failure, 'message' | 'name' | 'code'> {
+  try {
+    if (!(error instanceof Error)) return { message: String(error) };
+    const { code } = error as { code?: unknown };
+    return {
+      message: String(error.message),
+      name: String(error.name).slice(0, 200),
+      ...(typeof code === 'string' && { code: code.slice(0, 200) }),
+    };
+  } catch {
+    return { message: 'an error without a message' };
+  }
+}
+
+/** The enumerable fields of an error that are plain data and fit. Some libraries put them on the prototype. */
+function dataOf(error: unknown): string | undefined {
+  if (typeof error !== 'object' || error === null) return undefined;
+  const data: Record<string, unknown> = {};
+  let room = MAX_ERROR_DATA_CHARS;
+  for (const key in error) {
+    const value: unknown = Reflect.get(error, key);
+    const size = attempt(() => writeValue({ [key]: value }).length) ?? Infinity;
+    if (size > room || key === 'stack') continue;
+    room -= size;
+    data[key] = value;
+  }
+  return room < MAX_ERROR_DATA_CHARS ? writeValue(data) : undefined;
+}

@@ -1,0 +1,81 @@
+import type { Cluster, SyncDelivery, SyncView } from '../ports/cluster.js';
+import type { CustodialAgreement } from '../ports/custody.js';
+import { on } from '../replication/sync-delivery.js';
+import { sameRing, type NodeId, type RingId } from '../ring.js';
+import type { Version } from './version.js';
+import { Hello, MessageId } from './wire.js';
+
+/** What other nodes have to know of a node's code. */
+export interface CodeSummary {
+  readonly version: number;
+  readonly gone: boolean;
+  /** Absent: it has `state`. */
+  readonly tables?:
+    | readonly { readonly name: string; readonly shape: number; readonly indexes: readonly string[] }[]
+    | undefined;
+}
+
+/** Learns during each synchronisation which code the members run. Those with an SDK from before tables say nothing. */
+export class Peers {
+  readonly delivery: SyncDelivery = on(MessageId.hello, Hello, (hello, from) => {
+    if (this.ring !== undefined && sameRing(hello, this.ring))
+      this.heard.set(from, JSON.parse(hello.text) as CodeSummary);
+  });
+  private readonly heard = new Map<NodeId, CodeSummary>();
+  private readonly text: string;
+  private ring: RingId | undefined;
+  private announced = false;
+
+  constructor(
+    private readonly cluster: Cluster,
+    { number, spec, tables }: Version,
+  ) {
+    const own: CodeSummary = {
+      version: number,
+      gone: spec.gone !== undefined,
+      tables: tables?.map(({ name, shape, indexes }) => ({
+        name,
+        shape,
+        indexes: indexes.map(({ signature }) => signature),
+      })),
+    };
+    this.text = JSON.stringify(own);
+  }
+
+  get codes(): CodeSummary[] {
+    return [...this.heard.values()];
+  }
+
+  /** True: no member runs the engine with an SDK from before tables. */
+  get allAnnounced(): boolean {
+    const { agreement, view } = this.cluster;
+    const speakers = (agreement as CustodialAgreement).custody?.speakers ?? view.members;
+    return speakers.every((node) => this.heard.has(node));
+  }
+
+  /** The nodes of the cluster that are absent, or whose code fails the test. */
+  lacking(test: (code: CodeSummary) => boolean): NodeId[] {
+    const { nodes = [], view } = this.cluster;
+    return [...new Set([...nodes, ...view.members])].filter(
+      (node) => !this.heard.has(node) || !test(this.heard.get(node)!),
+    );
+  }
+
+  init({ ring }: SyncView): void {
+    this.ring = ring;
+    this.announced = false;
+    this.heard.clear();
+  }
+
+  /** False: the send queue is full. */
+  announce(): boolean {
+    return (this.announced ||= this.cluster.multicast(MessageId.hello, Hello, {
+      ...this.ring!,
+      text: this.text,
+    }));
+  }
+}
+
+export function notOnAllNodes(lacking: readonly NodeId[]): string {
+  return `a migration needs every node to run its code, and these do not: ${lacking.join(', ')}`;
+}

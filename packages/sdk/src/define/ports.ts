@@ -1,0 +1,36 @@
+import type { Audit, AuditedAgreement } from '../ports/audit.js';
+import { Cluster } from '../ports/cluster.js';
+import { Config } from '../ports/config.js';
+import { Outbox } from '../ports/outbox.js';
+import { Clock, Counters, Logger, Random, Timers } from '../ports/runtime.js';
+import { Sessions } from '../ports/sessions.js';
+import { Stability } from '../ports/stability.js';
+import type { TokenOutbox } from '../ports/token-hook.js';
+import type { Injected } from './definition.js';
+
+/** What every defined engine injects. */
+export const PORTS = {
+  Cluster,
+  Sessions,
+  Stability,
+  Outbox,
+  Config,
+  Clock,
+  Timers,
+  Random,
+  Logger,
+  Counters,
+};
+export type Ports = Injected<typeof PORTS>;
+
+export function auditOf(ports: Ports): Audit | undefined {
+  return (ports.Cluster.agreement as AuditedAgreement | undefined)?.audit;
+}
+
+/** Returns the function that has `listener` called at the next token, or soon if the executive cannot do that. */
+export function tokenTrigger(ports: Ports, listener: () => void): () => void {
+  const outbox: TokenOutbox = ports.Outbox;
+  if (outbox.atToken !== undefined) return () => outbox.atToken!(listener);
+  const timer = ports.Timers.timer(listener);
+  return () => void (timer.running || timer.start(0));
+}

@@ -1,0 +1,136 @@
+import type { Client } from '../../ports/clients.js';
+import type { SettingValues } from '../definition.js';
+import type { Applied, Form, StepSender } from '../form.js';
+import type { Ports } from '../ports.js';
+import type { Query } from '../queries.js';
+import type { Replica } from '../replica.js';
+import { refuse, reply } from '../replies.js';
+import type { Version } from '../version.js';
+import {
+  MIGRATE_LINE,
+  StepKind,
+  WINDOW,
+  hasCalls,
+  inBatches,
+  lineCount,
+  type Lines,
+  type Step,
+} from '../wire.js';
+import type { Importer } from './importer.js';
+import type { Machine } from './machine.js';
+import { OTHER_RESULTS, type ResultCheck } from './result-check.js';
+import { validate } from './validation.js';
+
+const IMPORTING = 'the state is being migrated to tables';
+
+/** Every member runs every command on its copy of the `state`. */
+export class StateForm implements Form {
+  /** @param importer undefined unless the latest version has tables */
+  constructor(
+    private readonly versions: readonly Version[],
+    private readonly replica: Replica,
+    private readonly results: ResultCheck,
+    private readonly importer: Importer | undefined,
+    private readonly ports: Ports,
+    private readonly sender: StepSender,
+  ) {}
+
+  get stepVersion(): number {
+    return this.agreedVersion.number;
+  }
+
+  get due(): number {
+    return this.machine.due;
+  }
+
+  get contents(): object {
+    return this.machine.started ? this.machine.state : this.agreedVersion.spec.state();
+  }
+
+  wake(): void {
+    this.sender.send(StepKind.tick);
+  }
+
+  submit(calls: Lines, client: Client): void {
+    const { machine, importer, sender } = this;
+    const { first, floor } = calls;
+    if (!this.replica.peers.allAnnounced) return sender.send(StepKind.calls, calls, client);
+    const lines = calls.text.split('\n', WINDOW);
+    if (importer?.running === true) return refuse(client, first, lines.length, IMPORTING);
+    // Which schemas count is not known until the migration has run.
+    if (machine.version === undefined || machine.precedes(this.stepVersion))
+      return refuse(client, first, lines.length);
+    const outdated = this.replica.peers.codes.some(({ version }) => version > machine.version!.number);
+    const validated: string[] = [];
+    for (const line of lines) {
+      const result =
+        importer !== undefined && line === MIGRATE_LINE
+          ? first + validated.length === floor
+            ? importer.request(machine)
+            : undefined
+          : validate(line, machine.version, outdated);
+      if (result === undefined) break;
+      validated.push(result);
+    }
+    inBatches(validated, (text, from) =>
+      sender.send(StepKind.validated, { first: first + from, floor, text }, client),
+    );
+    if (validated.length < lines.length)
+      refuse(client, first + validated.length, lines.length - validated.length, IMPORTING);
+  }
+
+  evaluate(queries: readonly Query[]): string[] | undefined {
+    const { machine, agreedVersion } = this;
+    if (machine.precedes(agreedVersion.number)) return undefined;
+    return queries.map(({ line }) =>
+      machine.query(line, this.sender.now(), agreedVersion, this.ports.Config.section as SettingValues),
+    );
+  }
+
+  apply(step: Step): Applied | undefined {
+    const { machine, importer, replica } = this;
+    if (step.kind === StepKind.ended) return replica.state.apply(step);
+    if (step.kind === StepKind.import) {
+      const tables = importer?.delivered(step, machine);
+      if (tables === undefined) return undefined;
+      replica.adopt(tables);
+      this.ports.Logger.info('has migrated its state to tables');
+      return { events: [], significant: true };
+    }
+    if (importer?.running === true) return step.kind === StepKind.tick ? { events: [] } : undefined;
+    const { answers, events } = replica.state.apply(step);
+    const result = this.results.add(machine.digest);
+    const significant = machine.digest !== 0;
+    const client = hasCalls(step) ? this.ports.Sessions.client(step.session) : undefined;
+    if (client === undefined) return { events, significant, unknownCaller: answers === undefined };
+    const answer = (safe: boolean): void => {
+      const [done, count] = [answers?.length ?? 0, lineCount(step.text)];
+      if (done > 0)
+        reply(client, step.first, result.differs ? answers!.map(() => OTHER_RESULTS) : answers!, safe);
+      if (done < count) refuse(client, step.first + done, count - done);
+    };
+    return { events, significant, reply: answer };
+  }
+
+  atToken(): void {
+    this.results.atToken();
+  }
+
+  reset(): void {
+    this.results.reset();
+    this.importer?.reset();
+  }
+
+  private get machine(): Machine {
+    return this.replica.state.machine;
+  }
+
+  /** The latest one with `state` that all members have. */
+  private get agreedVersion(): Version {
+    const { wire } = this.ports.Cluster;
+    return (
+      this.versions.findLast(({ number, tables }) => number <= wire && tables === undefined) ??
+      this.versions[0]!
+    );
+  }
+}

@@ -1,0 +1,325 @@
+import { crc32 } from 'node:zlib';
+import { Callers, MAX_UNREAD_CHARS, unreadChars, type SavedCallers } from '../callers.js';
+import type { QueryContext, SettingValues } from '../definition.js';
+import {
+  effectsContext,
+  failed,
+  invoke,
+  nameOf,
+  resolve,
+  unusable,
+  type Emitted,
+  type Invocation,
+  type Surroundings,
+} from '../invocation.js';
+import { Prefix } from '../storage/keyspace.js';
+import { PagedStore } from '../storage/paged-store.js';
+import { WriteSet } from '../storage/write-set.js';
+import { deleteTimer, firstTimer, nextTimerId, putTimer, timerOf } from '../timer-queue.js';
+import { writeValue } from '../values.js';
+import type { Version } from '../version.js';
+import { FAILURE, StepKind, UNVALIDATED, VALUE, WINDOW, hasCalls, type Failure, type Step } from '../wire.js';
+import { nextRandom, reseed, type PrngState } from './prng.js';
+import { drain, flatten, unflatten } from './snapshot.js';
+
+/** Timers that one step runs, so that a burst of them does not hold up the token. */
+const TIMERS_AT_ONCE = 1000;
+const FORMAT = 1;
+/** Set in every digest. Earlier journals have the number of failed commands in its place. */
+const DIGEST_FLAG = 0x8000_0000;
+
+export interface Outcome {
+  /** For calls: a line for each that has run. Undefined: the step was refused, and its calls have changed nothing. */
+  readonly answers: readonly string[] | undefined;
+  readonly events: readonly Emitted[];
+}
+
+/** All but the author's state. It is JSON, on the first line of a snapshot. */
+interface Head {
+  readonly format: number;
+  readonly version: number;
+  readonly stuck: number;
+  readonly now: number;
+  readonly dice: PrngState;
+  readonly settings: SettingValues;
+  readonly agenda: {
+    readonly next: number;
+    readonly timers: readonly (readonly [id: number, due: number, line: string])[];
+  };
+  readonly callers: SavedCallers;
+}
+
+const NONE: readonly never[] = [];
+
+/** The replicated state machine of a definition: the same steps lead to the same state, on any node and from a journal. */
+export class Machine {
+  /** The code that runs. Undefined: there has been no step yet. */
+  version: Version | undefined;
+  state: object = {};
+  now = 0;
+  /** As the members have agreed on them, without defaults. */
+  settings: SettingValues = {};
+  readonly callers = new Callers();
+  readonly timers = new PagedStore();
+  /** Of the answers and events of the last step. 0: it has run no handler. */
+  digest = 0;
+  private results: string[] = [];
+  /** What the present step does to the timers. */
+  private writes = new WriteSet(this.timers);
+  private timerDue = Infinity;
+  private prng: PrngState = [0x243f6a88, 0x13198a2e, 0x299f31d0, 1];
+  /** The version whose migration has thrown. It is not tried again, because nodes with corrected code would diverge. */
+  private stuck = 0;
+  private context!: QueryContext<object>;
+  /** Undefined: no command runs. */
+  private caller: string | undefined;
+  private events: Emitted[] = [];
+
+  /** @param versions in rising order */
+  constructor(
+    private readonly versions: readonly Version[],
+    private readonly surroundings: Surroundings,
+  ) {}
+
+  get started(): boolean {
+    return this.version !== undefined;
+  }
+
+  /** For a new machine. @throws CoterieError COTERIE_E_STATE_UNUSABLE for a snapshot of other versions */
+  *restore(snapshot: string): Generator<undefined, void> {
+    const end = snapshot.indexOf('\n');
+    const head = JSON.parse(snapshot.slice(0, end)) as Head;
+    if (head.format !== FORMAT) throw unusable(`its state has format ${head.format}, of a later SDK`);
+    const version = this.find(head.version);
+    const state = yield* unflatten(snapshot.slice(end + 1));
+    for (const [at, [id, due, line]] of head.agenda.timers.entries()) {
+      putTimer(this.writes, { id, due, command: nameOf(line), line });
+      if ((at + 1) % TIMERS_AT_ONCE === 0) yield void this.commitTimers();
+    }
+    this.writes.put(Prefix.nextTimer, `${head.agenda.next}`);
+    this.commitTimers();
+    ({ stuck: this.stuck, now: this.now, dice: this.prng, settings: this.settings } = head);
+    this.callers.restore(head.callers);
+    this.adopt(version, state);
+  }
+
+  /** Are these, from a journal, the results of the last step? */
+  hasResults(written: number): boolean {
+    return (
+      written ===
+      (written >= DIGEST_FLAG ? this.digest : this.results.filter((result) => result === FAILURE).length)
+    );
+  }
+
+  /** @throws Error if the state is not plain data */
+  snapshot(): string {
+    const { version, stuck, now, prng: dice, settings } = this;
+    const timers = Array.from(this.timers.scan(Prefix.timer), timerOf).map(
+      ({ id, due, line }) => [id, due, line] as const,
+    );
+    const [agenda, callers] = [{ next: nextTimerId(this.timers), timers }, this.callers.save()];
+    const head: Head = {
+      format: FORMAT,
+      version: version!.number,
+      stuck,
+      now,
+      dice,
+      settings,
+      agenda,
+      callers,
+    };
+    return `${JSON.stringify(head)}\n${drain(flatten(this.state))}`;
+  }
+
+  /** When the next step has something to do, without any call. */
+  get due(): number {
+    return this.callers.gone.length > 0 ? this.now : this.timerDue;
+  }
+
+  /** Would a step that names this version migrate the state? */
+  precedes(version: number): boolean {
+    return this.version !== undefined && this.version.number < version && version > this.stuck;
+  }
+
+  apply(step: Step): Outcome {
+    this.results = [];
+    this.digest = 0;
+    if (step.kind === StepKind.ended) {
+      this.callers.end(step.session, this.now);
+      return { answers: NONE, events: NONE };
+    }
+    this.now = Math.max(this.now, step.now);
+    reseed(this.prng, step.seed);
+    if (this.version === undefined) this.begin(this.find(step.version));
+    else if (this.precedes(step.version)) this.migrate(this.find(step.version));
+    if (step.kind === StepKind.settings) this.configure(step.text);
+    this.runGone();
+    this.runTimers();
+    const answers = this.perform(step);
+    if (this.callers.gone.length > 0) this.runGone();
+    this.commitTimers();
+    const { events, results } = this;
+    for (const [, line] of events) results.push(line);
+    if (results.length > 0) this.digest = (crc32(results.join('\n')) | DIGEST_FLAG) >>> 0;
+    if (events.length === 0) return { answers, events: NONE };
+    this.events = [];
+    return { answers, events };
+  }
+
+  /** Returns the answer. `version` and `settings` count while there has been no step. */
+  query(line: string, now: number, version: Version, settings: SettingValues): string {
+    const code = this.version ?? version;
+    const context: QueryContext<object> = {
+      state: this.version === undefined ? version.spec.state() : this.state,
+      now,
+      settings:
+        this.version === undefined ? { ...version.spec.settings, ...settings } : this.context.settings,
+      ...this.surroundings.injected(code),
+    };
+    return this.answer(resolve(line, code, 'query', 'schema'), 'query', context);
+  }
+
+  private perform(step: Step): readonly string[] | undefined {
+    if (!hasCalls(step)) return this.callers.apply(step, this.now) ? NONE : undefined;
+    const lines = step.text.split('\n', WINDOW);
+    return this.callers.run(step, lines.length, (at, record) => {
+      const line = lines[at]!;
+      if (step.kind === StepKind.calls) return this.command(line, record.id, true);
+      if (record.size > MAX_UNREAD_CHARS && unreadChars(record, 0) > MAX_UNREAD_CHARS) return undefined;
+      return line[0] === FAILURE ? line : this.command(line.slice(1), record.id, line[0] === UNVALIDATED);
+    });
+  }
+
+  private command(line: string, caller: string, validate: boolean): string {
+    this.caller = caller;
+    const answer = this.answer(
+      resolve(line, this.version!, 'command', validate ? 'schema' : 'none'),
+      'command',
+      this.context,
+    );
+    this.caller = undefined;
+    // The text of an error may differ between versions of Node.js.
+    this.results.push(answer[0] === VALUE ? answer : FAILURE);
+    return answer;
+  }
+
+  private answer(call: Invocation | string, kind: 'command' | 'query', context: object): string {
+    const answered = this.caller !== '';
+    if (typeof call === 'string') {
+      if (!answered)
+        this.surroundings.threw('a timer', (JSON.parse(call.slice(1)) as Failure).message, false);
+      return call;
+    }
+    try {
+      const value = invoke(call, context);
+      return answered ? VALUE + writeValue(value) : VALUE;
+    } catch (error) {
+      this.surroundings.threw(`${kind} ${call.name}`, error, answered);
+      return failed(error, false);
+    }
+  }
+
+  private commitTimers(): void {
+    if (this.writes.bytes === 0) return;
+    this.timers.apply(this.writes.lines());
+    this.writes = new WriteSet(this.timers);
+    this.timerDue = firstTimer(this.timers)?.due ?? Infinity;
+  }
+
+  private runGone(): void {
+    for (const caller of this.callers.takeGone(this.now)) {
+      if (this.version!.spec.gone === undefined) continue;
+      this.caller = caller;
+      this.results.push(VALUE);
+      try {
+        this.version!.spec.gone(this.context);
+      } catch (error) {
+        this.surroundings.threw('gone', error, false);
+      }
+      this.caller = undefined;
+    }
+  }
+
+  private runTimers(): void {
+    const { writes, now } = this;
+    if (this.timerDue > now && writes.bytes === 0) return;
+    for (let left = TIMERS_AT_ONCE, later = nextTimerId(writes); left > 0; left--) {
+      const timer = firstTimer(writes);
+      if (timer === undefined || timer.due > now || timer.id >= later) return;
+      deleteTimer(writes, timer.id);
+      this.command(timer.line, '', true);
+    }
+  }
+
+  private configure(text: string): void {
+    try {
+      this.settings = { ...(JSON.parse(text) as SettingValues) };
+    } catch {
+      return;
+    }
+    this.adopt(this.version!, this.state);
+  }
+
+  private begin(version: Version): void {
+    this.adopt(version, version.spec.state());
+  }
+
+  /** Works on a copy, so that a migration that throws leaves the earlier version in force. */
+  private migrate(target: Version): void {
+    const from = this.version!.number;
+    try {
+      let state = this.state;
+      for (const { number, spec } of this.versions) {
+        if (number <= from || number > target.number) continue;
+        state = spec.upgrade!.migrate(copyOf(state));
+        if (typeof state !== 'object' || state === null) throw new TypeError('it must return the new state');
+      }
+      this.adopt(target, copyOf(state));
+    } catch (error) {
+      this.stuck = target.number;
+      this.surroundings.threw(
+        `version ${from} stays in force: the migration to ${target.number}`,
+        error,
+        false,
+      );
+    }
+  }
+
+  private find(number: number): Version {
+    const found = this.versions.find((version) => version.number === number);
+    if (found !== undefined) return found;
+    const known = this.versions.map((version) => version.number).join(', ');
+    throw unusable(`its state has version ${number}, and this node's code has ${known}`);
+  }
+
+  private adopt(version: Version, state: object): void {
+    this.version = version;
+    this.state = state;
+    const running = (): string => {
+      if (this.caller === undefined)
+        throw new TypeError('the context is used after its command has returned');
+      return this.caller;
+    };
+    const now = (): number => this.now;
+    this.context = Object.freeze({
+      ...this.surroundings.injected(version),
+      state,
+      settings: Object.freeze({ ...version.spec.settings, ...this.settings }),
+      get now() {
+        return now();
+      },
+      get caller() {
+        return running();
+      },
+      random: () => (running(), nextRandom(this.prng)),
+      ...effectsContext(
+        version,
+        () => (running(), { now: this.now, writes: this.writes, events: this.events }),
+      ),
+    });
+  }
+}
+
+function copyOf(state: object): object {
+  return drain(unflatten(drain(flatten(state))));
+}

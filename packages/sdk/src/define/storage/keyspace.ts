@@ -1,0 +1,58 @@
+export type Pair = readonly [key: string, value: string];
+
+/** Ordered text keys with text values. Keys contain no tab, and neither contains a newline. */
+export interface Keyspace {
+  get(key: string): string | undefined;
+  /** The first pair from `from` up to but not including `to`, or the last one. */
+  seek(from: string, to: string, reverse?: boolean): Pair | undefined;
+}
+
+/** The first character of a key says what it holds. Stores on disks have these. */
+export const Prefix = {
+  answer: 'a',
+  usedBytes: 'b',
+  caller: 'c',
+  catalog: 'd',
+  idempotencyExpiry: 'e',
+  gone: 'g',
+  callersHead: 'h',
+  index: 'i',
+  idempotency: 'k',
+  head: 'm',
+  rowCount: 'n',
+  row: 'r',
+  settings: 's',
+  nextTimer: 'u',
+  timerId: 'v',
+  timer: 'w',
+} as const;
+
+/** The least key above this one. */
+export function successor(key: string): string {
+  return `${key}\0`;
+}
+
+/** A key above all that have this prefix. */
+export function prefixEnd(prefix: string): string {
+  return `${prefix}\uffff`;
+}
+
+export function firstWith(keyspace: Keyspace, prefix: string): Pair | undefined {
+  return keyspace.seek(prefix, prefixEnd(prefix));
+}
+
+/** A write, as records and the log have it. Without a value it deletes the key. */
+export function writeLine(key: string, value: string | undefined): string {
+  return value === undefined ? key : `${key}\t${value}`;
+}
+
+/** The position of the first of these sorted keys that is not below `key`. */
+export function lowerBound(keys: readonly string[], key: string): number {
+  let low = 0;
+  for (let high = keys.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (keys[middle]! < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

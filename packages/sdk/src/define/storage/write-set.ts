@@ -1,0 +1,80 @@
+import { lowerBound, successor, writeLine, type Keyspace, type Pair } from './keyspace.js';
+
+/** Uncommitted writes on top of a keyspace, which must not change meanwhile. Reads see them. */
+export class WriteSet implements Keyspace {
+  /** Bytes of its {@link lines}. */
+  bytes = 0;
+  /** Bytes by which {@link set} has made the keyspace grow. */
+  growth = 0;
+  /** Null: the key is deleted. */
+  private readonly writes = new Map<string, string | null>();
+  /** The keys that were given a value. They are sorted only when somebody seeks. */
+  private readonly sorted: string[] = [];
+  private readonly unsorted: string[] = [];
+  /** From the start of a seek to where it left the overwritten keys of the base. Without it, draining a queue is quadratic. */
+  private skips: Map<string, string> | undefined;
+
+  constructor(private readonly base: Keyspace) {}
+
+  get(key: string): string | undefined {
+    const written = this.writes.get(key);
+    return written === undefined ? this.base.get(key) : (written ?? undefined);
+  }
+
+  /** @param old the present value, for a caller that knows it */
+  set(key: string, value: string | undefined, old: string | null = this.get(key) ?? null): void {
+    if ((value ?? null) === old) return;
+    if (value !== undefined) this.growth += lineBytes(key, value);
+    if (old !== null) this.growth -= lineBytes(key, old);
+    this.put(key, value);
+  }
+
+  /** As {@link set}, for what does not count against the memory limit. */
+  put(key: string, value: string | undefined): void {
+    const earlier = this.writes.get(key);
+    this.bytes += lineBytes(key, value ?? '') - (earlier === undefined ? 0 : lineBytes(key, earlier ?? ''));
+    if (value !== undefined && typeof earlier !== 'string') this.unsorted.push(key);
+    this.writes.set(key, value ?? null);
+  }
+
+  seek(from: string, to: string, reverse = false): Pair | undefined {
+    if (this.writes.size === 0) return this.base.seek(from, to, reverse);
+    const inherited = this.seekBase(from, to, reverse);
+    const { sorted } = this;
+    for (const key of this.unsorted.splice(0)) sorted.splice(lowerBound(sorted, key), 0, key);
+    for (let at = lowerBound(sorted, reverse ? to : from); ;) {
+      const key = sorted[reverse ? --at : at];
+      if (key === undefined || key < from || key >= to) return inherited;
+      if (inherited !== undefined && key < inherited[0] === reverse) return inherited;
+      const value = this.writes.get(key)!;
+      if (value !== null) return [key, value];
+      sorted.splice(at, 1);
+    }
+  }
+
+  /** Takes over the writes of a set whose base this one is. */
+  absorb(nested: WriteSet): void {
+    nested.writes.forEach((value, key) => this.put(key, value ?? undefined));
+    this.growth += nested.growth;
+  }
+
+  lines(): string[] {
+    const lines: string[] = [];
+    this.writes.forEach((value, key) => lines.push(writeLine(key, value ?? undefined)));
+    return lines;
+  }
+
+  private seekBase(from: string, to: string, reverse: boolean): Pair | undefined {
+    const start = reverse ? `<${to}` : `>${from}`;
+    for (let bound = this.skips?.get(start) ?? (reverse ? to : from); ;) {
+      const pair = reverse ? this.base.seek(from, bound, true) : this.base.seek(bound, to);
+      if (pair === undefined || !this.writes.has(pair[0])) return pair;
+      bound = reverse ? pair[0] : successor(pair[0]);
+      (this.skips ??= new Map()).set(start, bound);
+    }
+  }
+}
+
+function lineBytes(key: string, value: string): number {
+  return Buffer.byteLength(key) + Buffer.byteLength(value) + 2;
+}

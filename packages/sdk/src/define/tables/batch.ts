@@ -1,0 +1,126 @@
+import type { Clock } from '../../ports/runtime.js';
+import type { Emitted } from '../invocation.js';
+import { Prefix } from '../storage/keyspace.js';
+import { WriteSet } from '../storage/write-set.js';
+import { MOST_BYTES } from '../values.js';
+import { readCatalog, type Catalog } from './catalog.js';
+import type { TableMachine } from './machine.js';
+import type { CallGroup, CommitRecord } from './record.js';
+import { TemporaryError } from './rows.js';
+import type { Runtime } from './runtime.js';
+import { Transaction } from './transaction.js';
+
+/** A batch takes no further transaction with so many bytes, which leave at one visit of the token. */
+const BATCH_BYTES = 20_000;
+/** For each kind of work in a batch. */
+const PHASE_MS = 4;
+/** The largest value with its keys. After a full batch, it still fits into a message. */
+const MAX_TRANSACTION_BYTES = MOST_BYTES + 16_000;
+const GROUP_BYTES = 80;
+
+export interface Aborted {
+  readonly error: unknown;
+  /** As in `Transaction`. */
+  readonly blocked: string | undefined;
+}
+
+/** The transactions that become one record. Each sees the effects of those before it. Nothing outside changes. */
+export class Batch {
+  readonly writes: WriteSet;
+  /** For the log, once the record is committed. */
+  readonly errors: (readonly [where: string, error: unknown, answered: boolean])[] = [];
+  catalog: Catalog;
+  /** The transactions that have ended. */
+  count = 0;
+  private readonly groups: CallGroup[] = [];
+  private readonly answers: string[] = [];
+  private readonly events: Emitted[] = [];
+  private readonly usedBytes: number;
+  private otherBytes = 0;
+  private phase = { bytes: BATCH_BYTES, until: Infinity };
+
+  constructor(
+    readonly machine: TableMachine,
+    readonly runtime: Runtime,
+    private readonly clock: Clock,
+    readonly now: number,
+    private readonly maxCount = Infinity,
+  ) {
+    this.writes = new WriteSet(machine.store);
+    this.catalog = machine.catalog;
+    this.usedBytes = Number(machine.store.get(Prefix.usedBytes) ?? 0);
+  }
+
+  get hasRoom(): boolean {
+    const { phase } = this;
+    return (
+      this.count < this.maxCount &&
+      this.writes.bytes + this.otherBytes < phase.bytes &&
+      this.clock.now() < phase.until
+    );
+  }
+
+  /** The next kind of work may fill the batch up to this share, so that it does not starve those after it. */
+  beginPhase(share: number): void {
+    this.phase = { bytes: BATCH_BYTES * share, until: this.clock.now() + PHASE_MS };
+  }
+
+  /**
+   * Runs `body` atomically, and returns its answer.
+   * @param job the same in each attempt
+   */
+  transact(job: string, caller: string, body: (transaction: Transaction) => string): string | Aborted {
+    const { runtime } = this;
+    const transaction = (runtime.transaction = new Transaction(this.writes, this.catalog, this.now, caller));
+    try {
+      runtime.timeLimit.begin(job);
+      const answer = body(transaction);
+      transaction.close();
+      this.accept(transaction, answer);
+      return answer;
+    } catch (error) {
+      return { error, blocked: transaction.blocked };
+    } finally {
+      runtime.transaction = undefined;
+      this.count++;
+    }
+  }
+
+  addAnswer(answer: string): void {
+    this.answers.push(answer);
+    this.otherBytes += Buffer.byteLength(answer) + 1;
+  }
+
+  addGroup(group: CallGroup): void {
+    this.groups.push(group);
+    this.otherBytes += GROUP_BYTES;
+  }
+
+  /** `change` gets a copy of the catalog. */
+  alter(change: (catalog: Catalog) => void): void {
+    const catalog = readCatalog(this.writes);
+    change(catalog);
+    this.catalog = catalog;
+    this.writes.put(Prefix.catalog, JSON.stringify(catalog));
+  }
+
+  record(): CommitRecord {
+    const { groups, answers, events, writes } = this;
+    if (writes.growth !== 0) writes.put(Prefix.usedBytes, `${this.usedBytes + writes.growth}`);
+    return { groups, answers, events, writes: writes.lines() };
+  }
+
+  /** @throws Error if the transaction exceeds a limit */
+  private accept({ writes, events }: Transaction, answer: string): void {
+    const { maxBytes } = this.runtime;
+    let eventBytes = 0;
+    for (const [name, line] of events) eventBytes += Buffer.byteLength(JSON.stringify(name) + line) + 2;
+    if (writes.bytes + eventBytes + Buffer.byteLength(answer) > MAX_TRANSACTION_BYTES)
+      throw new RangeError(`its changes, events and answer have more than ${MOST_BYTES} bytes`);
+    if (writes.growth > 0 && this.usedBytes + this.writes.growth + writes.growth > maxBytes)
+      throw new TemporaryError(`the tables would have more than ${maxBytes} bytes (maxBytes)`);
+    this.writes.absorb(writes);
+    for (const event of events) this.events.push(event);
+    this.otherBytes += eventBytes;
+  }
+}

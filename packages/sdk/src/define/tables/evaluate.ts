@@ -1,0 +1,39 @@
+import type { Clock } from '../../ports/runtime.js';
+import { failed, nameOf, resolve } from '../invocation.js';
+import type { Query } from '../queries.js';
+import type { TableMachine } from './machine.js';
+import type { Runtime } from './runtime.js';
+import { Transaction } from './transaction.js';
+
+const SLICE_MS = 4;
+
+/** Runs the first of these queries as read-only transactions: see `QuerySource.evaluate`. */
+export function evaluate(
+  queries: readonly Query[],
+  runtime: Runtime,
+  { store, catalog }: TableMachine,
+  clock: Clock,
+  now: number,
+): string[] {
+  const answers: string[] = [];
+  const errors: (readonly [line: string, error: unknown])[] = [];
+  runtime.limited(() => {
+    const until = clock.now() + SLICE_MS;
+    for (const { client, number, line } of queries) {
+      const transaction = (runtime.transaction = new Transaction(store, catalog, now, undefined));
+      let answer: string;
+      try {
+        runtime.timeLimit.begin(`query ${client.id} ${number}`);
+        const invocation = resolve(line, runtime.version, 'query', 'lossless');
+        answer = typeof invocation === 'string' ? invocation : runtime.answer(invocation);
+      } catch (error) {
+        if (transaction.blocked === undefined) errors.push([line, error]);
+        answer = failed(error, true);
+      }
+      answers.push(transaction.blocked === undefined ? answer : '');
+      if (clock.now() >= until) return;
+    }
+  });
+  for (const [line, error] of errors) runtime.surroundings.threw(`query ${nameOf(line)}`, error, true);
+  return answers;
+}

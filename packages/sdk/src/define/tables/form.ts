@@ -1,0 +1,98 @@
+import type { Client } from '../../ports/clients.js';
+import type { SettingValues } from '../definition.js';
+import type { Applied, Form, StepSender } from '../form.js';
+import { unusable, type Surroundings } from '../invocation.js';
+import type { Ports } from '../ports.js';
+import type { Query } from '../queries.js';
+import type { Replica } from '../replica.js';
+import { reply } from '../replies.js';
+import { Prefix } from '../storage/keyspace.js';
+import type { Version } from '../version.js';
+import { StepKind, TABLES_VERSION, type Lines, type Step } from '../wire.js';
+import { named } from './catalog.js';
+import { evaluate } from './evaluate.js';
+import { Executor } from './executor.js';
+import { decodeRecord } from './record.js';
+import { Runtime } from './runtime.js';
+
+/** A command is a transaction on its caller's node, and the members apply its effects. */
+export class TablesForm implements Form {
+  readonly stepVersion = TABLES_VERSION;
+  readonly runtime: Runtime;
+  private readonly executor: Executor;
+
+  constructor(
+    version: Version,
+    private readonly replica: Replica,
+    surroundings: Surroundings,
+    private readonly ports: Ports,
+    private readonly sender: StepSender,
+  ) {
+    this.runtime = new Runtime(version, surroundings, () =>
+      replica.tables.started ? replica.tables.settings : (ports.Config.section as SettingValues),
+    );
+    this.executor = new Executor(this.runtime, () => replica.tables, replica.peers, ports, sender);
+  }
+
+  get due(): number {
+    return this.executor.due;
+  }
+
+  get contents(): object {
+    const { tables } = this.replica;
+    const names = new Set([...this.runtime.schemas, ...tables.catalog.tables].map(({ name }) => name));
+    return Object.fromEntries(Array.from(names, (name) => [name, tables.dump(name)]));
+  }
+
+  /** @throws CoterieError COTERIE_E_STATE_UNUSABLE if the tables were migrated beyond this code */
+  checkShapes(): void {
+    for (const { name, shape } of this.replica.tables.catalog.tables)
+      if (shape > (named(this.runtime.schemas, name)?.shape ?? shape))
+        throw unusable(`its table ${name} has had migration ${shape}, which the code of this node lacks`);
+  }
+
+  wake(): void {
+    this.sender.requestToken();
+  }
+
+  submit(calls: Lines, client: Client): void {
+    this.executor.calls.add(client, this.ports.Sessions.of(client), calls);
+    this.sender.requestToken();
+  }
+
+  drop(client: Client): void {
+    this.executor.calls.drop(client);
+  }
+
+  evaluate(queries: readonly Query[]): string[] {
+    return evaluate(queries, this.runtime, this.replica.tables, this.ports.Clock, this.sender.now());
+  }
+
+  apply(step: Step): Applied | undefined {
+    const { tables } = this.replica;
+    const { kind, session } = step;
+    if (kind !== StepKind.commit && kind !== StepKind.claim)
+      return { events: [], unknownCaller: !tables.apply(step) };
+    const record = kind === StepKind.commit ? decodeRecord(step.text) : undefined;
+    const replies = record && tables.commit(step, record);
+    this.executor.delivered(kind, session.node, replies !== undefined);
+    if (replies === undefined) return undefined;
+    const answer = (safe: boolean): void => {
+      for (const { session: caller, first, answers } of replies) {
+        const client = this.ports.Sessions.client(caller);
+        if (client !== undefined) reply(client, first, answers, safe);
+      }
+    };
+    const { events, answers, writes } = record!;
+    const significant = answers.length + events.length > 0 || writes.some((write) => write[0] === Prefix.row);
+    return { events, significant, reply: session.node === this.ports.Cluster.nodeId ? answer : undefined };
+  }
+
+  atToken(): void {
+    this.executor.atToken();
+  }
+
+  reset(): void {
+    this.executor.reset();
+  }
+}

@@ -1,0 +1,73 @@
+import type { SettingValues } from '../definition.js';
+import { effectsContext, invoke, type Invocation, type Surroundings } from '../invocation.js';
+import { writeValue } from '../values.js';
+import type { Version } from '../version.js';
+import { VALUE } from '../wire.js';
+import type { TableSchema } from './schema.js';
+import { TableView } from './table-view.js';
+import { TimeLimit } from './time-limit.js';
+import type { Transaction } from './transaction.js';
+
+/** Below the shortest token timeout, that of a member. */
+const HANDLER_TIMEOUT_MS = 250;
+const MAX_BYTES = 256 * 1024 * 1024;
+
+/** This node's code of an engine with tables, and the context that its handlers get. */
+export class Runtime {
+  readonly schemas: readonly TableSchema[];
+  readonly context: object;
+  readonly timeLimit: TimeLimit;
+  readonly maxBytes: number;
+  /** The one on which the context works. */
+  transaction: Transaction | undefined;
+
+  constructor(
+    readonly version: Version,
+    readonly surroundings: Surroundings,
+    settings: () => SettingValues,
+  ) {
+    const { spec } = version;
+    this.schemas = version.tables!;
+    this.timeLimit = new TimeLimit(spec.handlerTimeout ?? HANDLER_TIMEOUT_MS);
+    this.maxBytes = spec.maxBytes ?? MAX_BYTES;
+    const running = (): Transaction => {
+      if (this.transaction === undefined)
+        throw new TypeError('the context is used after its handler has returned');
+      return this.transaction;
+    };
+    const writing = (): Transaction => {
+      if (running().caller === undefined) throw new TypeError('a query cannot use timers or emit events');
+      return running();
+    };
+    this.context = Object.freeze({
+      ...surroundings.injected(version),
+      ...Object.fromEntries(this.schemas.map((schema) => [schema.name, new TableView(schema, running)])),
+      ...effectsContext(version, writing),
+      get settings() {
+        return { ...spec.settings, ...settings() };
+      },
+      get now() {
+        return running().now;
+      },
+      get caller() {
+        return running().caller;
+      },
+    });
+  }
+
+  /** Runs transactions under the time limit. False: the work was terminated. */
+  limited(work: () => void): boolean {
+    try {
+      return this.timeLimit.run(work);
+    } finally {
+      this.transaction = undefined;
+    }
+  }
+
+  /** @throws what the handler throws */
+  answer(invocation: Invocation): string {
+    const value = invoke(invocation, this.context);
+    // An arrow function that ends with `set` returns the table.
+    return value instanceof TableView ? VALUE : VALUE + writeValue(value);
+  }
+}

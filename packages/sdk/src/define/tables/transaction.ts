@@ -1,0 +1,52 @@
+import type { Effects, Emitted } from '../invocation.js';
+import type { Keyspace } from '../storage/keyspace.js';
+import { WriteSet } from '../storage/write-set.js';
+import { named, type Catalog } from './catalog.js';
+import { OpenTable } from './open-table.js';
+import { TemporaryError } from './rows.js';
+import type { IndexSchema, TableSchema } from './schema.js';
+
+/** One run of a handler. It writes only to its own write set, so to drop it is to roll it back. */
+export class Transaction implements Effects {
+  readonly writes: WriteSet;
+  readonly events: Emitted[] = [];
+  /** What it has to wait for. It then has no result, even if its handler has caught the error. */
+  blocked: string | undefined;
+  private readonly tables: OpenTable[] = [];
+
+  /** @param caller undefined for a query */
+  constructor(
+    base: Keyspace,
+    private readonly catalog: Catalog,
+    readonly now: number,
+    readonly caller: string | undefined,
+  ) {
+    this.writes = new WriteSet(base);
+  }
+
+  open(schema: TableSchema): OpenTable {
+    for (const table of this.tables) if (table.schema === schema) return table;
+    const { name, shape } = schema;
+    // A query can come before the first command, which enters the table into the catalog.
+    const catalog = named(this.catalog.tables, name) ?? { name, shape, oldestShape: shape, indexes: [] };
+    if (catalog.shape > shape)
+      throw new TemporaryError(`the code of this node lacks migration ${catalog.shape} of ${name}`);
+    const table = new OpenTable(schema, catalog, this.writes, this.caller === undefined);
+    this.tables.push(table);
+    return table;
+  }
+
+  waitFor({ name }: TableSchema, { fields }: IndexSchema): never {
+    throw new TemporaryError((this.blocked = `the index of ${name} on ${fields.join(', ')} is being built`));
+  }
+
+  /** Completes the write set. @throws Error if it must not be committed */
+  close(): void {
+    if (this.blocked !== undefined) throw new TemporaryError(this.blocked);
+    for (const table of this.tables) {
+      table.close();
+      const index = table.incompleteIndex;
+      if (index !== undefined) this.waitFor(table.schema, index);
+    }
+  }
+}

@@ -1,0 +1,62 @@
+import { decodeParts, encodePart } from './storage/keys.js';
+import { Prefix, firstWith, prefixEnd, type Keyspace, type Pair } from './storage/keyspace.js';
+import type { WriteSet } from './storage/write-set.js';
+
+/*
+ * The agreed timers of an engine, in a keyspace. They run in the order of their times, and then of their ids. Each command has a
+ * queue of its own, so that a node can leave those that its code lacks to other nodes.
+ */
+
+export interface AgreedTimer {
+  readonly id: number;
+  readonly due: number;
+  readonly command: string;
+  /** The call, serialised. */
+  readonly line: string;
+}
+
+export function nextTimerId(keyspace: Keyspace): number {
+  return Number(keyspace.get(Prefix.nextTimer) ?? 1);
+}
+
+export function addTimer(writes: WriteSet, due: number, command: string, line: string): number {
+  const id = nextTimerId(writes);
+  writes.put(Prefix.nextTimer, `${id + 1}`);
+  putTimer(writes, { id, due, command, line });
+  return id;
+}
+
+/** No timer may have this id. */
+export function putTimer(writes: WriteSet, { id, due, command, line }: AgreedTimer): void {
+  const key = Prefix.timer + encodePart(command) + encodePart(due) + encodePart(id);
+  writes.set(key, line, null);
+  writes.set(Prefix.timerId + id, key, null);
+}
+
+export function deleteTimer(writes: WriteSet, id: number): boolean {
+  const key = typeof id === 'number' ? writes.get(Prefix.timerId + id) : undefined;
+  if (key === undefined) return false;
+  writes.set(Prefix.timerId + id, undefined, key);
+  writes.set(key, undefined);
+  return true;
+}
+
+/** @param commands only timers of these count */
+export function firstTimer(
+  keyspace: Keyspace,
+  commands?: ReadonlyMap<string, unknown>,
+): AgreedTimer | undefined {
+  let first: AgreedTimer | undefined;
+  for (let pair = firstWith(keyspace, Prefix.timer); pair !== undefined;) {
+    const timer = timerOf(pair);
+    const isEarlier = first === undefined || (timer.due - first.due || timer.id - first.id) < 0;
+    if (isEarlier && commands?.has(timer.command) !== false) first = timer;
+    pair = keyspace.seek(prefixEnd(Prefix.timer + encodePart(timer.command)), prefixEnd(Prefix.timer));
+  }
+  return first;
+}
+
+export function timerOf([key, line]: Pair): AgreedTimer {
+  const [command, due, id] = decodeParts(key.slice(1)) as [string, number, number];
+  return { id, due, command, line };
+}

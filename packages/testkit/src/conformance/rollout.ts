@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import type { NodeId } from '@coterie/sdk';
+import type { EngineDefinition } from '@coterie/sdk/define';
+import { SimulatedCluster } from '../simulation/cluster.js';
+import type { DefinitionSubject, Release } from './definition-subject.js';
+
+const REST_MS = 300;
+const MIGRATION_TIMEOUT_MS = 60_000;
+
+/**
+ * Deploys an engine with tables as its operators will: node by node, back, forward again, and then `migrate`. At each step every
+ * node makes a change with the code that it has, on rows that the other code has written. None may fail.
+ */
+export async function rollsOutAndBack(subject: DefinitionSubject<EngineDefinition>): Promise<void> {
+  const { definition, settings = {}, earlier = subject } = subject;
+  const installed = new Map<NodeId, Release>();
+  const releaseOf = (node: NodeId): Release => installed.get(node) ?? earlier;
+  const cluster = new SimulatedCluster({
+    nodes: 3,
+    plugins: (node) => [releaseOf(node).definition],
+    config: Object.keys(settings).length === 0 ? {} : { [definition.name]: settings },
+  });
+  let changes = 0;
+  const states = (): unknown[] =>
+    cluster.nodes.map((node) => structuredClone(node.engine(releaseOf(node.id).definition.engine).state));
+  const changeEverywhere = async (stage: string): Promise<void> => {
+    await cluster.settled();
+    for (const id of cluster.ids) {
+      const release = releaseOf(id);
+      try {
+        await release.change(cluster.use(release.definition, id) as never, ++changes);
+      } catch (cause) {
+        const code = release === subject ? 'this' : 'the earlier';
+        throw new Error(`${stage}, a change fails on node ${id} with ${code} code: ${String(cause)}`, {
+          cause,
+        });
+      }
+    }
+    await cluster.run(REST_MS);
+    const [first, ...others] = states();
+    for (const other of others) assert.deepEqual(other, first, `${stage}, the nodes have different data`);
+  };
+  const deploy = async (release: Release, stage: string): Promise<void> => {
+    for (const id of cluster.ids) {
+      if (id === 2) cluster.crash(id);
+      else cluster.leave(id);
+      assert.ok(await cluster.runUntil(() => cluster.alive(id) === undefined), `node ${id} does not leave`);
+      installed.set(id, release);
+      cluster.start(id);
+      await changeEverywhere(stage);
+    }
+  };
+
+  cluster.start();
+  await changeEverywhere('before the rollout');
+  await deploy(subject, 'in the rollout');
+  await deploy(earlier, 'in the rollback');
+  await deploy(subject, 'in the second rollout');
+  const client = cluster.use(definition);
+  for (const began = cluster.now; (await client.call('migrate')) !== 'done'; await cluster.run(REST_MS))
+    assert.ok(cluster.now - began < MIGRATION_TIMEOUT_MS, 'the migration does not end');
+  await changeEverywhere('after the migration');
+}

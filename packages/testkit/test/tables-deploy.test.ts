@@ -1,0 +1,247 @@
+import assert from 'node:assert/strict';
+import { defineEngine, table, type EngineTableOptions, type Migratable } from '@coterie/sdk/define';
+import { engineConformance, type SimulatedCluster } from '@coterie/testkit';
+import { agreed, deployed, logged, schemaOf } from './defined-engines.js';
+
+type Row = Record<string, string | number>;
+
+function shopOf(options: EngineTableOptions<Row> = {}, more: object = {}) {
+  return defineEngine({
+    name: 'shop',
+    durable: true,
+    tables: { items: table<Row, number>(options) },
+    commands: {
+      put: ({ items }, key: number, row: Row) => items.set(key, row),
+      fill({ items }, count: number) {
+        for (let key = 0; key < count; key++) items.set(key, { name: `item ${key}`, euros: key });
+      },
+      raise({ items }, key: number, field: string) {
+        if (Number.isNaN(++(items.get(key)![field] as number))) throw new Error(`it has no ${field}`);
+      },
+      later: ({ after }, command: string) => Reflect.apply(after, undefined, [5000, command]) as number,
+    },
+    queries: {
+      get: ({ items }, key: number) => items.get(key),
+      find: ({ items }, field: string, value: string | number) =>
+        Array.from(items.by(field).all(value), ([key]) => key),
+    },
+    ...more,
+  });
+}
+
+const toCents = {
+  up: ({ euros, ...rest }: Row) => ({ ...rest, cents: 100 * Number(euros) }),
+  down: ({ cents, ...rest }: Row) => ({ ...rest, euros: Math.round(Number(cents) / 100) }),
+  keeps: ['name'],
+};
+const plain = shopOf();
+
+async function migrated(c: SimulatedCluster, client: Migratable): Promise<void> {
+  while ((await client.migrate()) !== 'done') await c.run(100);
+}
+
+describe('a deployment of an engine with tables', function () {
+  this.timeout(60_000);
+
+  it('loses no new field, to an old schema or to old code that changes the row', async () => {
+    const old = shopOf({}, { schemas: { put: [true, schemaOf(({ euros }: Row) => ({ euros }))] } });
+    const { c, install } = await deployed(old);
+    await install(plain, [1]);
+    const row = { euros: 1, colour: 'red' };
+    await assert.rejects(c.use(plain, 2).put(1, row), {
+      code: 'COTERIE_E_CALL_INVALID',
+      message: /\/colour is unknown/,
+    });
+    await c.use(plain, 1).put(1, row);
+    await install(old, [1]);
+    await c.use(old, 1).raise(1, 'euros');
+    assert.deepEqual(await c.use(old, 3).get(1), { euros: 2, colour: 'red' });
+  });
+
+  it('keeps the timer of a new command until a node has that command', async () => {
+    const next = shopOf(
+      {},
+      { internal: { mark: ({ items }: { items: Map<number, Row> }) => items.set(7, {}) } },
+    );
+    const { c, install } = await deployed(plain);
+    await install(next, [3]);
+    await c.use(next, 3).later('mark');
+    await install(plain, [3]);
+    await c.run(10_000);
+    assert.equal(await c.use(plain).get(7), undefined);
+    await install(next, [3]);
+    assert.deepEqual(await c.use(plain).get(7), {});
+  });
+
+  it('builds a new index, which old code maintains, and drops it after a rollback', async () => {
+    const indexed = shopOf({ unique: ['name'] });
+    const { c, code, install } = await deployed(plain);
+    await c.use(plain).fill(3000);
+    code.set(3, indexed);
+    c.restart(3);
+    assert.deepEqual(await c.use(indexed, 3).find('name', 'item 2999'), [2999]);
+    await c.use(plain).put(5, { name: 'five' });
+    assert.deepEqual(
+      [await c.use(indexed, 3).find('name', 'five'), await c.use(indexed, 3).find('name', 'item 5')],
+      [[5], []],
+    );
+    await assert.rejects(c.use(plain).put(6, { name: 'five' }), { table: 'items', unique: ['name'] });
+    await install(plain, [3]);
+    await c.use(plain).put(6, { name: 'five' });
+
+    await install(indexed, [3]);
+    await assert.rejects(
+      c.use(indexed, 3).find('name', 'five'),
+      /incomplete: the rows 5 and 6 of items have the same name/,
+    );
+    await c.use(indexed, 3).put(6, { name: 'six' });
+    await c.run(6000);
+    assert.deepEqual(await c.use(indexed, 3).find('name', 'five'), [5]);
+  });
+
+  it('changes the shape only when asked and all nodes have the code, and resumes after a power loss', async () => {
+    const next = shopOf({ migrations: [toCents], indexes: ['name', 'cents'] });
+    const { c, install } = await deployed(plain);
+    const client = c.use(next, 1);
+    await client.fill(3000);
+    await install(next, [1, 2]);
+    assert.deepEqual(
+      [await client.get(2), await client.find('name', 'item 2')],
+      [{ name: 'item 2', cents: 200 }, [2]],
+    );
+    await client.put(2, { cents: 500 });
+    assert.deepEqual(await c.use(plain, 3).get(2), { euros: 5 });
+    await assert.rejects(client.raise(2, 'cents'), /does not fit the earlier shape/);
+    await assert.rejects(client.find('cents', 500), /"migrate" has not been called/);
+    await assert.rejects(client.migrate(), /these do not: 3/);
+    await install(next, [3]);
+    c.crash(3);
+    await c.settled();
+    await assert.rejects(client.migrate(), /these do not: 3/);
+    c.start(3);
+    await c.settled();
+
+    assert.equal(await client.migrate(), 'running');
+    assert.ok('euros' in c.node(1).engine(next.engine).state.items.get(2999)!);
+    for (const id of c.ids) c.restart(id);
+    await client.raise(2999, 'cents');
+    await migrated(c, client);
+    assert.deepEqual(
+      [await client.find('cents', 500), await client.find('cents', 299_901)],
+      [[2, 5], [2999]],
+    );
+    assert.equal([...(await agreed(c, next)).items.values()].filter((row) => 'cents' in row).length, 3000);
+
+    await install(plain, [3]);
+    assert.deepEqual(logged(c, /has had migration 1, which the code of this node lacks/), [3]);
+    await client.raise(1, 'cents');
+  });
+
+  it('names the row at which a migration throws, and goes on with corrected code', async () => {
+    const up = (row: Row) => (assert.notEqual(row['euros'], 250, 'too dear'), toCents.up(row));
+    const { c, install } = await deployed(plain);
+    const client = c.use(plain);
+    await client.fill(300);
+    await install(shopOf({ migrations: [{ ...toCents, up }] }));
+    await assert.rejects(migrated(c, client), /the migration of items is stuck: row 250: too dear/);
+    await client.raise(299, 'cents');
+    await install(shopOf({ migrations: [toCents] }));
+    await c.run(6000);
+    assert.deepEqual(
+      [await client.migrate(), await client.get(250)],
+      ['done', { name: 'item 250', cents: 25_000 }],
+    );
+  });
+
+  it('fails the conformance suite if the earlier code cannot use what the new one writes', async () => {
+    const rollout = (definition: typeof plain) =>
+      engineConformance({
+        definition,
+        change: (client) => client.put(0, { cents: 100 }),
+        earlier: {
+          definition: plain,
+          change: (client, n) => (n === 1 ? client.fill(1) : client.raise(0, 'euros')),
+        },
+      })
+        .find(({ title }) => title.includes('rolls back'))!
+        .run();
+    await assert.rejects(
+      rollout(shopOf()),
+      /in the rollout, a change fails on node 2 with the earlier code: .* no euros/,
+    );
+    await rollout(shopOf({ migrations: [toCents] }));
+  });
+});
+
+describe('a migration from a state to tables', function () {
+  this.timeout(60_000);
+  const old = defineEngine({
+    name: 'tally',
+    durable: true,
+    state: () => new Map(Array.from({ length: 5000 }, (_, n) => [`key ${n}`, 0])),
+    commands: {
+      add: ({ state }, key: string) => state.set(key, state.get(key)! + 1).get(key)!,
+      later: ({ after }, key: string) => after(60_000, 'add', key),
+    },
+  });
+  const tallyOf = (more: object) =>
+    defineEngine({
+      name: 'tally',
+      durable: true,
+      tables: { sums: table<number>() },
+      commands: { add: ({ sums }, key: string) => sums.set(key, sums.get(key)! + 1).get(key)! },
+      ...more,
+    });
+  const next = tallyOf({ upgrade: { from: old, migrate: (state: object) => ({ sums: state }) } });
+
+  for (const crashAfter of [undefined, 10, 25, 40])
+    it(`keeps data, timers and calls${crashAfter === undefined ? '' : `, with a power loss ${crashAfter} ms after its start`}`, async () => {
+      const { c, install } = await deployed(old);
+      await c.use(old).later('key 1');
+      await install(next, [1, 2]);
+      await assert.rejects(c.use(next).migrate(), /these do not: 3/);
+      await install(next, [3]);
+      await install(old, [1]);
+      await install(next, [1]);
+      let [calls, busy] = [0, true];
+      const calling = (async () => {
+        for (const client = c.use(old, 2); busy;) assert.equal(await client.add('key 0'), ++calls);
+      })();
+      await c.run(50);
+      const migrating = c.use(next).migrate();
+      await c.run(crashAfter ?? 0);
+      if (crashAfter !== undefined) for (const id of c.ids) c.restart(id);
+      assert.equal(await migrating, 'done');
+      await c.run(200);
+      busy = false;
+      await calling;
+      const last = tallyOf({ version: 2 });
+      await install(last);
+      for (const id of c.ids) c.crash(id);
+      await c.run(60_000);
+      c.start();
+      const { sums } = await agreed(c, last);
+      assert.deepEqual([sums.size, sums.get('key 0'), sums.get('key 1')], [5000, calls, 1]);
+    });
+
+  it('leaves the state as it was if it fails', async () => {
+    const migrate = (state: Map<string, number>) => ({ sums: [...state.set('key 0', -1), ['key 7', 0]] });
+    const { c, install } = await deployed(old);
+    await c.use(old).add('key 0');
+    await install(tallyOf({ upgrade: { from: old, migrate } }));
+    await assert.rejects(c.use(next).migrate(), /stays as it is: two rows of sums have the key "key 7"/);
+    assert.equal(await c.use(old).add('key 0'), 2);
+  });
+
+  it('does not serve code with tables that names no upgrade, and keeps the data', async () => {
+    const { c, code } = await deployed(old);
+    await c.use(old).add('key 0');
+    for (const id of c.ids) code.set(id, tallyOf({}));
+    for (const id of c.ids) c.restart(id);
+    await assert.rejects(c.use(next, 1, { timeout: 5000 }).add('key 0'), { mayHaveTakenEffect: false });
+    code.clear();
+    for (const { id } of c.nodes) c.crash(id);
+    c.start();
+    assert.equal(await c.use(old).add('key 0'), 2);
+  });
+});
