@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { limiter } from '@acme/limiter';
 import { use } from '@coterie/sdk/define';
@@ -12,11 +12,27 @@ import { ROOT, Workshop } from './workshop.js';
 const NODES = [1, 2, 3];
 const PATIENCE = 60_000;
 const HOUR = 3_600_000;
-const FIRST = join(ROOT, 'examples/limiter');
+
+const FIRST = `import { defineEngine } from '@coterie/sdk/define';
+
+export const plugin = defineEngine({
+  name: 'limiter',
+  state: () => new Map(),
+  commands: {
+    take({ state, after }, key, limit, ms) {
+      const used = state.get(key) ?? 0;
+      if (used === 0) after(ms, 'forget', key);
+      state.set(key, used + 1);
+      return used < limit;
+    },
+    forget: ({ state }, key) => state.delete(key),
+  },
+});
+`;
 
 /** The second version counts refusals too, so a number in a Map becomes an object. */
 const SECOND = `import { defineEngine } from '@coterie/sdk/define';
-import { limiter } from './limiter.js';
+import { plugin as limiter } from './first.js';
 
 export const plugin = defineEngine({
   name: 'limiter',
@@ -42,22 +58,25 @@ export const plugin = defineEngine({
 });
 `;
 
-describeWith([program('setpriv')], 'The limiter of the examples on three daemons', function () {
+describeWith([program('setpriv')], 'A limiter with a state on three daemons', function () {
   this.timeout(240_000);
   let workshop: Workshop;
   before(() => (workshop = new Workshop()));
   after(() => workshop.remove());
 
   it('is upgraded node by node to a changed state, while every call counts once', async () => {
-    const second = join(workshop.folder, 'second');
-    mkdirSync(second);
-    cpSync(join(FIRST, 'dist'), join(second, 'dist'), { recursive: true });
-    writeFileSync(join(second, 'dist/second.js'), SECOND);
-    const json = readFileSync(join(FIRST, 'package.json'), 'utf8');
-    writeFileSync(join(second, 'package.json'), json.replaceAll('dist/limiter.js', 'dist/second.js'));
-    workshop.run(second, 'coterie', 'generate', 'manifest');
+    const [first, second] = ['first', 'second'].map((name) => {
+      const folder = join(workshop.folder, name);
+      mkdirSync(join(folder, 'dist'), { recursive: true });
+      writeFileSync(join(folder, 'dist/first.js'), FIRST);
+      writeFileSync(join(folder, 'dist/second.js'), SECOND);
+      const json = readFileSync(join(ROOT, 'examples/limiter/package.json'), 'utf8');
+      writeFileSync(join(folder, 'package.json'), json.replaceAll('dist/limiter.js', `dist/${name}.js`));
+      workshop.run(folder, 'coterie', 'generate', 'manifest');
+      return folder;
+    }) as [string, string];
     const daemons = NODES.map((id) => new DaemonFolder(join(workshop.folder, `daemon-${id}`)));
-    for (const daemon of daemons) daemon.install(FIRST);
+    for (const daemon of daemons) daemon.install(first);
 
     await withRing({ nodes: 3, project: (id) => daemons[id - 1]!.folder }, async (cluster) => {
       const clients = cluster.nodes.map(({ runDir }) => use(limiter, { runDir }, { timeout: PATIENCE }));

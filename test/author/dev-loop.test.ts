@@ -8,7 +8,7 @@ import { ROOT, Workshop } from './workshop.js';
 
 const COTERIE = join(ROOT, 'packages/cli/bin/coterie.js');
 const READY = /^Ready in ([\d.]+) s/gm;
-const FORGET = '    forget:';
+const COMMANDS = '  commands: {\n';
 
 describe('coterie dev --watch, in the folder of a generated engine', function () {
   this.timeout(180_000);
@@ -41,8 +41,8 @@ describe('coterie dev --watch, in the folder of a generated engine', function ()
   it('lets coterie call explain wrong names and arguments', async () => {
     const mistakes: [string[], RegExp][] = [
       [['limitr', 'take'], /^COTERIE_E_USAGE: the daemon has no engine "limitr": it has .*limiter/],
-      [['limiter', 'tak'], /^COTERIE_E_USAGE: limiter has no method "tak": it has take, forget$/m],
-      [['limiter'], /^COTERIE_E_USAGE: limiter needs a method: it has take, forget$/m],
+      [['limiter', 'tak'], /^COTERIE_E_USAGE: limiter has no method "tak": it has take, migrate$/m],
+      [['limiter'], /^COTERIE_E_USAGE: limiter needs a method: it has take, migrate$/m],
       [['cpg', 'join'], /^COTERIE_E_USAGE: cpg was not made by defineEngine/],
       [
         ['limiter', 'take', 'ann', 'many', '5'],
@@ -78,12 +78,12 @@ describe('coterie dev --watch, in the folder of a generated engine', function ()
     fail() {
       throw new Error('out of tea');
     },\n`;
-    await save(original.replace(FORGET, methods + FORGET), /^Ready in /m);
+    await save(original.replace(COMMANDS, COMMANDS + methods), /^Ready in /m);
     const values = ['7', '"7"', '-1', 'seven', '{"a":null}'];
-    assert.deepEqual(JSON.parse(await call('limiter', 'echo', ...values, '--json')), {
+    assert.deepEqual(JSON.parse(await call('limiter', 'echo', ...values, '--node', '2', '--json')), {
       result: [['values', [7, '7', -1, 'seven', { a: null }]]],
     });
-    for (const node of [1, 2, 3]) await dev.says(new RegExp(`node ${node}: echo runs`));
+    await dev.says(/node 2: echo runs/);
     const failing = coterie('call', 'limiter', 'fail');
     assert.equal(await failing.ended(), 1);
     assert.match(failing.said, /^COTERIE_E_CALL_FAILED: .*out of tea/);

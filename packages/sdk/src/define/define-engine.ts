@@ -18,7 +18,6 @@ import type {
   SettingValues,
   TablesSpec,
   Tokens,
-  TransactionContext,
   Widened,
 } from './definition.js';
 import { DefinedEngine } from './engine.js';

@@ -83,12 +83,17 @@ export class DefinedEngine implements Engine {
       requestToken: tokenTrigger(ports, () => this.form.atToken()),
     };
     const results = new ResultCheck(ports, sender.requestToken);
-    const replica = (this.replica = new Replica(versions, ports, surroundings, [results.delivery], () => {
-      this.verdict = { safe: false, waiting: undefined };
-      // The disk is read before the first ring. Its time says nothing about the present.
-      if (ports.Cluster.view.ring.sequence > 0 && replica.machine.now > 0)
-        this.clock.heard(replica.machine.now);
-    }));
+    const replica = (this.replica = new Replica(
+      versions,
+      ports,
+      surroundings,
+      [results.delivery],
+      (fromMember) => {
+        this.verdict = { safe: false, waiting: undefined };
+        // The time on the disk says nothing about the present.
+        if (fromMember && replica.machine.now > 0) this.clock.heard(replica.machine.now);
+      },
+    ));
     this.sync = replica.sync;
     const latest = versions.at(-1)!;
     this.tablesForm = latest.tables && new TablesForm(latest, replica, surroundings, ports, sender);

@@ -18,6 +18,8 @@ export class Replica {
   tables = new TableMachine();
   /** False: it is getting the state of another member. */
   complete = true;
+  /** The disk is read before the first synchronisation. */
+  private joined = false;
   private readonly latest: Version;
   /** With a `state`, each commit to the disk compares all entries. */
   private rescan: (() => void) | undefined;
@@ -28,7 +30,7 @@ export class Replica {
     private readonly ports: Ports,
     surroundings: Surroundings,
     deliveries: readonly SyncDelivery[],
-    private readonly loaded: () => void,
+    private readonly loaded: (fromMember: boolean) => void,
   ) {
     this.latest = versions.at(-1)!;
     const { durable = false } = this.latest.spec;
@@ -101,7 +103,7 @@ export class Replica {
     } else if (this.versions[0]!.tables !== undefined)
       throw unusable('its data is that of a definition with "state": name that in "upgrade.from"');
     else yield* this.state.load(entry);
-    this.loaded();
+    this.loaded(this.joined);
   }
 
   private extend(inner: StateSynchroniser, deliveries: readonly SyncDelivery[]): StateSynchroniser {
@@ -119,6 +121,7 @@ export class Replica {
         if (!this.tables.started) this.rescan?.();
       },
       init: (view) => {
+        this.joined = true;
         peers.init(view);
         inner.init(view);
       },

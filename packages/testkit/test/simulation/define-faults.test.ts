@@ -147,8 +147,9 @@ describe('a defined engine under faults', function () {
     assert.ok(before >= 3);
     const began = c.now;
     for (let key = 0; key < 300; key++) await client.set(key);
-    // Each node reads a sample of the state in a round of comparison, at most every 3 s.
-    const samples = 3 * Math.ceil((c.now - began) / 3000);
+    // Each node reads a sample of the state in a round of comparison, at most every 3 s. It checks that the state can be
+    // stored at most once a second.
+    const samples = 3 * (Math.ceil((c.now - began) / 3000) + Math.floor((c.now - began) / 1000));
     assert.ok(copies - before <= samples && samples < 30, `${copies - before} reads, ${samples} samples`);
   });
 

@@ -1,0 +1,86 @@
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { use, type EngineClient, type EngineDescription } from '@coterie/sdk/define';
+import { NODES } from '../locks/service.js';
+
+const TIMEOUT_MS = 600_000;
+
+/** Three members on this machine, which can be restarted one by one. */
+export class Members {
+  readonly folder: string;
+  private readonly children = new Map<number, ChildProcess>();
+  private readonly clients: { close(): Promise<void> }[] = [];
+
+  constructor(
+    parent: string,
+    private readonly ports: readonly number[],
+  ) {
+    this.folder = mkdtempSync(join(parent, 'coterie-bench-'));
+    for (const node of NODES) this.start(node);
+  }
+
+  /** Milliseconds that the members have computed. */
+  get processorTime(): number {
+    const ticks = NODES.flatMap((node) => this.proc(node, 'stat').split(') ')[1]!.split(' ').slice(11, 13));
+    return ticks.reduce((sum, each) => sum + 10 * Number(each), 0);
+  }
+
+  /** The highest resident memory that one of the present processes has had. */
+  get peakMegabytes(): number {
+    return Math.max(
+      ...NODES.map((node) => Number(/VmHWM:\s*(\d+)/.exec(this.proc(node, 'status'))![1]) * 0.001024),
+    );
+  }
+
+  runDir(node: number): string {
+    return join(this.folder, `run${node}`);
+  }
+
+  /** A client on each node. */
+  use<D extends EngineDescription>(engine: D): EngineClient<D>[] {
+    const clients = NODES.map((node) =>
+      use(engine, { runDir: this.runDir(node), wait: TIMEOUT_MS }, { timeout: TIMEOUT_MS }),
+    );
+    this.clients.push(...clients);
+    return clients;
+  }
+
+  start(node: number, release = 1): void {
+    const members = Object.fromEntries(
+      NODES.map((id) => [id, { ring0_addr: '127.0.0.1', ring0_port: this.ports[id - 1] }]),
+    );
+    const options = {
+      cluster: 'bench',
+      node,
+      members,
+      runDir: this.runDir(node),
+      folder: join(this.folder, `${node}`),
+    };
+    const args = [fileURLToPath(new URL('member.js', import.meta.url)), JSON.stringify(options)];
+    this.children.set(
+      node,
+      spawn(process.execPath, args, {
+        stdio: ['pipe', 'ignore', 'inherit'],
+        env: { ...process.env, BANK_RELEASE: `${release}` },
+      }),
+    );
+  }
+
+  async kill(node: number): Promise<void> {
+    const child = this.children.get(node)!;
+    if (child.kill('SIGKILL')) await once(child, 'exit');
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.clients.map((client) => client.close()));
+    await Promise.all(NODES.map((node) => this.kill(node)));
+    rmSync(this.folder, { recursive: true });
+  }
+
+  private proc(node: number, file: string): string {
+    return readFileSync(`/proc/${this.children.get(node)!.pid}/${file}`, 'utf8');
+  }
+}
