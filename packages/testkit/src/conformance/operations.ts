@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { NodeId } from '@coterie/sdk';
 import type { SimulatedCluster } from '../simulation/cluster.js';
 import { CpgProgram } from '../simulation/cpg-program.js';
-import type { EngineBench } from './engine-bench.js';
+import { EngineBench } from './engine-bench.js';
 
 /** Bytes of a message that takes several visits of the token. */
 const LONG = 200_000;
@@ -47,7 +47,7 @@ export async function longMessagesDuringJoin<E extends object>(bench: EngineBenc
   await bench.unharmed(cluster);
 }
 
-/** What an operator does to a cluster of nodes without folders, whose node 3 has made changes. */
+/** What an operator does to a cluster whose node 3 has made changes. */
 type Operation = (cluster: SimulatedCluster, operator: Operator) => Promise<void>;
 
 interface Operator {
@@ -102,10 +102,18 @@ export const operations: Readonly<Record<string, Operation>> = {
   },
 };
 
+async function isDurable<E extends object>(bench: EngineBench<E>): Promise<boolean> {
+  const cluster = await bench.cluster({ nodes: 1 });
+  await bench.change(cluster, 1);
+  return cluster.disk(1).contents.stores.size > 0;
+}
+
 /** A state that belongs to programs ends with them. So what counts is what a patient operator would be left with. */
 export async function survives<E extends object>(bench: EngineBench<E>, operation: Operation): Promise<void> {
+  // Durable state waits for an operator when a majority has lost its files, so its nodes keep theirs.
+  const folders = await isDurable(await EngineBench.of(bench.subject));
   const isKept = async (patient: boolean): Promise<boolean> => {
-    const cluster = await bench.cluster({ nodes: 5, folders: false }, undefined, [1, 2, 3]);
+    const cluster = await bench.cluster({ nodes: 5, folders }, undefined, [1, 2, 3]);
     const wrong = [bench.agreed(cluster)];
     await bench.change(cluster, 3, 3);
     const right = bench.state(cluster, 3);
@@ -113,10 +121,11 @@ export async function survives<E extends object>(bench: EngineBench<E>, operatio
       pause: async () => patient && (await cluster.run(8000)),
       stray: async (node) => {
         if (patient || bench.subject.merges) return;
+        // A durable engine has read the state from its store, and may build on it.
+        if (folders && !isDeepStrictEqual(bench.state(cluster, node), wrong[0])) return;
         bench.ask(cluster, node);
         await cluster.run(PACE * CHANGES);
         const found = bench.state(cluster, node);
-        // A durable engine has read the right state from its store, and may have refused the change.
         if (!isDeepStrictEqual(found, right)) wrong.push(found);
       },
     });
