@@ -1,53 +1,56 @@
-import { defineEngine, event } from '@coterie/sdk/define';
+import { defineEngine, event, table, type EngineTable, type TransactionContext } from '@coterie/sdk/define';
 
 interface Job {
   readonly id: number;
   readonly body: string;
 }
 
+const tables = { counters: table<number>(), ready: table<Job, number>(), taken: table<Job, number>() };
+const events = { ready: event<number>() };
+type Context = TransactionContext<typeof tables, object, typeof events>;
+
+const next = (counters: EngineTable<number>, name: string): number =>
+  counters.set(name, (counters.get(name) ?? 0) + 1).get(name)!;
+
+function release({ counters, ready, taken, emit }: Context, receipt: number): void {
+  const job = taken.get(receipt);
+  if (job === undefined) return;
+  taken.delete(receipt);
+  ready.set(next(counters, 'place'), job);
+  emit('ready', job.id);
+}
+
 export const queue = defineEngine({
   name: 'queue',
   durable: true,
-  state: () => ({
-    jobs: 0,
-    receipts: 0,
-    ready: new Set<Job>(),
-    taken: new Map<number, { job: Job; timer: number }>(),
-  }),
-  events: { ready: event<number>() },
+  tables,
+  events,
   schemas: { add: [{ type: 'string' }], take: [{ type: 'integer', minimum: 1 }] },
+  internal: { expire: release },
   commands: {
-    add({ state, emit }, body: string) {
-      const id = ++state.jobs;
-      state.ready.add({ id, body });
+    add({ counters, ready, emit }, body: string) {
+      const id = next(counters, 'job');
+      ready.set(next(counters, 'place'), { id, body });
       emit('ready', id);
       return id;
     },
     /** Hides the first job from other workers for `ms`. Each delivery has a new receipt. */
-    take({ state, after }, ms: number) {
-      const [job] = state.ready;
-      if (job === undefined) return undefined;
-      const receipt = ++state.receipts;
-      state.ready.delete(job);
-      state.taken.set(receipt, { job, timer: after(ms, 'release', receipt) });
+    take({ counters, ready, taken, after }, ms: number) {
+      const [first] = ready;
+      if (first === undefined) return undefined;
+      const [place, job] = first;
+      const receipt = next(counters, 'receipt');
+      ready.delete(place);
+      taken.set(receipt, job);
+      after(ms, 'expire', receipt);
       return { ...job, receipt };
     },
-    done({ state, cancel }, receipt: number) {
-      const taken = state.taken.get(receipt);
-      if (taken === undefined) throw new Error(`receipt ${receipt} has expired`);
-      cancel(taken.timer);
-      state.taken.delete(receipt);
+    done({ taken }, receipt: number) {
+      if (!taken.delete(receipt)) throw new Error(`receipt ${receipt} has expired`);
     },
-    release({ state, cancel, emit }, receipt: number) {
-      const taken = state.taken.get(receipt);
-      if (taken === undefined) return;
-      cancel(taken.timer);
-      state.taken.delete(receipt);
-      state.ready.add(taken.job);
-      emit('ready', taken.job.id);
-    },
+    release,
   },
-  queries: { size: ({ state }) => ({ ready: state.ready.size, taken: state.taken.size }) },
+  queries: { size: ({ ready, taken }) => ({ ready: ready.size, taken: taken.size }) },
 });
 
 export const plugin = queue;
