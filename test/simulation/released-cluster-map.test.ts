@@ -8,7 +8,7 @@ import { releasedProject } from '../faults/replicas/released.js';
 const SETUPS: Record<string, ClusterOptions & { nodes: NodeId[] }> = {
   'three nodes': { nodes: [1, 2, 3] },
   'nodes without folders': { nodes: [1, 2, 3], folders: false },
-  'no provider': { nodes: [1, 2], config: { quorum: { provider: '' } } },
+  'no provider': { nodes: [1, 2], config: { quorum: { provider: [] } } },
   two_node: { nodes: [1, 2], config: { quorum: { two_node: 1 } } },
 };
 const SEEDS = 6;

@@ -151,7 +151,7 @@ describe('The cluster map', () => {
 
   for (const [what, config] of Object.entries({
     two_node: lenient,
-    'no provider': { quorum: { provider: '' } },
+    'no provider': { quorum: { provider: [] } },
   }))
     it(`of the only part that has changed it wins with ${what}`, async () => {
       for (const writer of [1, 2]) {

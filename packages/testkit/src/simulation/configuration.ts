@@ -48,9 +48,6 @@ export function configure(
   const names = new Set([...Object.keys(defaults), ...Object.keys(settings)]);
   const all: SectionSettings = { ...defaults, totem: { ...defaults.totem, transport, ...totem } };
   const sections = [...names].map((name) => [name, { ...all[name], ...settings[name] }] as const);
-  // An empty provider stands for none.
-  for (const [name, section] of sections)
-    if (name === 'quorum' && section['provider'] === '') Reflect.deleteProperty(section, 'provider');
   const list = nodes.map((id) => ({ ...addresses(id, links), nodeid: id, ...nodelist?.[id] }));
   const { configuration, problems } = loadConfiguration({
     file: 'corosync.conf',
