@@ -11,8 +11,14 @@ const reasons: ReadonlyMap<number, string> = new Map([
   [CsError.ACCESS, 'it is read-only, or this user has read-only access (readers section of corosync.conf)'],
   [CsError.NAME_TOO_LONG, 'this is not a valid key: a key has 3 to 255 characters of A-Z a-z 0-9 . _ - / :'],
   [CsError.INVALID_PARAM, 'the value does not fit: strings and binaries have at most 16,384 bytes'],
-  [CsError.TRY_AGAIN, 'the node is not quorate, waits for absent nodes, or its ring is changing: see "coterie status"'],
-  [CsError.TIMEOUT, 'the ring fell apart, so the change may or may not last: read the key when the node is ready'],
+  [
+    CsError.TRY_AGAIN,
+    'the node is not quorate, waits for absent nodes, or its ring is changing: see "coterie status"',
+  ],
+  [
+    CsError.TIMEOUT,
+    'the ring fell apart, so the change may or may not last: read the key when the node is ready',
+  ],
   [CsError.NO_SPACE, 'the cluster map is full (4 MiB)'],
   [
     CsError.NOT_SUPPORTED,
