@@ -153,6 +153,22 @@ describe('The findings of status', () => {
     assert.equal(finding?.what, 'The engine board is suspended on this node: its start failed.');
   });
 
+  it('name each problem of replicated state once, with its own remedy', () => {
+    const remedies = { conflict: /coterie force/, unreadable: /starts by itself/, foreign: /out of the way/ };
+    for (const [kind, remedy] of Object.entries(remedies)) {
+      const troubled = new Map(keys)
+        .set('runtime.services.board.held', value.string('the cause'))
+        .set(`runtime.state.problem.board.${kind}`, value.string('is suspended: the cause'))
+        .set('runtime.state.waiting', value.string('board is suspended: the cause'));
+      const found = findings(snapshot(troubled, ring([1, 2, 3], 4)));
+      assert.deepEqual(
+        found.map(({ severity, what }) => [severity, what]),
+        [['error', 'The engine board is suspended: the cause.']],
+      );
+      assert.match(found[0]!.hint, remedy);
+    }
+  });
+
   it('name a program that does not stay up, its end and its restart', () => {
     const program = (name: string, record: Record<string, DatabaseValue>) =>
       Object.entries(record).map(([key, one]) => [`resources.process.${name}.${key}`, one] as const);

@@ -101,6 +101,19 @@ describe('durable state in doubt', function () {
     assert.deepEqual(d.missing(1), []);
   });
 
+  it('asks for a force only on the nodes that have one of the histories', async () => {
+    const [d] = await withTrialFolder();
+    await crash(d, 2);
+    d.c.disk(2).wipe();
+    d.c.start(2);
+    await d.c.run(LONG_MS);
+    assert.deepEqual(
+      d.c.ids.map((id) => d.key(id, 'state.code')),
+      ['conflict', undefined, 'conflict'],
+    );
+    assert.match(String(d.key(2, 'state.waiting')), /on node [13] and on node [13]: see the status there/);
+  });
+
   it('does not start empty in a copy of the folder of another node', async () => {
     const d = await withStaleNode(await started());
     d.c.disk(3).replace(d.c.disk(1).copy());
@@ -254,6 +267,7 @@ describe('an engine that not all nodes have', function () {
   it('is rolled out node by node, with all of them ready after each step', async () => {
     const nodes = new Set([1]);
     const d = await on(nodes);
+    assert.match(problem(d, 3, 'missing'), /node 1 runs it\./);
     for (const id of [2, 3]) {
       await d.stop(id);
       nodes.add(id);
@@ -261,6 +275,18 @@ describe('an engine that not all nodes have', function () {
       await d.ready();
       assert.ok(await d.c.runUntil(() => d.key(1, VOTERS) === [...nodes].join(' ')));
     }
+    await d.intact();
+  });
+
+  it('is not founded again by a majority that gets it while its only voter is down', async () => {
+    const nodes = new Set([1]);
+    const d = await on(nodes);
+    await crash(d, 1, 2, 3);
+    nodes.add(2).add(3);
+    d.c.start(2, 3);
+    await d.c.run(LONG_MS);
+    assert.equal(await d.write(2), false);
+    d.c.start(1);
     await d.intact();
   });
 

@@ -45,6 +45,17 @@ describe('the metrics of a node', () => {
     );
   });
 
+  it('name an engine whose data the node would ignore, and the node is not ready', async () => {
+    const nodes = await observedCluster({ nodes: 1 });
+    assert.equal((await scrape(nodes)).get('coterie_ready'), 1);
+    nodes.disk(1).contents.stores.set('orders_1.store', { records: new Map(), damaged: false });
+    nodes.restart(1);
+    await nodes.settled();
+    const after = await scrape(nodes);
+    assert.equal(after.get('coterie_engine_problem{engine="orders",kind="missing"}'), 1);
+    assert.equal(after.get('coterie_ready'), 0);
+  });
+
   it('name broken connections', async () => {
     const nodes = await observedCluster({ nodes: 3 });
     const broken = 'coterie_broken_connection{from="1",to="2"}';

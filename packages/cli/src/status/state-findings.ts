@@ -28,7 +28,8 @@ export function stateFindings(now: Snapshot): Finding[] {
   const { quorate, waitingCode = '', discarded, stall, problems = [] } = now;
   const found: Finding[] = problems.flatMap(({ engine, kind, text }) => {
     const hint = REMEDIES[kind];
-    return hint === undefined ? [] : { severity: 'error', what: `The engine ${engine} ${text}.`, hint };
+    const severity = now.waiting?.includes(text) ? 'error' : 'warning';
+    return hint === undefined ? [] : { severity, what: `The engine ${engine} ${text}.`, hint };
   });
   const unexplained = problems.reduce(
     (rest, { engine, text }) => rest.replace(`; ${engine} ${text}`, ''),

@@ -124,7 +124,7 @@ export class NodeParts {
       log: logs('ipc'),
     }));
 
-    const inventory = new Inventory(nodeId, database, nodelist, ports.storage);
+    const inventory = new Inventory(nodeId, clock.wall() >>> 0, database, nodelist, ports.storage);
     const stateKeys = (this.stateKeys = new StateKeys(database, state, inventory, timers, log));
     const engineOffer: EngineOffer = {
       ...{ ...offer, ...events, clientRouter, observations, stable, totem, nodelist, stateKeys, containers },

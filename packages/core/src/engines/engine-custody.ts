@@ -52,6 +52,10 @@ export class EngineCustody implements Custody, RingFollower {
   }
 
   get foundingTimeout(): number {
+    const { participation, inventory, identity } = this.instance;
+    // The first voters of an engine may be a minority of the nodes, so a majority without them proves nothing.
+    if (participation.custodian?.voters?.length === 0 && inventory.wasSeenElsewhere(identity.name))
+      return Infinity;
     return (this.setting('founding_timeout') ?? FOUNDING_TIMEOUT) || Infinity;
   }
 
@@ -122,7 +126,7 @@ export class EngineCustody implements Custody, RingFollower {
     if (before?.kind === kind && before.reason === reason && sameVoters) return;
     participation.verdict = verdict;
     const matters = participation.custodian?.dormant !== true;
-    if (matters && kind === 'waiting' && verdict.code !== 'conflict')
+    if (matters && kind === 'waiting' && participation.excluded === undefined)
       guard.log.warn(`accepts no writes: it ${reason}`, { code: 'COTERIE_W_STATE_WAITS' });
     if (matters && !sameVoters && voters.length > 0) guard.log.info(`voters: ${voters.join(' ')}`);
     this.judged();

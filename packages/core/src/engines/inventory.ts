@@ -12,22 +12,28 @@ import {
 } from '@coterie/sdk';
 import { attempt, type Peers } from '@coterie/sdk/internal';
 import type { RunningEngine } from './running-engine.js';
-import { stemOf, storesIn } from './state-folder.js';
+import { fileOf, stemOf, storesIn } from './state-folder.js';
 
 export const RETIRED = 'quorum.retired_engines';
-const NAME = /^[\w-]{1,100}$/;
+const SEEN = 'seen';
+const NAME = /^\w[\w-]{0,99}$/;
 /** Far more engines than a node can synchronise. */
 const MAX_ITEMS = 1024;
 
-/** `held`: the node has files of the engine, a failed instance, or one with the SDK of an earlier release. */
-const Status = { held: 0, current: 1, retired: 2 } as const;
-const Items = list(
-  struct({ status: u8, size: u8, count: u16, voters: list(u32, 'count'), name: bytes('size') }),
-);
+/** `held`: the node has files of the engine, or an instance with the SDK of an earlier release. */
+const Status = { held: 0, current: 1, retired: 2, dormant: 3 } as const;
+const Item = struct({ status: u8, size: u8, count: u16, voters: list(u32, 'count'), name: bytes('size') });
+const Message = struct({ incarnation: u32, items: list(Item) });
 
 interface Item {
   readonly status: number;
   readonly voters: readonly NodeId[];
+}
+
+interface Missing {
+  readonly why: string;
+  /** True: the node is not ready without it. */
+  readonly needed: boolean;
 }
 
 /** Which member has which replicated engine. The members exchange that at the beginning of each synchronisation. */
@@ -38,10 +44,13 @@ export class Inventory {
   /** The stores in this node's folder that have no engine here, by the name of the engine. */
   private orphans = new Map<string, string>();
   private members = new Map<NodeId, ReadonlyMap<string, Item>>();
+  private incarnations = new Map<NodeId, number>();
+  private readonly marked = new Set<string>();
   private corosync: readonly NodeId[] = [];
 
   constructor(
     private readonly me: NodeId,
+    private readonly incarnation: number,
     private readonly database: Database,
     private readonly nodelist: Nodelist,
     private readonly storage: Storage,
@@ -66,30 +75,55 @@ export class Inventory {
     for (const { identity, participation } of this.engines) {
       const { custodian } = participation;
       if (custodian === undefined) continue;
-      const status = custodian.voters === undefined ? Status.held : Status.current;
+      const status =
+        custodian.voters === undefined ? Status.held : custodian.dormant ? Status.dormant : Status.current;
       items.set(stemOf(identity.name), {
         status,
-        voters: (custodian.dormant ? undefined : custodian.voters) ?? [],
+        voters: custodian.voters ?? [],
       });
     }
     const all = [...items].filter(([name]) => NAME.test(name));
     const named = all.map(([name, item]) => ({ ...item, name: new TextEncoder().encode(name) }));
-    const data = new Uint8Array(Items.size(named));
-    Items.encode(named, new DataView(data.buffer), 0);
+    const message = { incarnation: this.incarnation, items: named };
+    const data = new Uint8Array(Message.size(message));
+    Message.encode(message, new DataView(data.buffer), 0);
     return data;
   }
 
-  /** @param inventories those of the members that have sent one */
-  heard(inventories: ReadonlyMap<NodeId, Uint8Array>, corosync: readonly NodeId[]): void {
+  /**
+   * Returns the members that have started again since this node has heard them last.
+   * @param inventories those of the members that have sent one
+   */
+  heard(inventories: ReadonlyMap<NodeId, Uint8Array>, corosync: readonly NodeId[]): readonly NodeId[] {
+    const before = this.incarnations;
     this.corosync = corosync;
-    this.members = new Map([...inventories].map(([node, data]) => [node, decode(data)]));
+    this.members = new Map();
+    this.incarnations = new Map();
+    for (const [node, data] of inventories) {
+      const message = Message.decode(new DataView(data.buffer, data.byteOffset), 0, data.length);
+      if (!message.ok) continue;
+      const { incarnation, items } = message.value;
+      const named = items
+        .slice(0, MAX_ITEMS)
+        .map((item) => [String.fromCharCode(...item.name), item] as const);
+      this.members.set(node, new Map(named.filter(([name]) => NAME.test(name))));
+      this.incarnations.set(node, incarnation);
+    }
+    for (const name of this.missing().keys()) this.markSeen(name);
+    return [...before].filter(([node, was]) => this.incarnations.get(node) !== was).map(([node]) => node);
+  }
+
+  /** True: this node has seen the engine on other members, while it did not have it itself. */
+  wasSeenElsewhere(engine: string): boolean {
+    return attempt(() => this.storage.read(fileOf(engine, this.me, SEEN))) !== undefined;
   }
 
   /** See the SDK's `Recovery.peers`. */
   peers(engine: string, speakers: readonly NodeId[]): Peers | undefined {
     const name = stemOf(engine);
     const statusOf = (node: NodeId): number | undefined => this.members.get(node)?.get(name)?.status;
-    if (speakers.some((node) => statusOf(node) !== Status.current)) return undefined;
+    if (speakers.some((node) => statusOf(node) !== Status.current && statusOf(node) !== Status.dormant))
+      return undefined;
     const others = [...this.members.keys()].filter(
       (node) => statusOf(node) !== undefined && !speakers.includes(node),
     );
@@ -97,20 +131,31 @@ export class Inventory {
     return { corosync: this.corosync, retired, suspended: others.filter((node) => !retired.includes(node)) };
   }
 
-  /** By name, the engines that this node should run and does not have, each with the evidence. */
-  missing(): ReadonlyMap<string, string> {
-    const found = new Map<string, string>();
+  /** By name, the engines of the cluster that this node does not have. */
+  missing(): ReadonlyMap<string, Missing> {
+    const found = new Map<string, Missing>();
     const listed = this.nodelist.nodes.filter(({ votes }) => votes > 0);
     for (const [member, items] of this.members)
-      for (const [name, { voters }] of items) {
-        if (voters.length === 0 || found.has(name) || this.has(name)) continue;
-        // An engine that is being rolled out, or is meant for some nodes, has only those as its voters.
-        if (voters.includes(this.me) || listed.every(({ nodeId }) => voters.includes(nodeId)))
-          found.set(name, `node ${member} runs it and counts on this node`);
+      for (const [name, { status, voters }] of items) {
+        if (status !== Status.current || found.get(name)?.needed || this.has(name)) continue;
+        // An engine that is being rolled out has only the nodes that have got it as its voters.
+        const needed =
+          voters.includes(this.me) ||
+          (voters.length > 0 && listed.every(({ nodeId }) => voters.includes(nodeId)));
+        found.set(name, { why: `node ${member} runs it${needed ? ' and counts on this node' : ''}`, needed });
       }
-    for (const [name, file] of this.orphans) found.set(name, `the state folder has its data in ${file}`);
+    for (const [name, file] of this.orphans)
+      found.set(name, { why: `the state folder has its data in ${file}`, needed: true });
     for (const name of this.retired) found.delete(name);
     return found;
+  }
+
+  private markSeen(engine: string): void {
+    const { marked, storage, me } = this;
+    if (marked.has(engine) || marked.size >= MAX_ITEMS) return;
+    marked.add(engine);
+    // The next synchronisation tries again.
+    storage.save(fileOf(engine, me, SEEN), new Uint8Array()).catch(() => marked.delete(engine));
   }
 
   private get retired(): readonly string[] {
@@ -121,12 +166,4 @@ export class Inventory {
     const names = [...this.engines.map(({ identity }) => identity.name), ...this.banned.keys()];
     return names.includes(stem) || names.some((name) => stemOf(name) === stem);
   }
-}
-
-function decode(data: Uint8Array): ReadonlyMap<string, Item> {
-  const items = Items.decode(new DataView(data.buffer, data.byteOffset), 0, data.length);
-  const named = (items.ok ? items.value.slice(0, MAX_ITEMS) : []).map(
-    (item) => [String.fromCharCode(...item.name), item] as const,
-  );
-  return new Map(named.filter(([name]) => NAME.test(name)));
 }

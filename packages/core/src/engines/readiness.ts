@@ -14,6 +14,9 @@ export interface Readiness {
 export function readinessOf({ identity: { name }, engine, participation }: RunningEngine): Readiness {
   const { suspended, excluded, unloaded, verdict, backlog, custodian } = participation;
   const why = participation.disabled ? suspended : (excluded ?? suspended);
+  // The conflict is between other members.
+  if (why !== undefined && why === excluded && verdict?.code === undefined)
+    return { name, waiting: `${name} is suspended: ${why}`, problems: [] };
   if (why !== undefined && (engine.sync !== undefined || unloaded !== undefined))
     return blocked(name, unloaded ?? (why === excluded ? 'conflict' : 'failed'), `is suspended: ${why}`);
   if (custodian?.dormant) return { name, waiting: undefined, problems: [] };
@@ -30,9 +33,12 @@ export function absentEngines(inventory: Inventory): readonly Readiness[] {
   const remedy = `Install it, or name it in ${RETIRED}`;
   return [
     ...[...inventory.banned].map(([name, why]) => blocked(name, 'failed', `is suspended: ${why}`)),
-    ...[...inventory.missing()].map(([name, why]) =>
-      blocked(name, 'missing', `is missing, but ${why}. ${remedy}`),
-    ),
+    ...[...inventory.missing()].map(([name, { why, needed }]): Readiness => {
+      const text = `is missing, but ${why}. ${remedy}`;
+      return needed
+        ? blocked(name, 'missing', text)
+        : { name, waiting: undefined, problems: [{ kind: 'missing', text, serves: true }] };
+    }),
   ];
 }
 

@@ -59,10 +59,13 @@ export class StateKeys {
   }
 
   findAbsent(): void {
-    const known = [...this.absent.map(({ name }) => name), ...this.inventory.banned.keys()];
+    const known = [
+      ...this.absent.flatMap(({ name, waiting }) => (waiting ? name : [])),
+      ...this.inventory.banned.keys(),
+    ];
     this.absent = absentEngines(this.inventory);
     for (const { name, waiting } of this.absent)
-      if (!known.includes(name)) this.log.error(waiting!, { code: 'COTERIE_E_ENGINE_MISSING' });
+      if (waiting && !known.includes(name)) this.log.error(waiting, { code: 'COTERIE_E_ENGINE_MISSING' });
     this.update();
   }
 

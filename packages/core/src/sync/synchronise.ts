@@ -79,6 +79,8 @@ class Round {
   readonly foreign = new Announcements();
   readonly offers = new Offers();
   readonly inventories = new Map<NodeId, Uint8Array>();
+  /** A node that has lost its folder may repeat a ring id, and Totem then takes it for one that has stayed. */
+  restarted: readonly NodeId[] = [];
   list: ServiceList | undefined;
   foreignList: ServiceList | undefined;
   /** Engines that have had `init` with this view, but not `activate`. */
@@ -332,7 +334,7 @@ export class Synchronisation {
     if (this.foreign.length > 0) {
       const corosync = round.members.filter((node) => !gated.includes(node));
       this.tokens?.corosync(corosync);
-      this.inventory?.heard(round.inventories, corosync);
+      round.restarted = this.inventory?.heard(round.inventories, corosync) ?? [];
       for (const running of this.foreign) this.agreeOnVersion(round, running);
       round.foreignList = this.listOf(round, FOREIGN_SYNC_GROUP, gated, round.foreign.union(gated));
     }
@@ -382,7 +384,8 @@ export class Synchronisation {
     // Members may have missed messages while one of them ran the first release: now everybody takes over one state.
     const isDoubtful = !this.complete && this.offersExecutive(round);
     const transitional = view.transitional.filter(
-      (node) => node === this.me || (offers.get(node)?.active && !isDoubtful),
+      (node) =>
+        node === this.me || (offers.get(node)?.active && !isDoubtful && !round.restarted.includes(node)),
     );
     if (transitional.length === view.transitional.length) return;
     const known = { ...view, transitional };

@@ -12,8 +12,8 @@ interface Member {
 
 /** Members whose states cannot replace each other. */
 export interface Conflict {
-  /** Those that can follow the history with the most support, and the others. */
-  readonly followers: readonly NodeId[];
+  /** Those of the history with the most support, and those that cannot follow it. */
+  readonly supporters: readonly NodeId[];
   readonly others: readonly NodeId[];
   /** They keep their states, and take no part. All members, unless exactly one history has a majority. */
   readonly excluded: readonly NodeId[];
@@ -44,11 +44,13 @@ export function resolve<M extends Member>(
     const support = followers.filter((node) => sameHistory(historyOf(reports.get(node)!), historyOf(report)));
     options.push({ winner, followers, support, majority: most(listed, (node) => support.includes(node)) });
   }
-  const { winner, followers, majority } = options.sort((a, b) => b.support.length - a.support.length)[0]!;
+  const { winner, followers, support, majority } = options.sort(
+    (a, b) => b.support.length - a.support.length,
+  )[0]!;
   const all = [...reports.keys()];
   const others = all.filter((node) => !followers.includes(node));
   const isClear = majority && !options.some((rival) => rival.majority && others.includes(rival.winner.node));
-  const conflict = { followers: followers.sort((a, b) => a - b), others, excluded: isClear ? others : all };
+  const conflict = { supporters: support.sort((a, b) => a - b), others, excluded: isClear ? others : all };
   return { winner, conflict };
 }
 

@@ -205,7 +205,8 @@ export class EpochTracker implements Custodian, Ballots {
     const own = this.reports.get(this.cluster.nodeId);
     if (this.view === undefined || custody === undefined || own === undefined) return true;
     const theirs = kept ? undefined : this.reports.get(winner?.node ?? 0);
-    if (conflict?.excluded.includes(this.cluster.nodeId)) this.exclude(verdictOfConflict(conflict, own));
+    if (conflict?.excluded.includes(this.cluster.nodeId))
+      this.exclude(verdictOfConflict(conflict, this.cluster.nodeId, own));
     else if (this.exclusion === 'givingUp') custody.recovery!.exclude('it sets its state aside');
     else if (
       theirs === undefined ||
@@ -340,7 +341,7 @@ export class EpochTracker implements Custodian, Ballots {
     const custody = this.custody!;
     const isNew = !node.excluded;
     node.excluded = true;
-    if (this.exclusion === 'none') this.exclusion = 'excluded';
+    if (this.exclusion !== 'givingUp') this.exclusion = verdict.code ? 'excluded' : 'none';
     if (isNew && node.hardState) custody.save(fileOf(node.hardState), () => undefined);
     custody.recovery!.exclude(`it ${verdict.reason}`);
     custody.tell({ ...verdict, voters });

@@ -4,7 +4,7 @@ import { wasForcedOut, type Conflict } from './conflicts.js';
 import type { EpochDecision } from './epoch-decision.js';
 import { Origin, sameHistory, type EpochId } from './epoch.js';
 import { contains } from './log-summary.js';
-import { Flag, has, type Report } from './report.js';
+import { Flag, has, historyOf, type Report } from './report.js';
 
 export type Verdict = Omit<CustodyVerdict, 'voters'>;
 
@@ -37,14 +37,13 @@ export function verdictOf(decision: EpochDecision, disksAreLate: boolean): Verdi
   };
 }
 
-export function verdictOfConflict({ followers, others }: Conflict, { version: [own] }: Report): Verdict {
-  const state = own ? `of epoch ${own.id.epoch}, founded ${date(own.id)}` : 'which is empty';
-  return {
-    kind: 'waiting',
-    code: 'conflict',
-    reason: `has acknowledged writes in different histories, on ${named(followers)} and on ${named(others)}`,
-    force: `gives up the state of this node, ${state}: its durable part is set aside as a backup`,
-  };
+export function verdictOfConflict({ supporters, others }: Conflict, me: NodeId, own: Report): Verdict {
+  const reason = `has acknowledged writes in different histories, on ${named(supporters)} and on ${named(others)}`;
+  const id = historyOf(own);
+  if (id === undefined || ![...supporters, ...others].includes(me))
+    return { kind: 'waiting', reason: `${reason}: see the status there` };
+  const force = `gives up the state of this node, of epoch ${id.epoch}, founded ${date(id)}: its durable part is set aside as a backup`;
+  return { kind: 'waiting', code: 'conflict', reason, force };
 }
 
 /** What the epoch that has just begun goes on without. Undefined: nothing. */
