@@ -104,6 +104,6 @@ export function statusOf(get: (key: string) => unknown): Status {
     ready: false,
     reason,
     problems,
-    asksForForce: get('code') === 'absentNodes' || /\bforce\b/.test(reason),
+    asksForForce: get('code') !== undefined,
   };
 }

@@ -16,7 +16,7 @@ export function generate(seed: number): Schedule {
     dice,
     incidents.map((name) => INCIDENTS[name]!.phases(dice)),
   );
-  const steps: Step[] = [...dice.prologue, { do: 'recover' }, ...faults, { do: 'recover' }];
+  const steps: Step[] = [...dice.prologue, ...founding(dice), ...faults, { do: 'recover' }];
   // What the cluster has recovered must be on its disks, too.
   if (setup.durable && random.chance(0.2)) steps.push({ do: 'crash', nodes: MACHINES }, { do: 'recover' });
   return { seed, setup, incidents, steps };
@@ -53,13 +53,26 @@ function diceOf(random: Prng, setup: Setup): Dice {
   };
 }
 
+/** Mostly all nodes found the cluster. Otherwise the incidents strike before some have started, or have got the engine. */
+function founding({ random, all, some }: Dice): Step[] {
+  if (random.chance(0.85)) return [{ do: 'recover' }];
+  if (random.chance(0.5)) return [{ do: 'start', nodes: all.slice((all.length - 1) >> 1) }, { do: 'probe' }];
+  const nodes = some();
+  return [{ do: 'uninstall', nodes }, { do: 'start', nodes: all }, { do: 'install', nodes }, { do: 'probe' }];
+}
+
 function interleave(dice: Dice, incidents: Step[][][]): Step[] {
   const { random } = dice;
   const steps: Step[] = [];
+  const begun = new Set<Step[][]>();
   for (let open = incidents; open.length > 0; open = open.filter((phases) => phases.length > 0)) {
     if (steps.length > 0 && random.chance(0.75)) steps.push({ do: 'probe' });
     if (random.chance(0.3)) steps.push({ do: 'load', ms: random.below(random.pick([4, 30, 600])) });
-    steps.push(...random.pick(open).shift()!);
+    // The last phase mostly repairs. It tends to wait, so that the faults overlap.
+    const unfolding = open.filter((phases) => phases.length > 1 || !begun.has(phases));
+    const next = random.pick(unfolding.length > 0 && random.chance(0.7) ? unfolding : open);
+    begun.add(next);
+    steps.push(...next.shift()!);
     const last = steps.at(-1)!;
     if (last.do === 'start' && last.nodes.length > 0 && random.chance(0.12))
       steps.push(...interruption(dice, last.nodes));

@@ -61,8 +61,9 @@ export const INCIDENTS: Readonly<Record<string, Incident>> = {
     weight: 5,
     fits: ({ size }) => size > 1,
     phases({ random, all, some }) {
-      const cuts = [some(), ...(random.chance(0.6) ? [[random.pick(all)]] : []), []];
-      return cuts.map((nodes) => [{ do: 'cut', nodes }]);
+      const inTurn = all.slice(-2).map((node) => [node]);
+      const cuts = random.pick([[some()], [some(), [random.pick(all)]], inTurn]);
+      return [...cuts, []].map((nodes) => [{ do: 'cut', nodes }]);
     },
   },
   'power loss': {

@@ -6,6 +6,8 @@ import { valueOf } from './values.js';
 export class Workload {
   acknowledged = 0;
   private values = 0;
+  /** The nodes that have ever acknowledged a write. */
+  private readonly veterans = new Set<NodeId>();
   private readonly underway: Promise<unknown>[] = [];
 
   constructor(private readonly fleet: Fleet) {}
@@ -73,10 +75,11 @@ export class Workload {
     return (await Promise.all(uses)).flat();
   }
 
-  /** A node without the engine can be expected to know of it only from its store or from a peer. */
+  /** A node that has lost the engine can be expected to know of it only from its store or from a peer. */
   private knowsOfEngine(node: NodeId, served: ReadonlySet<NodeId>): boolean {
     const { model, driver } = this.fleet;
     if (model.at(node).life?.engine !== 'missing') return true;
+    if (!this.veterans.has(node)) return false;
     return driver.stored(node).inStores.length > 0 || model.sideOf(node).some((peer) => served.has(peer));
   }
 
@@ -95,6 +98,7 @@ export class Workload {
     if (life === undefined || !(await driver.write(node, value))) return undefined;
     tell(`node ${node} acknowledges ${value}`);
     this.acknowledged++;
+    this.veterans.add(node);
     oracle.acknowledged(life, value);
     return value;
   }

@@ -1,4 +1,4 @@
-import { value, type NodeId } from '@coterie/sdk';
+import { CoterieError, value, type NodeId } from '@coterie/sdk';
 import { plugin as locks } from '@coterie/engine-locks';
 import {
   cluster,
@@ -93,7 +93,13 @@ export class SimulatedDriver implements Driver {
       { totem: { cluster_name: launch.cluster }, quorum: { two_node: Number(twoNode) } },
       node,
     );
-    this.cluster.start(node);
+    try {
+      this.cluster.start(node);
+    } catch (error) {
+      // A daemon that cannot store its ring id exits.
+      if (error instanceof CoterieError && error.code === 'COTERIE_E_STATE_WRITE') return;
+      throw error;
+    }
     this.cluster.node(node).process.wallOffset = WALL_OFFSET_MS;
     this.lives.push(this.cluster.node(node));
   }
