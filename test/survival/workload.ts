@@ -79,7 +79,7 @@ export class Workload {
   private knowsOfEngine(node: NodeId, served: ReadonlySet<NodeId>): boolean {
     const { model, driver } = this.fleet;
     if (model.at(node).life?.engine !== 'missing') return true;
-    if (!this.veterans.has(node)) return false;
+    if (!this.veterans.has(node) || this.fleet.oracle.inDoubt) return false;
     return driver.stored(node).inStores.length > 0 || model.sideOf(node).some((peer) => served.has(peer));
   }
 
