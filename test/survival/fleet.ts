@@ -34,6 +34,7 @@ export class Fleet {
         mayExit: disk !== 'sound',
         values: new Set(),
       };
+      machine.hasRunEngine ||= hasEngine;
       this.driver.start(node, { cluster: CLUSTER, listed, hasEngine });
     }
   }

@@ -31,7 +31,7 @@ function drawSetup(random: Prng): Setup {
     durable,
     folders,
     twoNode: size === 2 && random.chance(0.6),
-    replication: random.pick(['snapshot', 'entries', 'defined']),
+    replication: random.pick(['snapshot', 'snapshot', 'entries', 'entries', 'defined', 'tables']),
     host: folders && random.chance(0.55) ? 'daemon' : 'member',
   };
 }

@@ -19,7 +19,8 @@ import {
   type Plugin,
   type Synchroniser,
 } from '@coterie/sdk';
-import { defineEngine } from '@coterie/sdk/define';
+// Earlier releases do not export `table`.
+import * as define from '@coterie/sdk/define';
 
 export const NAME = 'ledger';
 export const SERVICE = 2039;
@@ -29,16 +30,21 @@ export const Values = list(Value);
 const ADDED = 0;
 
 export interface LedgerKind {
-  readonly replication: 'snapshot' | 'entries' | 'defined';
+  readonly replication: 'snapshot' | 'entries' | 'defined' | 'tables';
   readonly durable: boolean;
 }
 
+export function isDefined({ replication }: LedgerKind): boolean {
+  return replication === 'defined' || replication === 'tables';
+}
+
 export function ledgerPlugin(kind: LedgerKind): Plugin {
+  if (kind.replication === 'tables') return tableLedger(kind.durable);
   return kind.replication === 'defined' ? definedLedger(kind.durable) : lowLevelLedger(kind);
 }
 
 export function definedLedger(durable: boolean) {
-  return defineEngine({
+  return define.defineEngine({
     name: NAME,
     service: SERVICE,
     durable,
@@ -55,6 +61,22 @@ export function definedLedger(durable: boolean) {
       loop: () => {
         for (;;);
       },
+    },
+  });
+}
+
+/** Programs call it by the names of {@link definedLedger}. */
+function tableLedger(durable: boolean): Plugin {
+  return define.defineEngine({
+    name: NAME,
+    service: SERVICE,
+    durable,
+    inject: { timers: Timers },
+    tables: { values: define.table<string>() },
+    commands: { add: ({ values }, value: string) => void values.set(value, value) },
+    queries: {
+      all: ({ values }) => Array.from(values.entries(), ([, value]) => value),
+      fail: ({ timers }) => failSoon(timers),
     },
   });
 }

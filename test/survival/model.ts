@@ -16,6 +16,7 @@ export interface Life {
 export interface Machine {
   life: Life | undefined;
   installed: boolean;
+  hasRunEngine: boolean;
   disk: DiskState;
   /** It has lost or never had its files, and has not caught up since. */
   amnesic: boolean;
@@ -32,6 +33,7 @@ export class Model {
   private readonly machines: readonly Machine[] = MACHINES.map(() => ({
     life: undefined,
     installed: true,
+    hasRunEngine: false,
     disk: 'sound',
     amnesic: true,
   }));
@@ -51,6 +53,11 @@ export class Model {
 
   get running(): Nodes {
     return this.nodes.filter((node) => this.at(node).life !== undefined);
+  }
+
+  /** The other nodes may get the engine while these are away, and found another state. */
+  get isEngineNew(): boolean {
+    return !this.isMajority((node) => this.at(node).hasRunEngine);
   }
 
   /** The running nodes that this one can reach, with itself. */

@@ -7,6 +7,7 @@ import type { Workload } from './workload.js';
 export class Recovery {
   /** How often the operator had to act. */
   interventions = 0;
+  private readonly forced: NodeId[] = [];
 
   constructor(
     private readonly fleet: Fleet,
@@ -72,13 +73,18 @@ export class Recovery {
     const statuses = await Promise.all(nodes.map((node) => driver.status(node)));
     const foreign = nodes.find((_, i) => 'foreign' in statuses[i]!.problems);
     const toForce =
-      nodes.find((_, i) => 'conflict' in statuses[i]!.problems) ??
+      this.leastForced(nodes.filter((_, i) => 'conflict' in statuses[i]!.problems)) ??
       nodes.find((_, i) => statuses[i]!.asksForForce);
     if (foreign !== undefined) await this.moveAside(foreign);
     else if (toForce !== undefined) await fleet.force(toForce);
     else return false;
+    if (foreign === undefined) this.forced.push(toForce!);
     this.interventions++;
     return true;
+  }
+
+  private leastForced(nodes: readonly NodeId[]): NodeId | undefined {
+    return nodes.toSorted((a, b) => this.forced.lastIndexOf(a) - this.forced.lastIndexOf(b))[0];
   }
 
   private async moveAside(node: NodeId): Promise<void> {

@@ -95,11 +95,12 @@ export class Workload {
     const { driver, model, oracle, tell } = this.fleet;
     const { life } = model.at(node);
     const value = this.nextValue();
+    const earlier = [...(life?.values ?? [])];
     if (life === undefined || !(await driver.write(node, value))) return undefined;
     tell(`node ${node} acknowledges ${value}`);
     this.acknowledged++;
     this.veterans.add(node);
-    oracle.acknowledged(life, value);
+    oracle.acknowledged(life, value, earlier);
     return value;
   }
 }

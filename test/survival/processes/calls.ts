@@ -4,7 +4,15 @@ import { empty, value } from '@coterie/sdk';
 import { connect, type DaemonOptions } from '@coterie/sdk/client';
 import { use } from '@coterie/sdk/define';
 import { DOWN, STATE_KEYS, statusOf, type Status } from '../driver.js';
-import { LedgerRequest, SERVICE, Value, Values, definedLedger, type LedgerKind } from '../ledger.js';
+import {
+  LedgerRequest,
+  SERVICE,
+  Value,
+  Values,
+  definedLedger,
+  isDefined,
+  type LedgerKind,
+} from '../ledger.js';
 
 const CALL_TIMEOUT_MS = 5000;
 const DEFINITION = definedLedger(false);
@@ -58,7 +66,7 @@ export class Calls {
 
   /** Only `all` returns values. */
   ledger(name: keyof typeof LedgerRequest, ...args: string[]): Promise<readonly string[] | undefined> {
-    if (this.kind.replication === 'defined') return this.defined(name, ...args);
+    if (isDefined(this.kind)) return this.defined(name, ...args);
     return this.connected(
       (daemon) => connect({ ...daemon, service: SERVICE }),
       async (connection) => {

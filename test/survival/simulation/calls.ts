@@ -1,7 +1,15 @@
 import { CsError, empty, type Codec, type NodeId } from '@coterie/sdk';
 import * as locks from '@coterie/engine-locks/messages';
 import type { Frame, SimulatedClient, SimulatedCluster } from '@coterie/testkit';
-import { LedgerRequest, SERVICE, Value, Values, definedLedger, type LedgerKind } from '../ledger.js';
+import {
+  LedgerRequest,
+  SERVICE,
+  Value,
+  Values,
+  definedLedger,
+  isDefined,
+  type LedgerKind,
+} from '../ledger.js';
 import type { VirtualTime } from './virtual-time.js';
 
 const CALL_TIMEOUT_MS = 1500;
@@ -21,7 +29,7 @@ export class SimulatedCalls {
     name: keyof typeof LedgerRequest,
     value?: string,
   ): Promise<readonly string[] | undefined> {
-    if (this.kind.replication === 'defined') return this.defined(node, name, value);
+    if (isDefined(this.kind)) return this.defined(node, name, value);
     return this.connected(node, SERVICE, (client, settle) => {
       client.onFrame = (frame) =>
         settle(frame.error !== CsError.OK ? undefined : name === 'all' ? decode(Values, frame) : []);

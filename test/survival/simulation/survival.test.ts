@@ -34,6 +34,27 @@ describe('Acknowledged writes in the simulator survive', function () {
     }
   });
 
+  for (const fault of ['empty', 'old'] as const) {
+    it(`two nodes with ${fault} folders that repeat the id of the third one's ring`, async () => {
+      const nodes = [1, 2];
+      const nextRing: Step[] = [
+        { do: 'snapshot', nodes },
+        { do: 'crash', nodes: [3] },
+        { do: 'start', nodes: [3] },
+        PROBE,
+      ];
+      const restart: Step[] = [
+        { do: 'crash', nodes },
+        { do: 'folder', nodes, fault },
+        { do: 'start', nodes },
+      ];
+      const steps = [RECOVER, ...(fault === 'old' ? nextRing : []), ...restart, PROBE, RECOVER];
+      for (const replication of ['snapshot', 'entries'] as const)
+        for (const seed of [1, 2, 3])
+          await mustHold({ seed, incidents: [], setup: { ...THREE_DAEMONS, replication }, steps });
+    });
+  }
+
   it(`the first ${SAMPLE} schedules of the campaign`, async () => {
     for (let seed = 1; seed <= SAMPLE; seed++) await mustHold(generate(seed));
   });
