@@ -67,7 +67,11 @@ export class EngineDurability implements Durability, RingFollower {
   async probeStore(): Promise<void> {
     await this.claimFolder();
     const store = (this.store &&= this.open());
-    await store?.load().finally(() => store.close());
+    try {
+      await store?.load();
+    } finally {
+      await store?.close();
+    }
   }
 
   closeStore(): Promise<void> | undefined {

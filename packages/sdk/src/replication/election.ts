@@ -82,7 +82,7 @@ export class Election<C extends Candidate> {
 
   /** True: the members have this node's announcement. @param send returns false if there is no room */
   announce(send: () => boolean): boolean {
-    this.sent ||= send();
+    if (!this.sent) this.sent = send();
     return this.candidates.some(({ node }) => node === this.me);
   }
 
