@@ -24,6 +24,7 @@ export const FIXED_PART = [
 
   { path: 'test/e2e/daemon.test.ts' },
   { path: 'test/e2e/durable.test.ts' },
+  { path: 'test/e2e/force.test.ts' },
   { path: 'test/e2e/locks.test.ts' },
   { path: 'test/e2e/version.test.ts' },
   { path: 'test/author/compositions.test.ts' },

@@ -37,7 +37,8 @@ export async function startRing({
 }: RingPlan): Promise<Cluster> {
   const nodes = Array<'coteried'>(count).fill('coteried');
   const ids = nodes.map((_, i) => i + 1);
-  const plan: ClusterPlan = { ...rest, transport, nodes };
+  // Each test ends with a stop of all nodes, which the last copy of a table in memory would hold up for 20 s.
+  const plan: ClusterPlan = { quorum: ['handover_timeout: 2000'], ...rest, transport, nodes };
   const network = await Loopback.direct(ids, (node) => prefix?.(node, cluster.folder) ?? []);
   network.links = links;
   const cluster: Cluster = Cluster.create(plan, network);

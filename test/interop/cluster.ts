@@ -51,6 +51,8 @@ export interface ClusterPlan {
   readonly node?: readonly string[];
   /** More sections for corosync.conf. */
   readonly sections?: string;
+  /** Further lines of the section `quorum`. */
+  readonly quorum?: readonly string[];
 }
 
 /** A ring of daemons on a separate network, with a traffic client for each. */

@@ -8,6 +8,7 @@ export function corosyncConf(
     encrypted,
     totem: more = [],
     qnetd,
+    quorum = [],
     provider = 'corosync_votequorum',
     sections = '',
   }: {
@@ -15,6 +16,7 @@ export function corosyncConf(
     readonly token?: number;
     readonly encrypted?: boolean;
     readonly totem?: readonly string[];
+    readonly quorum?: readonly string[];
     readonly qnetd?: string;
     readonly provider?: string;
     readonly sections?: string;
@@ -39,7 +41,7 @@ export function corosyncConf(
   return [
     ...section('totem', totem),
     ...section('nodelist', nodes.flat()),
-    ...section('quorum', [`provider: ${provider}`, ...(qnetd === undefined ? [] : device(qnetd))]),
+    ...section('quorum', [`provider: ${provider}`, ...quorum, ...(qnetd === undefined ? [] : device(qnetd))]),
     ...section('logging', ['to_stderr: yes', 'to_syslog: no', 'timestamp: hires']),
     // A busy corosync with real-time priority would leave other processes only 50 ms of each second.
     ...section('system', [`state_dir: ${stateDir}`, 'sched_rr: no']),
