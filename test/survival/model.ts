@@ -9,6 +9,8 @@ export interface Life {
   engine: 'runs' | 'failed' | 'missing';
   /** Its disk has had a fault, so it may end by itself. */
   mayExit: boolean;
+  /** Its folder was emptied while it ran. */
+  lostFiles?: boolean;
   /** The values that it is known to have in memory. Empty: it has not served yet. */
   readonly values: Set<string>;
 }
@@ -55,9 +57,9 @@ export class Model {
     return this.nodes.filter((node) => this.at(node).life !== undefined);
   }
 
-  /** The other nodes may get the engine while these are away, and found another state. */
+  /** Nodes without folders may get the engine while these are away, and found another state. */
   get isEngineNew(): boolean {
-    return !this.isMajority((node) => this.at(node).hasRunEngine);
+    return !this.setup.folders && !this.isMajority((node) => this.at(node).hasRunEngine);
   }
 
   /** The running nodes that this one can reach, with itself. */
@@ -74,13 +76,8 @@ export class Model {
     // Nodes with different lists need not admit each other.
     if (this.running.some((node) => this.at(node).life!.listed !== this.listed)) return [];
     const sound = this.running.filter((node) => {
-      const { life, disk, amnesic } = this.at(node);
-      return (
-        life!.engine === 'runs' &&
-        disk === 'sound' &&
-        !amnesic &&
-        (this.setup.durable || life!.values.size > 0)
-      );
+      const { life, disk } = this.at(node);
+      return life!.engine === 'runs' && disk === 'sound' && this.hasState(node);
     });
     return sound.filter((node) => {
       const side = this.sideOf(node);
@@ -89,6 +86,20 @@ export class Model {
         this.isMajority((other) => side.includes(other) && sound.includes(other))
       );
     });
+  }
+
+  /** The operator has unlisted nodes, although those that stay are no majority with the state. */
+  get hasShrunkTooEarly(): boolean {
+    const { former = [], listed } = this;
+    return (
+      former.length > listed.length &&
+      !this.isMajority((node) => listed.includes(node) && this.hasState(node))
+    );
+  }
+
+  private hasState(node: NodeId): boolean {
+    const { life, amnesic } = this.at(node);
+    return !amnesic && (this.setup.durable || (life?.values.size ?? 0) > 0);
   }
 
   private get lists(): readonly Nodes[] {

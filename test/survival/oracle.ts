@@ -78,6 +78,8 @@ export class Oracle {
     const machine = this.model.at(node);
     for (const value of values) machine.life?.values.add(value);
     if (!machine.amnesic || machine.disk !== 'sound') return;
+    // Only a store notices that its files were deleted.
+    if (machine.life?.lostFiles && !this.model.setup.durable) return;
     const stored = this.model.setup.durable ? this.driver.stored(node).inStores : values;
     machine.amnesic = !values.every((value) => stored.includes(value));
   }
@@ -118,6 +120,7 @@ export class Oracle {
       return;
     }
     this.forgot(nodes);
+    for (const { life } of nodes.map((node) => model.at(node))) if (life !== undefined) life.lostFiles = true;
     if (fault !== 'empty' && fault !== 'damaged') this.operatorErred = true;
     if (fault === 'foreign')
       for (const value of nodes.flatMap((node) => driver.stored(node).inStores)) this.foreign.add(value);
@@ -132,7 +135,7 @@ export class Oracle {
   }
 
   get mayNeedOperator(): boolean {
-    return this.inDoubt || this.operatorErred;
+    return this.inDoubt || this.operatorErred || this.model.hasShrunkTooEarly;
   }
 
   /** @param othersServe then it gives up only the state of the node itself */

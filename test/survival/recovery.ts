@@ -110,6 +110,7 @@ export class Recovery {
     const state = states[0]!;
     // Backups and the stores of a minority are written in the background.
     const written = (): boolean => {
+      if (!fleet.setup.durable) return true;
       for (const node of model.listed) oracle.served(node, state);
       return oracle.missing(state).length === 0 && model.listed.every((node) => !model.at(node).amnesic);
     };

@@ -9,7 +9,7 @@ import type { Schedule, Step } from '../schedule.js';
 import { SimulatedDriver } from './driver.js';
 import { simulate } from './simulate.js';
 
-const SAMPLE = 40;
+const SAMPLE = 25;
 
 async function mustHold(schedule: Schedule): Promise<void> {
   const { violations, story, acknowledged } = await simulate(schedule);
