@@ -226,6 +226,14 @@ describe('durable state in doubt', function () {
     await d.intact();
   });
 
+  it('keeps the vote of a node without a store whose folder is emptied before it stops', async () => {
+    const d = await withStaleNode(await started({ durable: false }));
+    d.c.disk(2).contents.files.delete('checkpoints_2.standing');
+    await d.stop(2);
+    d.c.start(2);
+    await d.intact();
+  });
+
   it('makes a node unready while its store cannot be written', async () => {
     const d = await started();
     d.c.disk(3).noSpace = true;

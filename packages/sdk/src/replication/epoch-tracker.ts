@@ -279,6 +279,8 @@ export class EpochTracker implements Custodian, Ballots {
     const { decision, cluster, transfer, node, disk } = this;
     const { volatile, recovery } = this.custody!;
     if (this.dormant && !(volatile && this.writable)) return true;
+    // Without a store, nothing else notices that the folder was emptied.
+    if (this.leaving === undefined && this.custody!.load() === undefined) this.save(true);
     const leaving = (this.leaving ??= new HandOver(cluster.nodeId, transfer.loading));
     this.countWrites();
     const hasState = node.version !== undefined && transfer.changed();

@@ -4,7 +4,7 @@ import { wasForcedOut, type Conflict } from './conflicts.js';
 import type { EpochDecision } from './epoch-decision.js';
 import { Origin, sameHistory, type EpochId } from './epoch.js';
 import { contains } from './log-summary.js';
-import { Flag, has, historyOf, type Report } from './report.js';
+import { Flag, has, historyOf, longestList, type Report } from './report.js';
 
 export type Verdict = Omit<CustodyVerdict, 'voters'>;
 
@@ -28,7 +28,11 @@ export function verdictOf(decision: EpochDecision, disksAreLate: boolean): Verdi
   }
   const idle = absent.filter((node) => round.view.members.includes(node));
   const what = config === undefined ? 'a state already' : 'a later state';
-  const note = idle.length > 0 ? ` (the engine does not run on ${named(idle)})` : '';
+  const listed = longestList(reports);
+  const unlisted = absent.filter((node) => config?.voters.includes(node) && !listed.includes(node));
+  const note =
+    (idle.length > 0 ? ` (the engine does not run on ${named(idle)})` : '') +
+    (unlisted.length > 0 ? ` (put ${named(unlisted)} back into the nodelist)` : '');
   return {
     kind: 'waiting',
     code: 'absentNodes',
