@@ -11,7 +11,15 @@ export * from '@coterie/member';
 export { backup } from '@coterie/store-leveldb/client';
 export { CoterieError, CsError } from '@coterie/sdk';
 export { ServiceError } from '@coterie/sdk/client';
-export { defineEngine, event, use, type EngineClient } from '@coterie/sdk/define';
+export {
+  defineEngine,
+  event,
+  table,
+  use,
+  type EngineClient,
+  type EngineTable,
+  type TransactionContext,
+} from '@coterie/sdk/define';
 export { json } from '@coterie/sdk/json';
 // Types of these names are in two packages.
 export type { Change } from '@coterie/engine-checkpoints/client';

@@ -37,7 +37,9 @@ export class Database {
       throw new CoterieError('COTERIE_E_STATE_READ', `cannot load LevelDB: ${reason(cause)}`, { cause });
     });
     const options = { keyEncoding: 'view', valueEncoding: 'view', compression: false, createIfMissing };
-    const level = new ClassicLevel<Uint8Array, Uint8Array>(path, options);
+    // LevelDB maps its open tables, which are read only once. With these minimums, some 64 MB of them stay resident.
+    const mapped = { maxOpenFiles: 74, maxFileSize: 1024 * 1024 };
+    const level = new ClassicLevel<Uint8Array, Uint8Array>(path, { ...options, ...mapped });
     try {
       await level.open();
       return new Database(level);

@@ -224,6 +224,18 @@ describe('a migration from a state to tables', function () {
       assert.deepEqual([sums.size, sums.get('key 0'), sums.get('key 1')], [5000, calls, 1]);
     });
 
+  it('does not tell a caller who stops waiting that nothing has changed', async () => {
+    const { c, install } = await deployed(old);
+    await c.use(old).add('key 0');
+    await install(next);
+    const client = c.use(next);
+    await client.add('key 0');
+    await assert.rejects(client.withOptions({ timeout: 20 }).migrate(), {
+      code: 'COTERIE_E_CALL_TIMEOUT',
+      mayHaveTakenEffect: true,
+    });
+  });
+
   it('leaves the state as it was if it fails', async () => {
     const migrate = (state: Map<string, number>) => ({ sums: [...state.set('key 0', -1), ['key 7', 0]] });
     const { c, install } = await deployed(old);

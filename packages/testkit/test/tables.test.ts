@@ -240,6 +240,16 @@ describe('an engine with tables', function () {
     assert.deepEqual([counts, any.size], [new Map([['late', 1500]]), 1]);
   });
 
+  it('does not lose a timer that exceeds its time once', async () => {
+    let runs = 0;
+    const script = scripts.push(({ counts }) => {
+      if (++runs === 1) for (;;);
+      counts.set('timer', 1);
+    });
+    await run(({ after }) => after(1, 'run' as 'count', script - 1));
+    assert.deepEqual((await agreed(c, lab)).counts, new Map([['timer', 1]]));
+  });
+
   it('sends events to other nodes, and has the same settings on all', async () => {
     const loop = c.use(lab, 3).events('said');
     await run(({ emit }) => emit('said', 'hello'));

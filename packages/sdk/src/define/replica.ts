@@ -63,7 +63,7 @@ export class Replica {
       },
       {
         durable,
-        compare: () => (this.tables.started ? this.tables.store.entries() : this.state.machine.state),
+        compare: () => (this.tables.started ? this.tables.store.sample() : this.state.machine.state),
       },
     );
     this.sync = this.extend(replication, deliveries);

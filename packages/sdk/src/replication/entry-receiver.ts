@@ -7,11 +7,11 @@ import {
   MessageId,
   Missing,
   digestOf,
-  encoded,
   type Digests,
   type Part,
   type Parts,
 } from './entry-messages.js';
+import { scratchEncoder } from './scratch-encoder.js';
 
 /** Entries, and bytes of entries, that one step handles. */
 const AT_ONCE = 1000;
@@ -104,9 +104,10 @@ export class EntryReceiver<T> {
 
   private *ownDigests(): Generator<undefined, Map<string, T>> {
     const known = new Map<string, T>();
+    const encode = scratchEncoder(this.codec);
     let bytes = 0;
     for (const entry of this.own) {
-      const data = encoded(this.codec, entry);
+      const data = encode(entry);
       known.set(Buffer.from(digestOf(data)).toString('latin1'), entry);
       bytes += data.length;
       if (bytes < BYTES_AT_ONCE && known.size % AT_ONCE > 0) continue;

@@ -11,12 +11,14 @@ import {
   type Missing,
   type Part,
 } from './entry-messages.js';
+import { scratchEncoder } from './scratch-encoder.js';
 
 /** Bytes of entries in a message, and the most entries in it. */
 const MESSAGE_SIZE = 64 * 1024;
 const MOST_IN_MESSAGE = 1000;
 /** Messages that this node has sent and not received yet. If there were more, those of programs would wait behind them. */
 const MOST_UNDERWAY = 4;
+const HASHED_BYTES_AT_ONCE = 256 * 1024;
 
 /** Sends entries to the members that lack them. Between two steps the daemon does its other work. */
 export class EntrySender<T> {
@@ -61,13 +63,14 @@ export class EntrySender<T> {
 
   private *sendDigests(): Generator<undefined, void> {
     const { ring, entries, codec } = this;
+    const encode = scratchEncoder(codec);
     let first = 0;
     do {
       const digests: Uint8Array[] = [];
-      for (let bytes = 0; bytes < MESSAGE_SIZE && digests.length < MOST_IN_MESSAGE;) {
+      for (let bytes = 0; bytes < HASHED_BYTES_AT_ONCE && digests.length < MOST_IN_MESSAGE;) {
         const entry = entries[first + digests.length];
         if (entry === undefined) break;
-        const data = encoded(codec, entry);
+        const data = encode(entry);
         bytes += data.length;
         digests.push(digestOf(data));
       }

@@ -75,8 +75,9 @@ export class StateForm implements Form {
     inBatches(validated, (text, from) =>
       sender.send(StepKind.validated, { first: first + from, floor, text }, client),
     );
-    if (validated.length < lines.length)
-      refuse(client, first + validated.length, lines.length - validated.length, IMPORTING);
+    // `migrate` has to be sent again too, but it may have had its effect.
+    const next = validated.length + 1;
+    if (next <= lines.length) refuse(client, first + next, lines.length - next, IMPORTING);
   }
 
   evaluate(queries: readonly Query[]): string[] | undefined {

@@ -48,11 +48,21 @@ export function writeLine(key: string, value: string | undefined): string {
 
 /** The position of the first of these sorted keys that is not below `key`. */
 export function lowerBound(keys: readonly string[], key: string): number {
-  let low = 0;
-  for (let high = keys.length; low < high;) {
+  // Keys have long common prefixes. What `key` shares with both bounds, it shares with all keys between them.
+  let [low, high, sharedLow, sharedHigh] = [0, keys.length, 0, 0];
+  while (low < high) {
     const middle = (low + high) >>> 1;
-    if (keys[middle]! < key) low = middle + 1;
-    else high = middle;
+    const other = keys[middle]!;
+    const length = Math.min(key.length, other.length);
+    let at = Math.min(sharedLow, sharedHigh);
+    while (at < length && other.charCodeAt(at) === key.charCodeAt(at)) at++;
+    if (at < length ? other.charCodeAt(at) < key.charCodeAt(at) : other.length < key.length) {
+      low = middle + 1;
+      sharedLow = at;
+    } else {
+      high = middle;
+      sharedHigh = at;
+    }
   }
   return low;
 }

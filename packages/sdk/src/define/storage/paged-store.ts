@@ -11,6 +11,7 @@ const LOG_SHARE = 1 / 4;
 const LOG_ENTRY_OVERHEAD_CHARS = 1024;
 /** Pages and log entries that one write set may spend on truncating the log. */
 const MAX_CHECKPOINT_STEPS = 128;
+const SAMPLED_PAGES = 32;
 
 const LOG_KIND = String.fromCharCode(EntryKind.log);
 
@@ -80,6 +81,18 @@ export class PagedStore implements Keyspace {
   /** In the order of their keys. */
   entries(): string[] {
     return this.pages.map(({ text }) => text).concat(Array.from(this.log.values(), ({ text }) => text));
+  }
+
+  /** For the comparison between members: the totals, and some pages, which change with each write. */
+  sample(): unknown[] {
+    const { pages, lsn, pageChars, logChars } = this;
+    const first = (lsn % Math.ceil(pages.length / SAMPLED_PAGES)) * SAMPLED_PAGES;
+    return [
+      lsn,
+      pageChars,
+      logChars,
+      ...pages.slice(first, first + SAMPLED_PAGES).map((page) => page.merged()),
+    ];
   }
 
   *keyed(): Generator<Pair, void> {

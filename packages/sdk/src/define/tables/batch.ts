@@ -68,12 +68,18 @@ export class Batch {
   /**
    * Runs `body` atomically, and returns its answer.
    * @param job the same in each attempt
+   * @param attempts how often it may exceed the time limit
    */
-  transact(job: string, caller: string, body: (transaction: Transaction) => string): string | Aborted {
+  transact(
+    job: string,
+    caller: string,
+    body: (transaction: Transaction) => string,
+    attempts = 1,
+  ): string | Aborted {
     const { runtime } = this;
     const transaction = (runtime.transaction = new Transaction(this.writes, this.catalog, this.now, caller));
     try {
-      runtime.timeLimit.begin(job);
+      runtime.timeLimit.begin(job, attempts);
       const answer = body(transaction);
       transaction.close();
       this.accept(transaction, answer);

@@ -9,6 +9,8 @@ import { expireFirst, nextExpiry } from './idempotency.js';
 import { TemporaryError } from './rows.js';
 
 const RETRY_MS = 1000;
+/** Nobody would repeat these transactions, so one long garbage collection must not make them time out. */
+const ATTEMPTS = 3;
 
 /** The transactions that no client calls: `gone`, timers, and the expiry of idempotency keys. Any node with the code runs them. */
 export class Scheduled {
@@ -39,10 +41,15 @@ export class Scheduled {
   private runGone(batch: Batch): boolean {
     const [key, due] = this.firstGone(batch.writes) ?? [];
     if (key === undefined || Number(due) > batch.now) return false;
-    const result = batch.transact(`gone ${key} ${due}`, decodeKey(key.slice(1)) as string, () => {
-      synchronous(this.version.spec.gone?.(batch.runtime.context));
-      return '';
-    });
+    const result = batch.transact(
+      `gone ${key} ${due}`,
+      decodeKey(key.slice(1)) as string,
+      () => {
+        synchronous(this.version.spec.gone?.(batch.runtime.context));
+        return '';
+      },
+      ATTEMPTS,
+    );
     batch.writes.put(key, isPostponed(batch, 'gone', result) ? `${batch.now + RETRY_MS}` : undefined);
     return true;
   }
@@ -51,12 +58,17 @@ export class Scheduled {
   private runTimer(batch: Batch, later: number): boolean {
     const timer = firstTimer(batch.writes, this.version.commands);
     if (timer === undefined || timer.due > batch.now || timer.id >= later) return false;
-    const result = batch.transact(`timer ${timer.id}`, '', ({ writes }) => {
-      deleteTimer(writes, timer.id);
-      // Its arguments come from the engine's own code, perhaps of a later version than this node's schema.
-      invoke(resolve(timer.line, this.version, 'timer', 'none') as Invocation, batch.runtime.context);
-      return '';
-    });
+    const result = batch.transact(
+      `timer ${timer.id}`,
+      '',
+      ({ writes }) => {
+        deleteTimer(writes, timer.id);
+        // Its arguments come from the engine's own code, perhaps of a later version than this node's schema.
+        invoke(resolve(timer.line, this.version, 'timer', 'none') as Invocation, batch.runtime.context);
+        return '';
+      },
+      ATTEMPTS,
+    );
     if (typeof result !== 'string') deleteTimer(batch.writes, timer.id);
     if (isPostponed(batch, `the timer for ${timer.command}`, result))
       putTimer(batch.writes, { ...timer, due: batch.now + RETRY_MS });

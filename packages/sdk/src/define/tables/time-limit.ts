@@ -44,17 +44,17 @@ export class TimeLimit {
     return finished;
   }
 
-  /** The work goes on with this job. @throws RangeError if that has exceeded the limit in earlier attempts */
-  begin(job: string): void {
+  /** The work goes on with this job. @throws RangeError if that has exceeded the limit so many times */
+  begin(job: string, attempts = 1): void {
     this.job = job;
     this.jobBegan = performance.now();
-    if (this.usedMs.size > 0 && (this.usedMs.get(job) ?? 0) >= this.limitMs * EXCEEDED_SHARE)
+    if (this.usedMs.size > 0 && (this.usedMs.get(job) ?? 0) >= attempts * this.limitMs * EXCEEDED_SHARE)
       throw new RangeError(`it was stopped after ${this.limitMs} ms (handlerTimeout)`);
   }
 
   private charge(milliseconds: number): void {
     const { usedMs, job } = this;
-    usedMs.set(job, (usedMs.get(job) ?? 0) + Math.max(0, milliseconds));
+    usedMs.set(job, (usedMs.get(job) ?? 0) + Math.min(this.limitMs, Math.max(0, milliseconds)));
     if (usedMs.size > MAX_REMEMBERED_JOBS) usedMs.delete(usedMs.keys().next().value!);
   }
 }
