@@ -98,7 +98,7 @@ describe('the store of tables', () => {
         store.apply(Array.from({ length: 100 }, (_, n) => writeLine(`k${from + n}`, value)));
       return store.entries().join('').length;
     });
-    assert.ok(sizes[0]! > 8e6 && sizes[0]! < 11e6 && sizes[1]! < 400_000, sizes.join());
+    assert.ok(sizes[0]! > 8e6 && sizes[0]! < 17e6 && sizes[1]! < 400_000, sizes.join());
   });
 });
 

@@ -5,10 +5,8 @@ import { Page, detached } from './page.js';
 // Members must make the same entries of the same writes, so these numbers belong to the format.
 const PAGE_CHARS = 4096;
 const MAX_DELTA_KEYS = 48;
-/** The log may have so many characters, or this share of the pages. Each of its entries counts somewhat more than its text. */
-const MIN_LOG_CHARS = 256 * 1024;
-const LOG_SHARE = 1 / 4;
-const LOG_ENTRY_OVERHEAD_CHARS = 1024;
+/** Each entry of the log counts somewhat more than its text. */
+const LOG_ENTRY_OVERHEAD_CHARS = 512;
 /** Pages and log entries that one write set may spend on truncating the log. */
 const MAX_CHECKPOINT_STEPS = 128;
 const SAMPLED_PAGES = 32;
@@ -142,7 +140,7 @@ export class PagedStore implements Keyspace {
 
   /** The oldest log entry can go when all pages have its writes. */
   private checkpoint(steps: number): void {
-    while (steps > 0 && this.logChars > Math.max(MIN_LOG_CHARS, this.pageChars * LOG_SHARE)) {
+    while (steps > 0 && this.logChars > maxLogChars(this.pageChars)) {
       const [lsn, { text, dirtied }] = (this.oldest ??= (this.logCursor ??=
         this.log.entries()).next().value!);
       const page = dirtied.pop();
@@ -198,6 +196,11 @@ export class PagedStore implements Keyspace {
       this.changed(pageKey(page), page.text);
     }
   }
+}
+
+/** The longer the log, the more writes share the rewrite of a page. Only a large store has to save the memory. */
+function maxLogChars(pageChars: number): number {
+  return Math.max(256 * 1024, Math.min(2 * pageChars, 8 * 1024 * 1024), pageChars / 4);
 }
 
 function pageKey({ low }: Page): string {
