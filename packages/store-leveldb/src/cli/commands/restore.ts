@@ -9,7 +9,7 @@ export default class Restore extends Command {
   static override summary = 'Restore a backup into the empty state folder of a stopped node';
   static override description =
     'Stop all nodes, move their state folders aside, restore the same files on each of them, and start them. Several files must have different engines.';
-  static override usage = 'restore FILE... FOLDER [--owner USER] [--json]';
+  static override usage = 'restore FILES... FOLDER [--owner USER] [--json]';
   static override enableJsonFlag = true;
   static override strict = false;
   static override examples = [
