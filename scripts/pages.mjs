@@ -37,8 +37,10 @@ export function pages() {
 export async function allErrors() {
   const tables = [errors];
   for (const name of readdirSync(join(root, 'packages')).sort()) {
-    const own = join(root, 'packages', name, 'dist', name === 'sdk' ? 'define' : '', 'errors.js');
-    if (existsSync(own)) tables.push((await import(pathToFileURL(own).href)).errors);
+    for (const folder of name === 'sdk' ? ['define', 'ports'] : ['']) {
+      const own = join(root, 'packages', name, 'dist', folder, 'errors.js');
+      if (existsSync(own)) tables.push((await import(pathToFileURL(own).href)).errors);
+    }
   }
   return Object.assign({}, ...tables);
 }

@@ -423,17 +423,6 @@ export const errors = {
     meaning: 'No simulated schedule has this name, or the file does not contain a schedule.',
     remedy: 'Use the name or the file that "coterie sim" has printed.',
   },
-  COTERIE_E_STATE_FOREIGN: {
-    meaning:
-      'The state folder has durable data that this node must not use or overwrite: it belongs to another cluster or node, or no engine here would read it. The engine stays suspended, and the files stay as they are.',
-    remedy:
-      'Start the node with its own folder and plugins. If you do not need the data here, move the files that the message names out of the folder.',
-  },
-  COTERIE_E_STATE_IO: {
-    meaning:
-      'The files of an engine cannot be opened now, for example on a full or read-only disk. They are not damaged. The engine stays suspended and does not vote.',
-    remedy: 'Remove the cause that the message names. The node tries again by itself.',
-  },
   COTERIE_E_STATE_READ: {
     meaning: 'The daemon cannot read a file in its state folder, or the file is damaged.',
     remedy: 'Check the owner and the permissions of the folder that the message names, and check the disk.',

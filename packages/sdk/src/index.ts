@@ -1,3 +1,5 @@
+import './ports/errors.js';
+
 // What a plugin is
 export {
   Delivery,

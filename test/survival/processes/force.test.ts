@@ -23,9 +23,8 @@ describeWith(NEEDS, '"coterie force" with durable state', function () {
         /ledger waits for node 1/.test((await driver.status(3)).reason);
       await trial.until('a ring that waits', waits);
 
-      const unconfirmed = await driver.coterie(3, 'force');
-      assert.match(unconfirmed.output, /node 1.*--yes/);
-      assert.notEqual(unconfirmed.code, 0);
+      const preview = await driver.coterie(3, 'force', '--dry-run');
+      assert.match(preview.output, /ledger gives up the writes that only node 1 had.*Nothing was changed/);
       await trial.until('a ring that still waits', waits);
 
       trial.run.fleet.oracle.forced(false);

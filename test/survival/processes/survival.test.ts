@@ -34,7 +34,7 @@ describeWith(NEEDS, 'Acknowledged writes in real processes survive', function ()
       await trial.play({ do: 'roll', nodes: ALL, how: 'stop', newDisks: false });
       const { ready, problems } = await driver.status(1);
       assert.deepEqual([ready, Object.keys(problems)], [false, ['failed']]);
-      assert.match((await driver.coterie(1, 'status')).output, /Not ready: .*ledger/);
+      assert.match((await driver.coterie(1, 'status')).output, /The engine ledger is suspended/);
       for (const node of [2, 3]) await trial.mustHave(node, values);
     }));
 

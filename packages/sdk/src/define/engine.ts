@@ -146,6 +146,7 @@ export class DefinedEngine implements Engine {
 
   /** The next start may have other code, which should find a snapshot and no commands to replay. */
   quiesce(): Promise<void> {
+    this.replica.state.close();
     if (!this.replica.state.hasSteps || this.refusal !== undefined) return Promise.resolve();
     this.send(StepKind.snapshot);
     return new Promise((resolve) => {

@@ -33,6 +33,8 @@ interface Part {
  * cost of a snapshot is spread over as many bytes of steps as it has itself, so a call costs the same with a state of any size.
  */
 export class Journal {
+  /** True: each commit may be the last before other code starts, which should not have to replay steps. */
+  closing = false;
   /** The snapshot, and then the steps. Empty: there has been no commit, or nobody has asked for one in a long time. */
   private parts: Part[] = [];
   private unwritten: Written[] = [];
@@ -99,7 +101,8 @@ export class Journal {
 
   /** The entries of the store. @throws TypeError if the state has no snapshot */
   keyed(): (readonly [string, Buffer])[] {
-    if (this.parts.length === 0 || (this.inherited && this.hasSteps && !this.isLarge)) this.compact();
+    if (this.parts.length === 0 || ((this.inherited || this.closing) && this.hasSteps && !this.isLarge))
+      this.compact();
     this.inherited = false;
     if (this.parts.length === 0) throw new TypeError('its state cannot be stored');
     if (this.unwritten.length > 0) this.append();

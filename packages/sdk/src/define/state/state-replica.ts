@@ -39,6 +39,11 @@ export class StateReplica {
   }
 
   /** True: a restart would have to replay steps. */
+  /** The node is leaving, while the others may go on with commands. */
+  close(): void {
+    this.journal.closing = true;
+  }
+
   get hasSteps(): boolean {
     return this.durable && this.journal.hasSteps;
   }

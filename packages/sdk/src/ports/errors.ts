@@ -1,0 +1,21 @@
+import { declareErrors } from '../declared-errors.js';
+
+/** With these codes a store, or the executive, refuses to load the files of an engine. */
+export const errors = declareErrors({
+  COTERIE_E_STATE_FOREIGN: {
+    meaning:
+      'The state folder has durable data that this node must not use or overwrite: it belongs to another cluster or node, or no engine here would read it. The engine stays suspended, and the files stay as they are.',
+    remedy:
+      'Start the node with its own folder and plugins. If you do not need the data here, move the files that the message names out of the folder.',
+  },
+  COTERIE_E_STATE_IO: {
+    meaning:
+      'The files of an engine cannot be opened now, for example on a full or read-only disk. They are not damaged. The engine stays suspended and does not vote.',
+    remedy: 'Remove the cause that the message names. The node tries again by itself.',
+  },
+});
+
+type Codes = typeof errors;
+declare module '../index.js' {
+  interface DeclaredErrors extends Codes {}
+}
