@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmdirSync, writeFileSync, writeSync, openSync, closeSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmdirSync, writeFileSync, writeSync, openSync, closeSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { temporaryFolder } from './launch.js';
 
 /** A file system of its own with room for 256 KiB; only root can have one. */
 export class SmallDisk {
-  readonly folder = mkdtempSync(join(tmpdir(), 'coterie-disk-'));
+  readonly folder = temporaryFolder('coterie-disk-');
   private readonly ballast = join(this.folder, 'ballast');
 
   constructor() {

@@ -7,7 +7,9 @@ export const MEMBER_PROGRAM = 'member.mjs';
 const MEMBER = `import { join } from '@coterie/member';
 const log = (level, message) => console.error(new Date().toISOString(), level, message);
 const member = await join({ ...JSON.parse(process.argv[2]), log });
-console.error(await member.closed);`;
+const keepAlive = setInterval(() => {}, 60_000);
+console.error(await member.closed);
+clearInterval(keepAlive);`;
 
 /** Writes a user's project with the packages of a built checkout, and with the ledger as a third-party package if `kind` is given. */
 export function writeProject(folder: string, checkout: string, kind: LedgerKind | undefined): void {
