@@ -95,7 +95,15 @@ export class Deployment {
 
   /** Stops all members, which ends the tables in their memory. */
   async wipe(): Promise<void> {
-    await this.stop(this.ids);
+    const running = new Set(this.ids);
+    await Promise.all(
+      this.ids.map(async (id) => {
+        await this.stop([id]);
+        running.delete(id);
+        // The last copy would stay for the whole hand-over time. A second signal ends it.
+        if (running.size === 1) await this.stop([...running]);
+      }),
+    );
     this.wipes.push(now());
   }
 
