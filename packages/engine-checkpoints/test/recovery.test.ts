@@ -114,6 +114,21 @@ describe('durable state in doubt', function () {
     assert.match(String(d.key(2, 'state.waiting')), /on node [13] and on node [13]: see the status there/);
   });
 
+  it('replaces an unused history by a restored one, also if the ring changes during the transfer', async () => {
+    const source = await started({ nodes: 1 });
+    for (let n = 0; n < 20; n++) await source.write(1, 60_000);
+    const d = new Deployment({ nodes: 3, seed: 2, durable: true, config: { totem, quorum } });
+    d.c.start(2, 3);
+    await d.ready();
+    d.c.disk(1).restore(source.c.node(1).backup()!);
+    d.acknowledged.push(...source.acknowledged);
+    d.c.start(1);
+    assert.ok(await d.c.runUntil(() => d.c.stable && d.isReady(1)));
+    assert.equal(d.isReady(2), false);
+    d.c.crash(3);
+    await d.intact();
+  });
+
   it('does not start empty in a copy of the folder of another node', async () => {
     const d = await withStaleNode(await started());
     d.c.disk(3).replace(d.c.disk(1).copy());

@@ -32,6 +32,7 @@ describeWith(NEEDS, 'Acknowledged writes in real processes survive', function ()
         async () => (await driver.at(2).calls.defined('link', 'https://shop.test/')) !== undefined,
       );
       await trial.play({ do: 'roll', nodes: ALL, how: 'stop', newDisks: false });
+      await trial.until('the failure', async () => 'failed' in (await driver.status(1)).problems);
       const { ready, problems } = await driver.status(1);
       assert.deepEqual([ready, Object.keys(problems)], [false, ['failed']]);
       assert.match((await driver.coterie(1, 'status')).output, /The engine ledger is suspended/);

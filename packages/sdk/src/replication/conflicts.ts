@@ -58,6 +58,8 @@ function mayReplace(winner: Report, loser: Report, changed: boolean): boolean {
   const [theirs, own] = [winner.version[0], loser.version[0]];
   if (historyOf(loser) === undefined || (theirs === undefined && own === undefined)) return true;
   if (!sameHistory(theirs?.id, historyOf(loser))) {
+    // It has joined another history and lacks its state so far. Its flags are about that one, and its log about its own.
+    if (loser.config.some(({ id }) => !sameHistory(id, historyOf(loser)))) return !loser.log?.lastWrite.index;
     const hasWrites = changed && has(loser, Flag.used);
     return !has(loser, Flag.durable) && !(hasWrites && has(winner, Flag.durable));
   }
