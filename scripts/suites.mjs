@@ -16,6 +16,8 @@ export const FIXED_PART = [
   { path: 'test/faults/versions.test.ts' },
   { path: 'test/faults/rollouts.test.ts', titles: ['release 64e02ad5 is upgraded'] },
   { path: 'test/faults/released-clients.test.ts', titles: ['release 64e02ad5'] },
+  { path: 'test/survival/processes/surge.test.ts' },
+  { path: 'test/survival/processes/survival.test.ts', titles: ['deletion of the files'] },
 
   { path: 'test/interop/knet.test.ts', titles: ['with coteried in the middle, encrypted'] },
   { path: 'test/interop/mixed-ring.test.ts' },

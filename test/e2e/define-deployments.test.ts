@@ -160,6 +160,8 @@ describe('deployments of defined engines in real processes', function () {
         // The released code reads the snapshot of this one.
         if (upgraded === 2) await app.start(old, [3], released);
       }
+      // A node describes its engine before it has joined the others.
+      assert.equal(await app.call(3, 'extend', 'a'), ++nights);
       assert.equal(await app.call(2, 'migrate'), 'done');
       await app.start(`version: 2, ${FORMS.tables(hotel(7))}`);
       assert.deepEqual(await app.call(3, 'get', 'a'), { guest: new Set([1n]), nights });
