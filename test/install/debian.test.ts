@@ -81,6 +81,8 @@ describeWith(needs, 'The Debian package', function () {
       await isReady(system);
       assert.equal(system.run('coterie', 'call', 'short', 'take', 'a', '1', '60000'), 'true\n');
       system.run('coterie', 'low-level', 'say', 'hello');
+      // They have state in memory, whose loss the next restart would report.
+      system.run(...NPM, 'uninstall', 'short', 'low-level');
     });
 
     it('keeps changes of the configuration when it is upgraded, and restarts the daemon', async () => {
