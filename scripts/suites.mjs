@@ -34,6 +34,7 @@ export const FIXED_PART = [
   { path: 'test/packaging/imports.test.ts' },
   { path: 'test/packaging/platforms.test.ts' },
   { path: 'test/packaging/prebuilds.test.ts' },
+  { path: 'packages/cli/test/processes/commands.test.ts' },
   { path: 'packages/core/test/processes/coteried.test.ts' },
   { path: 'packages/member/test/processes/member.test.ts' },
 ];

@@ -3,10 +3,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { describeWith, program } from '@coterie/test-support';
-import { Coterie } from './coterie.js';
-import { Project } from './project.js';
+import { Coterie } from '../coterie.js';
+import { Project } from '../project.js';
 
-const bin = fileURLToPath(new URL('../bin/coterie.js', import.meta.url));
+const bin = fileURLToPath(new URL('../../bin/coterie.js', import.meta.url));
 const COLOUR = /\u001b\[\d+m/;
 
 describeWith([program('script')], 'On a terminal', function () {

@@ -10,8 +10,8 @@ import { claim, runDirOf } from '@coterie/cli-kit/internal';
 import { CoterieError } from '@coterie/sdk';
 import { defaultRunDir, membersRunDir } from '@coterie/sdk/client';
 import { CommandHelp, Config } from '@oclif/core';
-import { discovery } from '../dist/discovery.js';
-import { Coterie } from './coterie.js';
+import { discovery } from '../../dist/discovery.js';
+import { Coterie } from '../coterie.js';
 
 describe('The command line', function () {
   this.timeout(120_000);
@@ -197,7 +197,7 @@ describe('The usage of each command', () => {
 describe('The README', () => {
   it('names every command', async function () {
     this.timeout(120_000);
-    const path = (name: string) => fileURLToPath(new URL(`../${name}`, import.meta.url));
+    const path = (name: string) => fileURLToPath(new URL(`../../${name}`, import.meta.url));
     const readme = readFileSync(path('README.md'), 'utf8');
     const { commandIDs } = await Config.load(await discovery([]));
     const commands = commandIDs.map((id) => id.replace(':', ' '));

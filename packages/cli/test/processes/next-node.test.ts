@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isAlive, until } from '@coterie/test-support';
-import { Coterie } from './coterie.js';
-import { Project } from './project.js';
+import { Coterie } from '../coterie.js';
+import { Project } from '../project.js';
 
 describe('A development cluster whose first node does not run', function () {
   this.timeout(120_000);

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { runningCluster } from '@coterie/cli-kit/internal';
 import { CfgClient } from '@coterie/engine-cfg/client';
 import { until } from '@coterie/test-support';
-import { Coterie } from './coterie.js';
-import { Project } from './project.js';
+import { Coterie } from '../coterie.js';
+import { Project } from '../project.js';
 
 const PATIENCE = 30_000;
 
