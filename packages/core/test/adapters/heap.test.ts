@@ -14,9 +14,12 @@ describe('the heap of a daemon', () => {
       letHeapGrow(false);
       const starting = [room(), room()];
       letHeapGrow(true);
+      room();
       console.log(JSON.stringify({ starting, running: room() }));
     `;
-    const output = execFileSync(process.execPath, ['--input-type=module', '-e', program], {
+    // From Node.js 24 on, the space exceeds its size for a while during incremental marking.
+    const args = ['--no-incremental-marking', '--input-type=module', '-e', program];
+    const output = execFileSync(process.execPath, args, {
       encoding: 'utf8',
     });
     const { starting, running } = JSON.parse(output) as { starting: number[]; running: number };
