@@ -212,7 +212,7 @@ export class Knet implements Transport {
   setMembers(members: readonly Member[]): void {
     if (this.closed) return;
     this.context = { ...this.context, members };
-    this.arrange();
+    if (this.events !== undefined) this.arrange();
   }
 
   reconfigure(context: TransportContext): void {
@@ -220,6 +220,8 @@ export class Knet implements Transport {
     const { mtu } = this.settings;
     this.context = context;
     this.settings = settingsOf(context.totem);
+    // A reload can come while engines start. A socket must not be open before there are keys, and a ring to deliver to.
+    if (this.events === undefined) return;
     try {
       this.keys.learn(this.settings, context.key);
     } catch (error) {

@@ -143,7 +143,7 @@ export interface Transport {
   /** Sets the nodes of the nodelist, this one included. The sockets of nodes that have not changed stay open. */
   setMembers(members: readonly Member[]): void;
   /**
-   * Puts a reload into force. Called after {@link setMembers}. A transport without this method keeps its settings
+   * Puts a reload into force. Called after {@link setMembers}, and perhaps before {@link open}. A transport without this method keeps its settings
    * until the daemon is started again.
    */
   reconfigure?(context: TransportContext): void;
