@@ -67,6 +67,7 @@ export {
   type Connection,
   EVENT_QUEUE_LIMIT,
   type FrontEnd,
+  LocalSocket,
   type Peer,
   PeerCredentials,
 } from './ports/front-end.js';

@@ -21,3 +21,4 @@ export { listedNodes, settingDifferences } from './setting-differences.js';
 export { BlockPool } from './client/block-pool.js';
 export { type Inflow, SocketInflow, streamInflow } from './client/inflow.js';
 export { WriteBuffer } from './client/write-buffer.js';
+export { ActionFakes, type ActionFunction } from './define/actions/action.js';

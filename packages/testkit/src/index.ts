@@ -11,6 +11,7 @@ export * from './check/recorded.js';
 export { RestChecker } from './check/rest-checker.js';
 export { StabilityChecker } from './check/stability-checker.js';
 export { WaitForAllChecker } from './check/wait-for-all-checker.js';
+export type { ActionRun, FakeAction, SimulatedActions } from './simulation/actions.js';
 export * from './simulation/client.js';
 export * from './simulation/cluster.js';
 export { CpgProgram } from './simulation/cpg-program.js';

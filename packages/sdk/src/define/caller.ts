@@ -107,6 +107,16 @@ export class Caller {
     });
   }
 
+  watch(
+    name: string,
+    args: readonly unknown[],
+    signal: AbortSignal | undefined,
+  ): AsyncIterableIterator<unknown, undefined> {
+    return this.subscriptions.live.watch(this.admit(name, args, { signal }), signal, () =>
+      this.aborted(name, signal!),
+    );
+  }
+
   /** The client listens to other events now. */
   subscribe(): void {
     this.link?.send(RequestId.listen, Lines, { ...NO_LINES, text: this.subscriptions.names.join('\n') });
@@ -117,6 +127,7 @@ export class Caller {
     const { link, phase } = this;
     this.phase = 'closed';
     this.link = undefined;
+    this.subscriptions.live.connected(undefined);
     this.pause.stop();
     this.expiry.stop();
     this.fail(this.closed());
@@ -144,11 +155,12 @@ export class Caller {
     }
   }
 
-  private prefix(name: string, { linearizable, idempotencyKey }: CallOptions): string {
+  private prefix(name: string, { linearizable, idempotencyKey, idempotencyExpires }: CallOptions): string {
     if (this.queryNames.has(name)) return linearizable ? LINEARIZABLE : '';
     if (idempotencyKey === undefined) return '';
     if (!isIdempotencyKey(idempotencyKey)) throw new TypeError('an idempotency key has 1 to 255 characters');
-    return `${KEYED}${JSON.stringify(idempotencyKey)}\t`;
+    const key = idempotencyExpires === undefined ? idempotencyKey : [idempotencyKey, idempotencyExpires];
+    return `${KEYED}${JSON.stringify(key)}\t`;
   }
 
   private flushSoon(): void {
@@ -271,6 +283,7 @@ export class Caller {
     });
     link.on(EventId.emitted, Lines, ({ text }) => subscriptions.heard(text));
     link.on(EventId.missed, Lines, () => subscriptions.resync());
+    subscriptions.live.connected(link);
     queries.rewind();
     if (subscriptions.any) this.subscribe();
     this.flush();
@@ -280,6 +293,7 @@ export class Caller {
   private ended(reason: Error): void {
     if (this.phase === 'closed') return;
     this.link = undefined;
+    this.subscriptions.live.connected(undefined);
     this.phase = 'idle';
     const passes = isBusy(reason) || isLost(reason);
     // As other clients do, it does not wait for a daemon that it has never seen.

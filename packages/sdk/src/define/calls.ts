@@ -13,6 +13,11 @@ export interface CallOptions {
    * call from any client gets its answer and does not run.
    */
   readonly idempotencyKey?: string | undefined;
+  /**
+   * With `idempotencyKey`: the key is kept only until this time, in milliseconds since 1970 by the engine's clock. Until then a
+   * repeated call also gets the first one's error. Afterwards it is refused, and the error has the field `now`.
+   */
+  readonly idempotencyExpires?: number | undefined;
   /** For queries: it sees every command that any client has had an answer to. That costs a message through the ring. */
   readonly linearizable?: boolean | undefined;
 }
@@ -99,7 +104,7 @@ export class Calls {
 }
 
 /** The error has the data fields of the thrown one, except those that it has itself. Its `cause` has all. */
-function errorOf({ kind, message, name, code, data = '' }: Failure): CoterieError {
+export function errorOf({ kind, message, name, code, data = '' }: Failure): CoterieError {
   const fields = { ...(readValue(data) as object | undefined), ...(name && { name }), ...(code && { code }) };
   const cause =
     name === undefined && data === '' ? undefined : { cause: Object.assign(new Error(message), fields) };

@@ -7,7 +7,7 @@ import { Subscriptions } from './subscriptions.js';
 export type { CallOptions };
 
 const TIMEOUT = 30_000;
-const CALL_OPTIONS = ['timeout', 'signal', 'idempotencyKey', 'linearizable'];
+const CALL_OPTIONS = ['timeout', 'signal', 'idempotencyKey', 'idempotencyExpires', 'linearizable'];
 
 export interface UseOptions {
   /** Milliseconds for which a call waits for quorum, a connection and its answer. Default 30,000. */
@@ -62,13 +62,16 @@ export function clientOn<D extends EngineDescription>(
     close: () => caller.close(),
     [Symbol.asyncDispose]: () => caller.close(),
   };
+  const methodOf = (name: string, options: CallOptions): object => {
+    const method = (...args: unknown[]) => caller.call(name, args, options);
+    const watch = (...args: unknown[]) => caller.watch(name, args, options.signal);
+    return engine.queries.includes(name) ? Object.assign(method, { watch }) : method;
+  };
   const names = [...engine.commands, ...engine.queries];
   const clientWith = (options: CallOptions): object => ({
     // First, because a definition with `state` may have a command of this name.
     withOptions: (more: CallOptions) => clientWith({ ...options, ...checked(engine.name, more) }),
-    ...Object.fromEntries(
-      names.map((name) => [name, (...args: unknown[]) => caller.call(name, args, options)]),
-    ),
+    ...Object.fromEntries(names.map((name) => [name, methodOf(name, options)])),
     call: (name: string, ...args: unknown[]) => caller.call(name, args, options),
     ...base,
   });

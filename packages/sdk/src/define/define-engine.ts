@@ -18,10 +18,11 @@ import type {
   SettingValues,
   TablesSpec,
   Tokens,
+  WatchesOf,
   Widened,
 } from './definition.js';
 import { DefinedEngine } from './engine.js';
-import { PORTS, type Ports } from './ports.js';
+import { OPTIONAL_PORTS, PORTS, type Ports } from './ports.js';
 import type { MapsOf, TableTypes } from './tables/table.js';
 import { writeState } from './values.js';
 import { versionOf, type Spec, type Version } from './version.js';
@@ -46,7 +47,7 @@ export function defineEngine<
   T extends SettingValues = Nothing,
   I extends Tokens = Nothing,
   Old = never,
->(spec: EngineSpec<S, N, C, Q, E, T, I, Old>): EngineDefinition<S, CallsOf<C & Q>, E>;
+>(spec: EngineSpec<S, N, C, Q, E, T, I, Old>): EngineDefinition<S, CallsOf<C & Q> & WatchesOf<Q>, E>;
 /**
  * Makes a replicated service of tables and the transactions that change and read them. The result is a plugin, and `use` makes a
  * typed client of it. Quorum, flow control, state transfer, retries and safe answers are taken care of: see docs/sdk.md.
@@ -69,7 +70,11 @@ export function defineEngine<
   T extends SettingValues = Nothing,
   I extends Tokens = Nothing,
   Old = never,
->(spec: TablesSpec<B, N, P, C, Q, E, T, I, Old>): EngineDefinition<MapsOf<B>, CallsOf<C & Q> & Migratable, E>;
+  M extends string = never,
+  A = unknown,
+>(
+  spec: TablesSpec<B, N, P, C, Q, E, T, I, Old, M, A>,
+): EngineDefinition<MapsOf<B>, CallsOf<C & Q> & WatchesOf<Q> & Migratable, E>;
 export function defineEngine(given: object): EngineDefinition {
   const spec = given as Spec;
   const earlier = versionsOf(spec.upgrade?.from) ?? [];
@@ -137,7 +142,8 @@ function checkFirstState({ name, state }: Spec): void {
 /** What an author would write with decorators. */
 function classOf(description: EngineDescription, versions: readonly Version[]): Injectable<DefinedEngine> {
   const wanted = versions.flatMap(({ spec }) => Object.values(spec.inject ?? {}));
-  const tokens = [...new Set<symbol>([...Object.values(PORTS), ...wanted])];
+  const optional: symbol[] = Object.values(OPTIONAL_PORTS);
+  const tokens = [...new Set<symbol>([...Object.values(PORTS), ...optional, ...wanted])];
   const pick = (named: Tokens, values: readonly unknown[]): object =>
     Object.fromEntries(Object.entries(named).map(([key, token]) => [key, values[tokens.indexOf(token)]]));
   const { name, service } = description;
@@ -149,10 +155,14 @@ function classOf(description: EngineDescription, versions: readonly Version[]): 
   class Defined extends DefinedEngine {
     constructor(...values: unknown[]) {
       const injected = new Map(versions.map((version) => [version, pick(version.spec.inject ?? {}, values)]));
-      super(description, versions, pick(PORTS, values) as Ports, (version) => injected.get(version)!);
+      super(description, versions, pick({ ...PORTS, ...OPTIONAL_PORTS }, values) as Ports, (version) =>
+        injected.get(version)!,
+      );
     }
   }
-  tokens.forEach((token, index) => inject(token)(Defined, undefined, index));
+  tokens.forEach((token, index) =>
+    inject(token, { optional: optional.includes(token) })(Defined, undefined, index),
+  );
   return Object.defineProperty(Defined, 'name', { value: name });
 }
 

@@ -1,6 +1,7 @@
 import type { FailurePolicy } from '../plugin/engine.js';
 import type { Injectable, Plugin } from '../plugin/plugin.js';
 import type { Token } from '../ports/token.js';
+import type { ActionOptions } from './actions/action.js';
 import type { ReadonlyTablesOf, RowsOf, TablesOf } from './tables/table.js';
 
 declare const carries: unique symbol;
@@ -101,19 +102,55 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
 /** The first parameter of a query of an engine with the tables `B`. */
 export type ReadContext<B, T = unknown> = ReadonlyTablesOf<B> & Omit<QueryContext<never, T>, 'state'>;
 
-/** The first parameter of a command of an engine with the tables `B` and the internal commands `P`. */
+/** The first parameter of a command of an engine with the tables `B` and the internal commands and actions `P`. */
 export type TransactionContext<B, P = Record<never, never>, E = EventTypes, T = unknown> = TablesOf<B> &
   Omit<CommandContext<never, never, E, T>, 'state' | 'random' | 'after'> & {
-    /** Runs an internal command once, so many milliseconds from now or later. Returns the timer's number. */
+    /** Runs an internal command or an action, so many milliseconds from now or later. Returns the timer's number. */
     readonly after: <K extends keyof P>(
       milliseconds: number,
       command: K,
-      ...args: P[K] extends (context: never, ...args: infer A) => unknown ? A : unknown[]
+      ...args: ArgumentsOf<P[K]>
     ) => number;
   };
 
+type ArgumentsOf<H> = H extends (context: never, ...args: infer A) => unknown ? A : unknown[];
+
+/** The first parameter of an action of an engine with the internal commands `P`. */
+export interface ActionContext<P = Record<never, never>, T = unknown> {
+  /** The same in each attempt, and no other action has it: send it along as an idempotency key. */
+  readonly id: string;
+  /** From 1. */
+  readonly attempt: number;
+  /** Aborts when the attempt has ended: also at its timeout, and when the node stops or loses quorum. */
+  readonly signal: AbortSignal;
+  readonly settings: T;
+  /** Calls a command or a query of this engine, also an internal command. */
+  readonly call: <K extends (keyof P & string) | (string & {})>(
+    name: K,
+    ...args: K extends keyof P ? ArgumentsOf<P[K]> : unknown[]
+  ) => Promise<unknown>;
+  /** The client of another engine on this node. */
+  readonly use: <Calls>(engine: EngineDefinition<unknown, Calls>) => Calls & OptionsOf<Calls>;
+}
+
+interface OptionsOf<Calls> {
+  withOptions(options: { readonly idempotencyKey?: string; readonly linearizable?: boolean }): Calls;
+}
+
 /** What `defineEngine` takes. Handlers are synchronous. One may run several times for a call, and only its last run counts. */
-export interface TablesSpec<B, N extends string, P, C, Q, E, T, I, Old> extends Pick<
+export interface TablesSpec<
+  B,
+  N extends string,
+  P,
+  C,
+  Q,
+  E,
+  T,
+  I,
+  Old,
+  M extends string = never,
+  A = unknown,
+> extends Pick<
   EngineSpec<never, never, never, Q, E, T, I, never>,
   'name' | 'service' | 'queries' | 'events' | 'settings' | 'inject' | 'durable' | 'version' | 'onFailure'
 > {
@@ -122,11 +159,21 @@ export interface TablesSpec<B, N extends string, P, C, Q, E, T, I, Old> extends 
   /** Commands for `after`, which no client can call. Write them above `commands`, which take their types from here. */
   readonly internal?: P &
     Readonly<Record<N, unknown>> &
-    Handlers<NoInfer<TransactionContext<B, Record<N, unknown>, E, Widened<T>> & Injected<I>>>;
+    Handlers<NoInfer<TransactionContext<B, Record<N | M, unknown>, E, Widened<T>> & Injected<I>>>;
+  /**
+   * Async functions for `after`, which may do I/O. Each starts when its command is safe, on one node, and is repeated until it
+   * succeeds. Write them between `internal` and `commands`.
+   */
+  readonly actions?: A &
+    Readonly<Record<M, unknown>> &
+    Handlers<NoInfer<ActionContext<P, Widened<T>> & Injected<I>>>;
+  readonly actionOptions?: NoInfer<{ readonly [K in M]?: ActionOptions }>;
+  /** Schedules for commands and actions without arguments: `{ report: '0 3 * * *' }`. UTC, or `CRON_TZ=Europe/Oslo 0 3 * * *`. */
+  readonly cron?: NoInfer<{ readonly [K in N | M | keyof C]?: string }>;
   /** Each is a serialisable transaction on its caller's node. One that throws changes nothing. */
-  readonly commands: C & Handlers<NoInfer<TransactionContext<B, P, E, Widened<T>> & Injected<I>>>;
+  readonly commands: C & Handlers<NoInfer<TransactionContext<B, P & A, E, Widened<T>> & Injected<I>>>;
   /** Runs as a command when `caller` has closed its client or lost its connection, or its node has left. */
-  readonly gone?: NoInfer<(context: TransactionContext<B, P, E, Widened<T>> & Injected<I>) => void>;
+  readonly gone?: NoInfer<(context: TransactionContext<B, P & A, E, Widened<T>> & Injected<I>) => void>;
   /** For commands and queries by name: a schema for each argument. A call is refused if its schema would drop a field. */
   readonly schemas?: NoInfer<{ readonly [K in keyof C | keyof Q]?: readonly ArgumentSchema[] }>;
   /** Serialised bytes of all rows, indexes, timers and idempotency keys, beyond which nothing may grow. Default 256 MiB. */
@@ -160,6 +207,8 @@ export interface EngineDescription {
   readonly tables?: readonly string[];
   /** For each command and query: the number of its parameters before the first default, without the context. */
   readonly arity: Readonly<Record<string, number>>;
+  /** From `describeEngine`: a JSON Schema for each argument of the commands and queries that have `schemas`. */
+  readonly argumentSchemas?: Readonly<Record<string, readonly object[]>>;
 }
 
 declare const typed: unique symbol;
@@ -194,3 +243,15 @@ export type CallsOf<H> = {
     ? (...args: A) => Promise<R extends { by: (...fields: never) => unknown } ? void : R>
     : never;
 } & {};
+
+/** What the methods for queries have. */
+export type WatchesOf<Q> = {
+  readonly [K in keyof Q]: Q[K] extends (context: never, ...args: infer A) => infer R
+    ? Watchable<A, R>
+    : never;
+};
+
+export interface Watchable<Args extends unknown[] = unknown[], Result = unknown> {
+  /** Yields the query's result now, and whenever it changes. A slow loop gets only the latest. If the query throws, the loop does. */
+  watch(...args: Args): AsyncIterableIterator<Result, undefined>;
+}

@@ -13,13 +13,16 @@ import { errorLog } from './error-log.js';
 import type { Form, StepSender } from './form.js';
 import { unusable } from './invocation.js';
 import { Listeners } from './listeners.js';
-import { tokenTrigger, type Ports } from './ports.js';
+import { Watches } from './live/watches.js';
+import { randomId, tokenTrigger, type Ports } from './ports.js';
 import { Queries, type Query } from './queries.js';
 import { Replica } from './replica.js';
 import { refuse } from './replies.js';
+import { jsonSchemaOf } from './schemas.js';
 import { StateForm } from './state/form.js';
 import { Importer } from './state/importer.js';
 import { ResultCheck } from './state/result-check.js';
+import { scan } from './storage/scan.js';
 import { TablesForm } from './tables/form.js';
 import type { Version } from './version.js';
 import {
@@ -58,6 +61,7 @@ export class DefinedEngine implements Engine {
   private readonly tablesForm: TablesForm | undefined;
   private readonly stateForm: StateForm;
   private readonly queries: Queries;
+  private readonly watches: Watches;
   private readonly alarm: Alarm;
   /** About the last step. */
   private verdict: Verdict = { safe: true, waiting: undefined };
@@ -69,13 +73,13 @@ export class DefinedEngine implements Engine {
 
   constructor(
     private readonly description: EngineDescription,
-    versions: readonly Version[],
+    private readonly versions: readonly Version[],
     private readonly ports: Ports,
     injected: (version: Version) => object,
   ) {
     this.cluster = ports.Cluster;
     this.clock = new AgreedClock(ports.Clock);
-    const surroundings = { injected, threw: errorLog(ports) };
+    const surroundings = { injected, threw: errorLog(ports), randomId: () => randomId(ports) };
     const sender: StepSender = {
       writable: () => this.refusal === undefined,
       now: () => this.clock.read(this.replica.machine.now),
@@ -96,7 +100,8 @@ export class DefinedEngine implements Engine {
     ));
     this.sync = replica.sync;
     const latest = versions.at(-1)!;
-    this.tablesForm = latest.tables && new TablesForm(latest, replica, surroundings, ports, sender);
+    this.tablesForm =
+      latest.tables && new TablesForm(description, latest, replica, surroundings, ports, sender);
     const importer = this.tablesForm && new Importer(this.tablesForm.runtime, replica.peers, ports, sender);
     this.stateForm = new StateForm(versions, replica, results, importer, ports, sender);
     this.alarm = new Alarm(
@@ -111,8 +116,17 @@ export class DefinedEngine implements Engine {
         this.verdict.safe === undefined ? (this.verdict.waiting ??= []).push(listener) : listener(true),
       sendBarrier: () => sender.writable() && (this.send(StepKind.tick, BARRIER), true),
     });
+    // Negative, so that the time limit tells each run from all others.
+    let run = 0;
+    this.watches = new Watches(ports, {
+      isCurrent: () => this.isCurrent,
+      ask: (client, text, watcher) =>
+        this.queries.add(client, { first: --run, floor: 0, text }, replica.usesTables, watcher),
+    });
     ports.Sessions.onEnd((ended, only) => this.ended(ended, only));
-    ports.Cluster.onQuorum(() => this.greet());
+    ports.Cluster.onQuorum((quorate) =>
+      quorate ? this.greet() : this.tablesForm?.runner.abort('its node has lost quorum'),
+    );
     if (versions.every(({ spec }) => spec.settings === undefined)) return;
     this.proposal = { text: JSON.stringify(ports.Config.section) };
     ports.Config.onReload((section) => {
@@ -136,23 +150,35 @@ export class DefinedEngine implements Engine {
   onSynchronised(): void {
     this.replica.complete = true;
     this.tablesForm?.checkShapes();
+    if (this.replica.tables.started) this.tablesForm?.gauges.changed();
+    this.watches.changed();
     this.greet();
+  }
+
+  onConnect(client: Client): void {
+    this.tablesForm?.loopback.connected(client);
   }
 
   onDisconnect(client: Client): void {
     this.listeners.set(client, []);
+    this.watches.drop(client);
     this.tablesForm?.drop(client);
   }
 
   /** The next start may have other code, which should find a snapshot and no commands to replay. */
   quiesce(): Promise<void> {
     this.replica.state.close();
+    if (this.tablesForm !== undefined) this.tablesForm.runner.accepts = false;
     if (!this.replica.state.hasSteps || this.refusal !== undefined) return Promise.resolve();
     this.send(StepKind.snapshot);
     return new Promise((resolve) => {
       this.snapshotStored = resolve;
       this.ports.Timers.timer(resolve).start(LAST_SNAPSHOT);
     });
+  }
+
+  stop(): void {
+    this.tablesForm?.runner.stop();
   }
 
   dump(): unknown {
@@ -189,6 +215,19 @@ export class DefinedEngine implements Engine {
     this.queries.add(client, lines, this.replica.usesTables);
   }
 
+  @Request(RequestId.watch, Lines, { oneWay: true, readOnly: true })
+  watch(lines: Lines, client: Client): void {
+    this.watches.set(client, lines);
+  }
+
+  /** Not `readOnly`: it shows what the engine's queries may hide. */
+  @Request(RequestId.scan, Lines)
+  scan(lines: Lines, client: Client): void {
+    if (!this.replica.complete) client.respond(RequestId.scan, CsError.TRY_AGAIN);
+    else if (!this.replica.usesTables) client.respond(RequestId.scan, CsError.NOT_SUPPORTED);
+    else client.respond(RequestId.scan, CsError.OK, Lines, scan(this.replica.tables.store, lines));
+  }
+
   /** Nodes with later code may emit events that this one does not declare. */
   @Request(RequestId.listen, Lines, { oneWay: true, readOnly: true })
   listen({ text }: Lines, client: Client): void {
@@ -197,9 +236,13 @@ export class DefinedEngine implements Engine {
 
   @Request(RequestId.describe, empty, { readOnly: true })
   describe(_: undefined, client: Client): void {
+    const schemas = Object.entries(this.versions.at(-1)!.spec.schemas ?? {});
+    const argumentSchemas = Object.fromEntries(
+      schemas.map(([name, list]) => [name, list!.map(jsonSchemaOf)]),
+    );
     client.respond(RequestId.describe, CsError.OK, Lines, {
       ...NO_LINES,
-      text: JSON.stringify(this.description),
+      text: JSON.stringify({ ...this.description, ...(schemas.length > 0 && { argumentSchemas }) }),
     });
   }
 
@@ -226,6 +269,7 @@ export class DefinedEngine implements Engine {
       this.proposal = applied === undefined ? { text: step.text } : undefined;
     if (applied === undefined) return client && refuseStep(client, step);
     const verdict: Verdict = (this.verdict = { safe: undefined, waiting: undefined });
+    if (applied.significant === true || step.kind === StepKind.settings) this.watches.changed(applied.writes);
     this.ports.Stability.reached((safe) => {
       verdict.safe = safe;
       if (applied.events.length > 0) this.listeners.tell(applied.events, safe);
@@ -282,11 +326,11 @@ export class DefinedEngine implements Engine {
     return disks === 'ok' ? undefined : disks === 'missing' ? CsError.NOT_SUPPORTED : CsError.NO_SPACE;
   }
 
-  /** A new ring has to hear the time, the version and the settings. An engine that nobody has used stays silent. */
+  /** A new ring has to hear the time, the version and the settings. An engine that nobody has used stays silent, unless it has cron jobs. */
   private greet(): void {
-    if (!this.replica.machine.started || this.refusal !== undefined) return;
-    if (this.greeted === undefined || !sameRing(this.greeted, this.cluster.view.ring))
-      this.send(StepKind.tick);
+    if (this.refusal !== undefined) return;
+    const isGreeted = this.greeted !== undefined && sameRing(this.greeted, this.cluster.view.ring);
+    if (this.replica.machine.started && !isGreeted) this.send(StepKind.tick);
     this.alarm.restart();
   }
 

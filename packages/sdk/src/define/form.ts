@@ -19,6 +19,8 @@ export interface Applied {
   readonly events: readonly Emitted[];
   /** True: a program may rely on what it has changed, so it is no housekeeping. */
   readonly significant?: boolean;
+  /** The writes of a record. Absent: a significant step may have changed anything. */
+  readonly writes?: readonly string[];
   /** For `attach`: the members have forgotten the caller. */
   readonly unknownCaller?: boolean;
   /** Answers the calls of this node's clients, once it is known whether the step is safe. */

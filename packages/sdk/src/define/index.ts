@@ -1,9 +1,11 @@
 import './errors.js';
 
+export type { ActionOptions } from './actions/action.js';
 export { clientOn, type CallOptions, type ClientBase, type EngineClient, type UseOptions } from './client.js';
 export { defineEngine, isEngineDefinition, serviceOf } from './define-engine.js';
 export {
   event,
+  type ActionContext,
   type ArgumentSchema,
   type CallsOf,
   type CommandContext,
@@ -17,9 +19,20 @@ export {
   type ReadContext,
   type TablesSpec,
   type TransactionContext,
+  type Watchable,
+  type WatchesOf,
   type Widened,
 } from './definition.js';
 export type { ClientHost, Link, LinkListener } from './host.js';
+export {
+  EngineInspector,
+  type EngineOverview,
+  type FailingAction,
+  type InspectedPage,
+  type InspectedTimer,
+  type PageRequest,
+} from './inspector.js';
+export { parsePlainJson, toPlainJson } from './plain-json.js';
 export {
   table,
   type EngineTable,

@@ -1,7 +1,8 @@
 import { attempt } from '../attempt.js';
 import { CoterieError } from '../coterie-error.js';
+import { cancelTimer, setActionId } from './actions/action-rows.js';
 import type { WriteSet } from './storage/write-set.js';
-import { addTimer, deleteTimer } from './timer-queue.js';
+import { addTimer } from './timer-queue.js';
 import { readValue, writeValue } from './values.js';
 import type { Handler, Version } from './version.js';
 import { failure, type Failure } from './wire.js';
@@ -12,9 +13,11 @@ const MAX_ERROR_DATA_CHARS = 10_000;
 
 export type Emitted = readonly [name: string, line: string];
 
-/** What handlers get from their node. Nothing that it returns reaches the state. */
+/** What handlers get from their node. Nothing that it returns reaches a `state`. */
 export interface Surroundings {
   injected(version: Version): object;
+  /** For actions, which only an engine with tables has. */
+  randomId(): string;
   /** A handler has thrown. @param answered a caller gets the error */
   threw(where: string, error: unknown, answered: boolean): void;
 }
@@ -32,7 +35,7 @@ export type Validation = 'none' | 'schema' | 'lossless';
 export function resolve(
   line: string,
   version: Version,
-  kind: 'command' | 'query' | 'timer',
+  kind: 'command' | 'query' | 'timer' | 'command of an action',
   validation: Validation,
 ): Invocation | string {
   let name: string, args: unknown[];
@@ -47,9 +50,9 @@ export function resolve(
       throw new TypeError(
         version.tables === undefined
           ? `version ${version.number} is in force, and has no such ${kind}`
-          : `the code of this node has no such ${kind}`,
+          : `the code of this node has no such ${kind === 'query' ? kind : 'command'}`,
       );
-    if (handler.internal && kind !== 'timer') throw new TypeError('the command is internal');
+    if (handler.internal && kind === 'command') throw new TypeError('the command is internal');
     if (validation !== 'none' && handler.check !== undefined)
       args = handler.check(args, validation === 'lossless');
     return { name, handler, args };
@@ -85,16 +88,14 @@ export interface Effects {
 }
 
 /** `after`, `cancel` and `emit` of a context. @param running throws unless a command runs */
-export function effectsContext(version: Version, running: () => Effects): object {
+export function effectsContext(version: Version, surroundings: Surroundings, running: () => Effects): object {
   return {
-    cancel: (timer: number) => deleteTimer(running().writes, timer),
+    cancel: (timer: number) => cancelTimer(running().writes, timer),
     after: (milliseconds: number, ...call: [string, ...unknown[]]) => {
       const { writes, now } = running();
       if (!Number.isFinite(milliseconds))
         throw new RangeError(`after: ${String(milliseconds)} is not a delay`);
-      if (!version.commands.has(call[0]))
-        throw new TypeError(`after: there is no command ${String(call[0])}`);
-      return addTimer(writes, now + Math.max(0, milliseconds), call[0], writeValue(call));
+      return schedule(version, surroundings, writes, now + Math.max(0, milliseconds), call);
     },
     emit: (name: string, payload: unknown) => {
       const { events } = running();
@@ -103,6 +104,22 @@ export function effectsContext(version: Version, running: () => Effects): object
       events.push([name, writeValue([name, payload])]);
     },
   };
+}
+
+/** Sets a timer for a command or an action, and returns its number. */
+export function schedule(
+  { commands, actions }: Version,
+  surroundings: Surroundings,
+  writes: WriteSet,
+  due: number,
+  call: readonly [string, ...unknown[]],
+): number {
+  const [name] = call;
+  if (!commands.has(name) && !actions.has(name))
+    throw new TypeError(`after: there is no command ${String(name)}`);
+  const timer = addTimer(writes, due, name, writeValue(call));
+  if (actions.has(name)) setActionId(writes, timer, surroundings.randomId());
+  return timer;
 }
 
 export function invalid(message: string): string {

@@ -1,11 +1,13 @@
 import type { Audit, AuditedAgreement } from '../ports/audit.js';
 import { Cluster } from '../ports/cluster.js';
 import { Config } from '../ports/config.js';
+import { ClientRouter } from '../ports/front-end.js';
 import { Outbox } from '../ports/outbox.js';
 import { Clock, Counters, Logger, Random, Timers } from '../ports/runtime.js';
 import { Sessions } from '../ports/sessions.js';
 import { Stability } from '../ports/stability.js';
 import type { TokenOutbox } from '../ports/token-hook.js';
+import { ActionFakes } from './actions/action.js';
 import type { Injected } from './definition.js';
 
 /** What every defined engine injects. */
@@ -20,8 +22,15 @@ export const PORTS = {
   Random,
   Logger,
   Counters,
+  ClientRouter,
 };
-export type Ports = Injected<typeof PORTS>;
+export const OPTIONAL_PORTS = { ActionFakes };
+export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;
+
+/** 128 random bits in hexadecimal. */
+export function randomId({ Random }: Ports): string {
+  return Array.from({ length: 4 }, () => Random.below(0xffffffff).toString(16).padStart(8, '0')).join('');
+}
 
 export function auditOf(ports: Ports): Audit | undefined {
   return (ports.Cluster.agreement as AuditedAgreement | undefined)?.audit;

@@ -1,5 +1,6 @@
 import type { Client } from '../ports/clients.js';
 import type { Timer } from '../ports/runtime.js';
+import type { KeyInterval } from './live/read-set.js';
 import type { Ports } from './ports.js';
 import { EventId, LINEARIZABLE, Lines } from './wire.js';
 
@@ -11,6 +12,15 @@ export interface Query {
   readonly client: Client;
   readonly number: number;
   readonly line: string;
+  readonly watcher: Watcher | undefined;
+}
+
+/** Takes the answer of a live query, in place of its client. */
+export interface Watcher {
+  /** The query has just read these keys. */
+  read(intervals: readonly KeyInterval[]): void;
+  /** Undefined or empty: it has to run again. */
+  answer(text: string | undefined): void;
 }
 
 export interface QuerySource {
@@ -42,9 +52,9 @@ export class Queries {
   }
 
   /** @param batched it may wait for other queries of this turn of the event loop */
-  add(client: Client, { first: number, text }: Lines, batched: boolean): void {
+  add(client: Client, { first: number, text }: Lines, batched: boolean, watcher?: Watcher): void {
     const linearizable = text[0] === LINEARIZABLE;
-    const query = { client, number, line: linearizable ? text.slice(1) : text };
+    const query = { client, number, line: linearizable ? text.slice(1) : text, watcher };
     this.chars += query.line.length + QUERY_OVERHEAD_CHARS;
     if (this.chars > MAX_QUEUED_CHARS) return this.answer(query, undefined);
     if (linearizable) {
@@ -88,8 +98,9 @@ export class Queries {
     for (const query of list.splice(0)) this.answer(query, undefined);
   }
 
-  private answer({ client, number, line }: Query, text: string | undefined): void {
+  private answer({ client, number, line, watcher }: Query, text: string | undefined): void {
     this.chars -= line.length + QUERY_OVERHEAD_CHARS;
+    if (watcher !== undefined) return watcher.answer(text);
     client.dispatch(EventId.result, Lines, { first: number, floor: Number(text === ''), text: text ?? '' });
   }
 }

@@ -1,3 +1,4 @@
+import { attempt } from '../attempt.js';
 import { createAjv } from '../schema-validators.js';
 import type { ArgumentSchema } from './definition.js';
 import { droppedField } from './dropped-fields.js';
@@ -12,6 +13,10 @@ interface Standard {
   validate(
     value: unknown,
   ): { readonly value?: unknown; readonly issues?: readonly Issue[] } | Promise<unknown>;
+}
+/** Its extension for JSON Schemas, which Zod and ArkType have. */
+interface StandardJson {
+  readonly jsonSchema?: { input(options: { readonly target: string }): object };
 }
 interface Issue {
   readonly message: string;
@@ -38,6 +43,15 @@ export function argumentCheck(schemas: readonly ArgumentSchema[]): ArgumentCheck
       }
     });
   };
+}
+
+/** One that takes anything, if the schema's library cannot tell. */
+export function jsonSchemaOf(schema: ArgumentSchema): object {
+  if (schema === true) return {};
+  if (!('~standard' in schema)) return schema;
+  return (
+    attempt(() => (schema['~standard'] as StandardJson).jsonSchema?.input({ target: 'draft-2020-12' })) ?? {}
+  );
 }
 
 function checkOf(schema: ArgumentSchema): Check {

@@ -1,4 +1,5 @@
 import { EventQueue } from '../client/event-queue.js';
+import { LiveQueries } from './live/live-queries.js';
 import { readValue } from './values.js';
 
 /** Events that wait for a loop which is slow to read them. */
@@ -10,6 +11,7 @@ type Listener = (payload: unknown) => void;
 export class Subscriptions {
   /** Called when {@link names} or {@link wantsConnection} may have changed. */
   changed: () => void = () => undefined;
+  readonly live = new LiveQueries(() => this.changed());
   private readonly listeners = new Map<string, readonly Listener[]>();
   private readonly resyncs = new Set<() => void>();
   private readonly loops = new Map<EventQueue<unknown>, () => void>();
@@ -19,7 +21,7 @@ export class Subscriptions {
   }
 
   get any(): boolean {
-    return this.listeners.size > 0;
+    return this.listeners.size + this.live.size > 0;
   }
 
   get wantsConnection(): boolean {
@@ -78,6 +80,7 @@ export class Subscriptions {
       queue.end(reason);
     }
     loops.clear();
+    this.live.end(reason);
     this.changed = changed;
   }
 }

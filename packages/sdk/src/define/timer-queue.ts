@@ -56,6 +56,16 @@ export function firstTimer(
   return first;
 }
 
+export function firstTimerOf(keyspace: Keyspace, command: string): AgreedTimer | undefined {
+  const pair = firstWith(keyspace, Prefix.timer + encodePart(command));
+  return pair && timerOf(pair);
+}
+
+export function timerWith(keyspace: Keyspace, id: number): AgreedTimer | undefined {
+  const key = keyspace.get(Prefix.timerId + id);
+  return key === undefined ? undefined : timerOf([key, keyspace.get(key)!]);
+}
+
 export function timerOf([key, line]: Pair): AgreedTimer {
   const [command, due, id] = decodeParts(key.slice(1)) as [string, number, number];
   return { id, due, command, line };

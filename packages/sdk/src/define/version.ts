@@ -1,14 +1,19 @@
+import { actionsOf, type Action, type ActionFunction, type ActionOptions } from './actions/action.js';
+import { scheduleOf, type Schedule } from './cron.js';
 import type { EngineSpec, EventTypes, Handlers, SettingValues, Tokens } from './definition.js';
 import { argumentCheck, type ArgumentCheck } from './schemas.js';
 import { schemasOf, type TableSchema } from './tables/schema.js';
 import type { TableTypes } from './tables/table.js';
-import { MIGRATE } from './wire.js';
+import { DROP_ACTION, MIGRATE, RETRY_ACTION } from './wire.js';
 
 /** An `EngineSpec` or a `TablesSpec` without its types. */
 export interface Spec extends Omit<Untyped, 'gone'> {
   readonly gone?: (context: object) => unknown;
   readonly tables?: TableTypes;
   readonly internal?: Handlers<object>;
+  readonly actions?: Readonly<Record<string, ActionFunction>>;
+  readonly actionOptions?: Readonly<Record<string, ActionOptions>>;
+  readonly cron?: Readonly<Record<string, string>>;
   readonly maxBytes?: number;
 }
 type Untyped = EngineSpec<
@@ -25,7 +30,7 @@ type Untyped = EngineSpec<
 export interface Handler {
   readonly run: Handlers<object>[string];
   readonly check: ArgumentCheck | undefined;
-  /** True: only timers run it. */
+  /** True: only timers and actions run it. */
   readonly internal: boolean;
 }
 
@@ -38,6 +43,9 @@ export interface Version {
   readonly tables: readonly TableSchema[] | undefined;
   readonly commands: ReadonlyMap<string, Handler>;
   readonly queries: ReadonlyMap<string, Handler>;
+  readonly actions: ReadonlyMap<string, Action>;
+  /** By the name of a command or an action. */
+  readonly cron: ReadonlyMap<string, Schedule>;
 }
 
 const OPTIONS =
@@ -45,10 +53,11 @@ const OPTIONS =
 /** The members of every client, and those that JavaScript looks for in any object. */
 const OF_CLIENTS = ['call', 'on', 'events', 'onResync', 'close', 'then'];
 const OF_CONTEXTS = ['state', 'now', 'settings', 'caller', 'random', 'after', 'cancel', 'emit'];
+const OF_ACTIONS = ['id', 'attempt', 'signal', 'call', 'use'];
 
 /** Checks all that a compiler would, because JavaScript has none. @throws TypeError that says what is wrong */
 export function versionOf(spec: Spec, earlier: Version | undefined): Version {
-  const { name, commands, queries = {}, internal = {}, schemas = {}, upgrade } = spec;
+  const { name, commands, queries = {}, internal = {}, actions = {}, schemas = {}, upgrade } = spec;
   const demand = (holds: boolean, otherwise: string): void => {
     if (!holds) throw new TypeError(`defineEngine ${String(name)}: ${otherwise}`);
   };
@@ -65,7 +74,10 @@ export function versionOf(spec: Spec, earlier: Version | undefined): Version {
 
   const named = typeof name === 'string' && /^[a-z][a-z0-9-]{1,39}$/.test(name);
   demand(named, 'a name is a lower-case letter, then 1 to 39 of a-z, 0-9 and -');
-  const known = `${spec.tables === undefined ? 'state' : 'tables internal maxBytes'} ${OPTIONS}`.split(' ');
+  const known =
+    `${spec.tables === undefined ? 'state' : 'tables internal actions actionOptions cron maxBytes'} ${OPTIONS}`.split(
+      ' ',
+    );
   demand((spec.tables === undefined) !== (spec.state === undefined), 'it needs either "tables" or "state"');
   for (const key of Object.keys(spec))
     demand(known.includes(key), `"${key}" is not known; known are ${known.join(', ')}`);
@@ -102,10 +114,14 @@ export function versionOf(spec: Spec, earlier: Version | undefined): Version {
         !OF_CONTEXTS.includes(key) && !Object.hasOwn(spec.inject ?? {}, key),
         `the context has a member "${key}": choose another name for the table`,
       );
-    for (const key of [MIGRATE, 'withOptions'])
+    for (const key of [MIGRATE, RETRY_ACTION, DROP_ACTION, 'withOptions'])
       demand(!Object.hasOwn(offered, key), `every client has a member "${key}": choose another name`);
     for (const key of Object.keys(internal))
       demand(!Object.hasOwn(offered, key), `${key} is internal and public`);
+    for (const key of Object.keys(actions))
+      demand(!Object.hasOwn({ ...offered, ...internal }, key), `${key} is an action, and a command or query`);
+    for (const key of spec.actions === undefined ? [] : OF_ACTIONS)
+      demand(!Object.hasOwn(spec.inject ?? {}, key), `the context of an action has a member "${key}"`);
     demand((spec.maxBytes ?? 1) > 0, '"maxBytes" must be a positive number');
     demand(
       spec.handlerTimeout === Infinity || isWithin(spec.handlerTimeout ?? 10, 10, 60_000),
@@ -127,6 +143,19 @@ export function versionOf(spec: Spec, earlier: Version | undefined): Version {
   const least = (earlier?.number ?? 0) + 1;
   const number = spec.version ?? least;
   demand(isWithin(number, least, 255), `its version must be ${least} to 255`);
+  const cron = Object.entries(spec.cron ?? {}).map(([key, expression]) => {
+    demand(
+      Object.hasOwn({ ...commands, ...internal, ...actions }, key),
+      `"cron" names ${key}, which it lacks`,
+    );
+    try {
+      return [key, scheduleOf(expression)] as const;
+    } catch (cause) {
+      throw new TypeError(`defineEngine ${name}: the schedule of ${key}: ${(cause as Error).message}`, {
+        cause,
+      });
+    }
+  });
   return {
     number,
     spec,
@@ -134,6 +163,8 @@ export function versionOf(spec: Spec, earlier: Version | undefined): Version {
     tables,
     commands: new Map([...handlers(commands), ...handlers(internal)]),
     queries: handlers(queries),
+    actions: actionsOf(actions, spec.actionOptions ?? {}, demand),
+    cron: new Map(cron),
   };
 }
 

@@ -16,9 +16,11 @@ export const RequestId = {
   query: 2,
   listen: 3,
   leave: 4,
+  watch: 5,
+  scan: 6,
   describe: 0x64657363,
 } as const;
-export const EventId = { answers: 0, again: 1, result: 2, emitted: 3, missed: 4 } as const;
+export const EventId = { answers: 0, again: 1, result: 2, emitted: 3, missed: 4, watched: 5 } as const;
 
 /** A caller sends no call that is so many numbers ahead of the first one for which it waits. */
 export const WINDOW = 1024;
@@ -60,17 +62,21 @@ function withText<H extends object>(head: Codec<H>, blank: H): Codec<H & { reado
  * - `attach`: the caller's id; `first` is 1 if the members must know it already.
  * - `again`: the calls from `first` to below `floor` have certainly changed nothing. `text` may say what they wait for.
  * - `result`: the answer to a query, or no text if it has to be asked again; `floor` is 1 if it waits for an index.
+ * - `watch`: the query of the live query `first`, or no text to end it. `watched`: its next result.
  */
 export const Lines = withText(struct({ first: safeU64, floor: safeU64 }), { first: 0, floor: 0 });
 export type Lines = Infer<typeof Lines>;
 export const NO_LINES: Lines = { first: 0, floor: 0, text: '' };
 
-/** Before the line of a command: this character, the idempotency key in JSON, and a tab. Before that of a query: the other one. */
+/** Before the line of a command: this character, the idempotency key or `[key, expiry]` in JSON, and a tab. Before that of a query: the other one. */
 export const KEYED = '@';
 export const LINEARIZABLE = '^';
 /** The command that every engine with tables has. */
 export const MIGRATE = 'migrate';
 export const MIGRATE_LINE = `j["${MIGRATE}"]`;
+/** An operator's commands, which take the number of a timer. */
+export const RETRY_ACTION = '$retry';
+export const DROP_ACTION = '$drop';
 
 export function isIdempotencyKey(key: unknown): key is string {
   return typeof key === 'string' && key.length > 0 && key.length <= 255;

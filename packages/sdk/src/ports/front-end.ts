@@ -92,6 +92,12 @@ export interface ClientRouter {
 }
 export const ClientRouter = token<ClientRouter>('ClientRouter');
 
+/** The Unix socket of a daemon, for a thread or a process of a plugin that is its client. */
+export interface LocalSocket {
+  readonly path: string;
+}
+export const LocalSocket = token<LocalSocket>('LocalSocket');
+
 /** A way into the daemon for local programs or for monitoring (`kind: ipc`). */
 export interface FrontEnd {
   start(): Promise<void>;

@@ -15,6 +15,7 @@ import { Prng } from './prng.js';
 import { SimulatedProcess } from './process.js';
 import { ProgramHost } from './program-host.js';
 import { SimulatedPrograms } from './programs.js';
+import { SimulatedActions } from './actions.js';
 import { EventQueue } from './event-queue.js';
 import { injectable, type SocketTransport } from './socket-transport.js';
 import { socketTransports, type SocketTransportName } from './socket-transports.js';
@@ -65,6 +66,8 @@ export class SimulatedCluster {
   readonly trace: Trace;
   readonly coverage = new Coverage();
   readonly schedule = new EventQueue();
+  /** The fakes for the actions of engines, and their runs. */
+  readonly actions = new SimulatedActions(() => this.now);
   /** By id, the latest life of each node. */
   private readonly running = new Map<NodeId, SimulatedNode>();
   private readonly lives = new Map<NodeId, number>();
@@ -330,6 +333,7 @@ export class SimulatedCluster {
       disk: this.disk(id),
       folder: this.options.folders ?? true,
       programs: this.programs(id),
+      actions: this.actions.on(id),
       startSeq: this.options.startSeq ?? 0,
       random: this.random.fork(),
       coverage: this.coverage,

@@ -10,9 +10,9 @@ const SOURCES: readonly (readonly [owner: object, key: string, name: string])[] 
   [crypto, 'getRandomValues', 'crypto.getRandomValues()'],
 ];
 
-/** Frames of Node, of libraries, and of Coterie in a clone. */
+/** Frames of Node, of libraries, of Coterie in a clone, and of the test that awaits the cluster. */
 const NOT_THE_AUTHORS =
-  /[( ]node:|node_modules|[\\/]packages[\\/](sdk|core|observe|totem|testkit)[\\/](src|dist)[\\/]|<anonymous>\)$/;
+  /^ *at async |[( ]node:|node_modules|[\\/]packages[\\/](sdk|core|observe|totem|testkit)[\\/](src|dist)[\\/]|<anonymous>\)$/;
 
 /** Gets the uses of the handler that is running. Undefined: none is. */
 let notice: ((name: string) => void) | undefined;

@@ -21,6 +21,7 @@ import {
   type View,
 } from '@coterie/sdk';
 import { loggerOf } from '@coterie/sdk/internal';
+import { ActionFakes } from '@coterie/sdk/internal';
 import type { RingIdStore, RingState } from '@coterie/totem';
 import type { Coverage } from '../trace/coverage.js';
 import type { Happening } from '../trace/event.js';
@@ -50,6 +51,7 @@ export interface NodeParts {
   /** False: what engines store ends with this life. */
   readonly folder: boolean;
   readonly programs: SimulatedPrograms;
+  readonly actions: ActionFakes;
   readonly socket: Socket;
   /** Other transports than the simulated one, by name. */
   readonly transports: Plugin['transports'];
@@ -120,7 +122,10 @@ export class SimulatedNode {
       configurationFile: this.file,
       httpListener: this.http,
       ringIds: this.ringIds(log),
-      hostPorts: new Map([[HistoryStore, historyOn(disk)]]),
+      hostPorts: new Map<symbol, unknown>([
+        [HistoryStore, historyOn(disk)],
+        [ActionFakes, parts.actions],
+      ]),
       recentLog: this.recent,
       logs: () => log,
       startSeq: parts.startSeq,

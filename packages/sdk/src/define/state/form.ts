@@ -83,6 +83,7 @@ export class StateForm implements Form {
   evaluate(queries: readonly Query[]): string[] | undefined {
     const { machine, agreedVersion } = this;
     if (machine.precedes(agreedVersion.number)) return undefined;
+    for (const { watcher } of queries) watcher?.read([]);
     return queries.map(({ line }) =>
       machine.query(line, this.sender.now(), agreedVersion, this.ports.Config.section as SettingValues),
     );

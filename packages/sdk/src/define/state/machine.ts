@@ -314,6 +314,7 @@ export class Machine {
       random: () => (running(), nextRandom(this.prng)),
       ...effectsContext(
         version,
+        this.surroundings,
         () => (running(), { now: this.now, writes: this.writes, events: this.events }),
       ),
     });

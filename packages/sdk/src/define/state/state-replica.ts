@@ -30,9 +30,12 @@ export class StateReplica {
     private readonly versions: readonly Version[],
     private readonly durable: boolean,
     private readonly ports: Ports,
-    { injected, threw }: Surroundings,
+    surroundings: Surroundings,
   ) {
-    this.surroundings = { injected, threw: (...error) => this.replaying || threw(...error) };
+    this.surroundings = {
+      ...surroundings,
+      threw: (...error) => this.replaying || surroundings.threw(...error),
+    };
     this.machine = new Machine(versions, this.surroundings);
     this.journal = new Journal(() => this.snapshot(), durable);
     this.checkTimer = ports.Timers.timer(() => this.checkSlice());

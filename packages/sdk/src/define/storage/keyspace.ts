@@ -9,22 +9,27 @@ export interface Keyspace {
 
 /** The first character of a key says what it holds. Stores on disks have these. */
 export const Prefix = {
+  failureCount: 'F',
   answer: 'a',
   usedBytes: 'b',
   caller: 'c',
   catalog: 'd',
   idempotencyExpiry: 'e',
+  failure: 'f',
   gone: 'g',
   callersHead: 'h',
   index: 'i',
   idempotency: 'k',
+  leases: 'l',
   head: 'm',
   rowCount: 'n',
+  cron: 'o',
   row: 'r',
   settings: 's',
   nextTimer: 'u',
   timerId: 'v',
   timer: 'w',
+  action: 'x',
 } as const;
 
 /** The least key above this one. */

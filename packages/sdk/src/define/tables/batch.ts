@@ -29,6 +29,8 @@ export class Batch {
   readonly writes: WriteSet;
   /** For the log, once the record is committed. */
   readonly errors: (readonly [where: string, error: unknown, answered: boolean])[] = [];
+  /** For the statistics. */
+  readonly outcomes: (readonly [command: string, failed: boolean, arrived: number])[] = [];
   catalog: Catalog;
   /** The transactions that have ended. */
   count = 0;

@@ -12,10 +12,12 @@ const MAX_QUEUED_CHARS = 64 * 1024 * 1024;
 const CALL_OVERHEAD_CHARS = 200;
 
 /** Consecutive calls of a client. */
-interface Queued {
+export interface Queued {
   readonly client: Client;
   readonly session: Session;
   readonly floor: number;
+  /** By the monotonic clock. */
+  readonly arrived: number;
   first: number;
   readonly lines: string[];
   /** So many of them are in the record that is underway. */
@@ -30,7 +32,12 @@ export interface Taken {
 }
 
 /** Returns the answer, or what the call has to wait for. */
-export type RunCall = (line: string, caller: string, number: number) => string | { readonly blocked: string };
+export type RunCall = (
+  line: string,
+  caller: string,
+  number: number,
+  queued: Queued,
+) => string | { readonly blocked: string };
 
 /** A caller as it will be once the batch is committed. */
 interface Progress {
@@ -48,12 +55,12 @@ export class CallQueue {
     return this.queue.size === 0;
   }
 
-  add(client: Client, session: Session, { first, floor, text }: Lines): void {
+  add(client: Client, session: Session, { first, floor, text }: Lines, arrived: number): void {
     const lines = text.split('\n', WINDOW);
     if (this.chars > MAX_QUEUED_CHARS)
       return refuse(client, first, lines.length, 'too many calls wait on the node');
     this.chars += charsOf(lines);
-    this.queue.add({ client, session, first, floor, lines, sent: 0 });
+    this.queue.add({ client, session, first, floor, arrived, lines, sent: 0 });
   }
 
   drop(client: Client): void {
@@ -99,7 +106,7 @@ export class CallQueue {
           const answer =
             known.unread > MAX_UNREAD_CHARS
               ? { blocked: 'the client has yet to read earlier answers' }
-              : run(lines[count]!, caller.id, first + count);
+              : run(lines[count]!, caller.id, first + count, queued);
           if (typeof answer !== 'string') {
             obstacle = answer.blocked;
             break;

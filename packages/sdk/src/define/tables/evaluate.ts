@@ -1,5 +1,6 @@
 import type { Clock } from '../../ports/runtime.js';
 import { failed, nameOf, resolve } from '../invocation.js';
+import { ReadSet } from '../live/read-set.js';
 import type { Query } from '../queries.js';
 import type { TableMachine } from './machine.js';
 import type { Runtime } from './runtime.js';
@@ -16,11 +17,13 @@ export function evaluate(
   now: number,
 ): string[] {
   const answers: string[] = [];
+  const reads: (ReadSet | undefined)[] = [];
   const errors: (readonly [line: string, error: unknown])[] = [];
   runtime.limited(() => {
     const until = clock.now() + SLICE_MS;
-    for (const { client, number, line } of queries) {
-      const transaction = (runtime.transaction = new Transaction(store, catalog, now, undefined));
+    for (const { client, number, line, watcher } of queries) {
+      const read = (reads[answers.length] = watcher && new ReadSet(store));
+      const transaction = (runtime.transaction = new Transaction(read ?? store, catalog, now, undefined));
       let answer: string;
       try {
         runtime.timeLimit.begin(`query ${client.id} ${number}`);
@@ -34,6 +37,7 @@ export function evaluate(
       if (clock.now() >= until) return;
     }
   });
+  answers.forEach((_, at) => queries[at]!.watcher?.read(reads[at]!.intervals));
   for (const [line, error] of errors) runtime.surroundings.threw(`query ${nameOf(line)}`, error, true);
   return answers;
 }

@@ -1,18 +1,29 @@
+import type { Client } from '../../ports/clients.js';
 import type { Counter } from '../../ports/runtime.js';
 import type { NodeId } from '../../ring.js';
+import type { ActionRunner } from '../actions/action-runner.js';
+import { ActionScheduler, type ActionPlan } from '../actions/action-scheduler.js';
+import type { CallStatistics } from '../call-statistics.js';
 import type { StepSender } from '../form.js';
-import { failed, nameOf, resolve } from '../invocation.js';
 import type { Peers } from '../peers.js';
 import type { Ports } from '../ports.js';
 import { MIGRATE_LINE, NO_LINES, StepKind } from '../wire.js';
 import { Batch } from './batch.js';
-import { CallQueue, type RunCall, type Taken } from './call-queue.js';
-import { once } from './idempotency.js';
+import { CallQueue, type Taken } from './call-queue.js';
 import type { TableMachine } from './machine.js';
 import { EMPTY_RECORD, encodeRecord } from './record.js';
+import { runCall } from './run-call.js';
 import type { Runtime } from './runtime.js';
 import { Scheduled } from './scheduled.js';
 import { SchemaChanges } from './schema-changes.js';
+
+/** What runs beside the transactions on this node. */
+export interface Companions {
+  readonly runner: ActionRunner;
+  readonly statistics: CallStatistics;
+  /** True for a client that may call internal commands. */
+  isAction(client: Client): boolean;
+}
 
 /**
  * Runs this node's transactions, with optimistic concurrency control. A record names the revision that it has read, and all members
@@ -26,11 +37,13 @@ export class Executor {
   readonly calls = new CallQueue();
   private readonly scheduled: Scheduled;
   private readonly schemaChanges: SchemaChanges;
+  private readonly actions: ActionScheduler;
   private readonly conflicts: Counter;
   private turns: NodeId[] = [];
   /** True: a record or a claim of this node is underway. */
   private underway = false;
-  private errors: Batch['errors'] = [];
+  /** What that record leads to if it is committed. */
+  private pending: (Pick<Batch, 'errors' | 'outcomes'> & ActionPlan) | undefined;
   /** After a timeout, the next batch ends before the transaction that was stopped. */
   private maxCount = Infinity;
 
@@ -40,7 +53,9 @@ export class Executor {
     peers: Peers,
     private readonly ports: Ports,
     private readonly sender: StepSender,
+    private readonly companions: Companions,
   ) {
+    this.actions = new ActionScheduler(runtime.version.actions, companions.runner, ports.Cluster);
     this.scheduled = new Scheduled(runtime.version, peers);
     this.schemaChanges = new SchemaChanges(runtime.schemas, peers);
     this.conflicts = ports.Counters.counter('conflicts');
@@ -49,8 +64,9 @@ export class Executor {
   /** When there is something to do without any call. */
   get due(): number {
     const { started, callers, store, catalog } = this.machine();
-    if (!started) return Infinity;
-    return callers.gone.length > 0 ? 0 : Math.min(this.scheduled.due(store), this.schemaChanges.due(catalog));
+    if (!started) return this.runtime.version.cron.size > 0 ? 0 : Infinity;
+    if (callers.gone.length > 0) return 0;
+    return Math.min(this.scheduled.due(store), this.actions.due(store), this.schemaChanges.due(catalog));
   }
 
   /** The ring has changed, so all members ignore what is underway. */
@@ -58,7 +74,7 @@ export class Executor {
     this.calls.refuseAll();
     this.calls.settled(false);
     this.turns = [];
-    this.errors = [];
+    this.pending = undefined;
     this.underway = false;
   }
 
@@ -74,55 +90,62 @@ export class Executor {
     else this.execute();
   }
 
-  /** A record or a claim was delivered. */
-  delivered(kind: number, from: NodeId, committed: boolean): void {
+  /** A record or a claim was delivered. For a committed record of this node, returns what has to hear whether it is safe. */
+  delivered(kind: number, from: NodeId, committed: boolean): ((safe: boolean) => void) | undefined {
     const { nodeId } = this.ports.Cluster;
+    const whenSafe = from === nodeId && committed ? this.committed() : undefined;
     const place = this.turns.indexOf(from);
     if (committed && place >= 0) this.turns.splice(place, 1);
     if (!committed && place < 0) this.turns.push(from);
     if (from === nodeId) {
       this.underway = false;
       this.calls.settled(committed);
-      for (const error of this.errors.splice(0)) if (committed) this.runtime.surroundings.threw(...error);
+      this.pending = undefined;
       if (!committed && kind === StepKind.commit) this.conflicts.value++;
     }
-    if (!this.calls.isEmpty || this.turns[0] === nodeId) this.sender.requestToken();
+    if (!this.calls.isEmpty || this.turns[0] === nodeId || this.companions.runner.finished.size > 0)
+      this.sender.requestToken();
+    return whenSafe;
+  }
+
+  private committed(): ((safe: boolean) => void) | undefined {
+    if (this.pending === undefined) return undefined;
+    const { errors, outcomes, leased, reported } = this.pending;
+    const { runner, statistics } = this.companions;
+    for (const error of errors) this.runtime.surroundings.threw(...error);
+    const start = runner.committed(leased, reported);
+    return (safe) => {
+      for (const outcome of outcomes) statistics.add(...outcome);
+      start(safe);
+    };
   }
 
   private execute(): void {
     const { runtime, calls, schemaChanges } = this;
     const batch = new Batch(this.machine(), runtime, this.ports.Clock, this.sender.now(), this.maxCount);
     let taken: Taken[] = [];
+    let plan: ActionPlan = { leased: [], reported: [] };
     const finished = runtime.limited(() => {
       schemaChanges.declare(batch);
+      batch.beginPhase(1 / 4);
+      plan = this.actions.run(batch);
       batch.beginPhase(1 / 2);
       this.scheduled.run(batch);
       batch.beginPhase(calls.isEmpty ? 1 : 2 / 3);
       schemaChanges.run(batch);
       batch.beginPhase(1);
-      taken = calls.fill(batch, (line, caller, number) => this.call(batch, line, caller, number));
+      taken = calls.fill(batch, (line, caller, number, { client, arrived }) =>
+        line === MIGRATE_LINE
+          ? schemaChanges.migrate(batch)
+          : runCall(batch, { line, caller, number, arrived, fromAction: this.companions.isAction(client) }),
+      );
     });
     this.maxCount = finished ? Infinity : Math.max(1, batch.count);
     // The token has waited long enough: the next attempt comes at its next visit.
     if (!finished) return this.send(StepKind.claim, '');
-    this.errors = batch.errors;
+    this.pending = { errors: batch.errors, outcomes: batch.outcomes, ...plan };
     this.send(StepKind.commit, encodeRecord(batch.record()));
     calls.sent(taken);
-  }
-
-  private call(batch: Batch, keyed: string, caller: string, number: number): ReturnType<RunCall> {
-    const { runtime } = this;
-    if (keyed === MIGRATE_LINE) return this.schemaChanges.migrate(batch);
-    const result = batch.transact(`call ${caller} ${number}`, caller, (transaction) =>
-      once(transaction, keyed, (line) => {
-        const invocation = resolve(line, runtime.version, 'command', 'lossless');
-        return typeof invocation === 'string' ? invocation : runtime.answer(invocation);
-      }),
-    );
-    if (typeof result === 'string') return result;
-    if (result.blocked !== undefined) return { blocked: result.blocked };
-    batch.errors.push([`command ${nameOf(keyed)}`, result.error, true]);
-    return failed(result.error, true);
   }
 
   private send(kind: number, text: string): void {

@@ -1,5 +1,8 @@
 import type { Client } from '../../ports/clients.js';
-import type { SettingValues } from '../definition.js';
+import { ActionRunner } from '../actions/action-runner.js';
+import { Loopback } from '../actions/loopback.js';
+import { CallStatistics } from '../call-statistics.js';
+import type { EngineDescription, SettingValues } from '../definition.js';
 import type { Applied, Form, StepSender } from '../form.js';
 import { unusable, type Surroundings } from '../invocation.js';
 import type { Ports } from '../ports.js';
@@ -14,14 +17,19 @@ import { evaluate } from './evaluate.js';
 import { Executor } from './executor.js';
 import { decodeRecord } from './record.js';
 import { Runtime } from './runtime.js';
+import { SizeGauges } from './size-gauges.js';
 
 /** A command is a transaction on its caller's node, and the members apply its effects. */
 export class TablesForm implements Form {
   readonly stepVersion = TABLES_VERSION;
   readonly runtime: Runtime;
+  readonly loopback: Loopback;
+  readonly runner: ActionRunner;
+  readonly gauges: SizeGauges;
   private readonly executor: Executor;
 
   constructor(
+    engine: EngineDescription,
     version: Version,
     private readonly replica: Replica,
     surroundings: Surroundings,
@@ -31,7 +39,31 @@ export class TablesForm implements Form {
     this.runtime = new Runtime(version, surroundings, () =>
       replica.tables.started ? replica.tables.settings : (ports.Config.section as SettingValues),
     );
-    this.executor = new Executor(this.runtime, () => replica.tables, replica.peers, ports, sender);
+    const loopback = (this.loopback = new Loopback(ports));
+    const statistics = new CallStatistics(version, ports);
+    // Actions end outside of any handler, and perhaps after the engine.
+    const report = ports.Timers.timer(() => sender.requestToken());
+    this.runner = new ActionRunner(ports, {
+      engine,
+      loopback,
+      statistics,
+      context: () => ({ ...surroundings.injected(version), settings: this.runtime.settings() }),
+      report: () => void (report.running || report.start(0)),
+    });
+    this.gauges = new SizeGauges(ports, () => replica.tables);
+    const companions = {
+      runner: this.runner,
+      statistics,
+      isAction: (client: Client) => loopback.owns(client),
+    };
+    this.executor = new Executor(
+      this.runtime,
+      () => replica.tables,
+      replica.peers,
+      ports,
+      sender,
+      companions,
+    );
   }
 
   get due(): number {
@@ -56,7 +88,7 @@ export class TablesForm implements Form {
   }
 
   submit(calls: Lines, client: Client): void {
-    this.executor.calls.add(client, this.ports.Sessions.of(client), calls);
+    this.executor.calls.add(client, this.ports.Sessions.of(client), calls, this.ports.Clock.now());
     this.sender.requestToken();
   }
 
@@ -75,17 +107,26 @@ export class TablesForm implements Form {
       return { events: [], unknownCaller: !tables.apply(step) };
     const record = kind === StepKind.commit ? decodeRecord(step.text) : undefined;
     const replies = record && tables.commit(step, record);
-    this.executor.delivered(kind, session.node, replies !== undefined);
+    const whenSafe = this.executor.delivered(kind, session.node, replies !== undefined);
     if (replies === undefined) return undefined;
     const answer = (safe: boolean): void => {
       for (const { session: caller, first, answers } of replies) {
         const client = this.ports.Sessions.client(caller);
         if (client !== undefined) reply(client, first, answers, safe);
       }
+      whenSafe?.(safe);
     };
     const { events, answers, writes } = record!;
-    const significant = answers.length + events.length > 0 || writes.some((write) => write[0] === Prefix.row);
-    return { events, significant, reply: session.node === this.ports.Cluster.nodeId ? answer : undefined };
+    const significant =
+      answers.length + events.length > 0 ||
+      writes.some((write) => write[0] === Prefix.row || write[0] === Prefix.leases);
+    if (writes.length > 0) this.gauges.changed();
+    return {
+      events,
+      significant,
+      writes,
+      reply: session.node === this.ports.Cluster.nodeId ? answer : undefined,
+    };
   }
 
   atToken(): void {

@@ -4,30 +4,63 @@ import { invalid } from '../invocation.js';
 import { decodeParts, encodePart, skipParts } from '../storage/keys.js';
 import { Prefix, firstWith, type Keyspace } from '../storage/keyspace.js';
 import type { WriteSet } from '../storage/write-set.js';
-import { KEYED, VALUE, isIdempotencyKey } from '../wire.js';
-import type { Transaction } from './transaction.js';
+import { writeValue } from '../values.js';
+import { KEYED, VALUE, failure, isIdempotencyKey } from '../wire.js';
 
 const RETENTION_MS = 24 * 3_600_000;
 /** Keys expire together, so that not each costs a record. */
 const EXPIRY_STEP_MS = 60_000;
+const SHORT_EXPIRY_STEP_MS = 1000;
 const DIGEST_CHARS = 22;
 
-/** Runs a call, unless one with its idempotency key has succeeded: then that answer counts. `run` gets the line without the key. */
-export function once({ writes, now }: Transaction, keyed: string, run: (line: string) => string): string {
-  if (keyed[0] !== KEYED) return run(keyed);
+/** A transaction or a batch. */
+interface Place {
+  readonly writes: WriteSet;
+  readonly now: number;
+}
+
+interface KeyedCall {
+  readonly key: string;
+  /** From then on the call must not run. Undefined: its key is kept for the whole retention. */
+  readonly expires: number | undefined;
+  readonly line: string;
+  readonly digest: string;
+}
+
+/** Undefined: the line has no key. Returns the answer if the key is invalid. */
+export function keyedCall(keyed: string): KeyedCall | string | undefined {
+  if (keyed[0] !== KEYED) return undefined;
   const tab = keyed.indexOf('\t');
-  const given = attempt((): unknown => JSON.parse(keyed.slice(1, tab)));
-  if (!isIdempotencyKey(given)) return invalid('the idempotency key cannot be read');
-  const [key, line] = [encodePart(given), keyed.slice(tab + 1)];
+  const [key, expires] = [attempt((): unknown => JSON.parse(keyed.slice(1, tab)))].flat() as unknown[];
+  if (!isIdempotencyKey(key) || (expires !== undefined && !Number.isSafeInteger(expires)))
+    return invalid('the idempotency key cannot be read');
+  const line = keyed.slice(tab + 1);
   const digest = createHash('sha256').update(line).digest('base64').slice(0, DIGEST_CHARS);
+  return { key: encodePart(key), expires: expires as number | undefined, line, digest };
+}
+
+/** The answer for a call that must not run. */
+export function recall(
+  { writes, now }: Place,
+  { key, expires = Infinity, digest }: KeyedCall,
+): string | undefined {
   const known = writes.get(Prefix.idempotency + key);
+  if (known?.startsWith(digest) === true) return known.slice(DIGEST_CHARS);
   if (known !== undefined)
-    return known.startsWith(digest)
-      ? known.slice(DIGEST_CHARS)
-      : invalid('the idempotency key was used for another command or other arguments');
-  const answer = run(line);
-  if (answer[0] !== VALUE) return answer;
-  const expiry = Math.ceil((now + RETENTION_MS) / EXPIRY_STEP_MS) * EXPIRY_STEP_MS;
+    return invalid('the idempotency key was used for another command or other arguments');
+  if (now < expires) return undefined;
+  return failure({ kind: 'INVALID', message: 'the idempotency key has expired', data: writeValue({ now }) });
+}
+
+/** With an expiry a failure counts too: a delayed copy of the call must not succeed after its caller has got an error. */
+export function remember(
+  { writes, now }: Place,
+  { key, expires, digest }: KeyedCall,
+  answer: string,
+): string {
+  if (answer[0] !== VALUE && expires === undefined) return answer;
+  const step = expires === undefined ? EXPIRY_STEP_MS : SHORT_EXPIRY_STEP_MS;
+  const expiry = Math.ceil(Math.min(expires ?? Infinity, now + RETENTION_MS) / step) * step;
   writes.set(Prefix.idempotency + key, digest + answer, null);
   writes.set(Prefix.idempotencyExpiry + encodePart(expiry) + key, '', null);
   return answer;

@@ -18,6 +18,7 @@ export class Runtime {
   readonly context: object;
   readonly timeLimit: TimeLimit;
   readonly maxBytes: number;
+  readonly settings: () => SettingValues;
   /** The one on which the context works. */
   transaction: Transaction | undefined;
 
@@ -30,6 +31,7 @@ export class Runtime {
     this.schemas = version.tables!;
     this.timeLimit = new TimeLimit(spec.handlerTimeout ?? HANDLER_TIMEOUT_MS);
     this.maxBytes = spec.maxBytes ?? MAX_BYTES;
+    const merged = (this.settings = () => ({ ...spec.settings, ...settings() }));
     const running = (): Transaction => {
       if (this.transaction === undefined)
         throw new TypeError('the context is used after its handler has returned');
@@ -42,9 +44,9 @@ export class Runtime {
     this.context = Object.freeze({
       ...surroundings.injected(version),
       ...Object.fromEntries(this.schemas.map((schema) => [schema.name, new TableView(schema, running)])),
-      ...effectsContext(version, writing),
+      ...effectsContext(version, surroundings, writing),
       get settings() {
-        return { ...spec.settings, ...settings() };
+        return merged();
       },
       get now() {
         return running().now;

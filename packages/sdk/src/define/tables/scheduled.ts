@@ -1,10 +1,12 @@
+import { cancelTimer } from '../actions/action-rows.js';
 import { invoke, resolve, synchronous, type Invocation } from '../invocation.js';
 import type { Peers } from '../peers.js';
 import { decodeKey } from '../storage/keys.js';
 import { Prefix, firstWith, type Keyspace, type Pair } from '../storage/keyspace.js';
-import { deleteTimer, firstTimer, nextTimerId, putTimer } from '../timer-queue.js';
+import { firstTimer, nextTimerId, putTimer } from '../timer-queue.js';
 import type { Version } from '../version.js';
 import type { Aborted, Batch } from './batch.js';
+import { nextCronJob, startCronJobs } from './cron-jobs.js';
 import { expireFirst, nextExpiry } from './idempotency.js';
 import { TemporaryError } from './rows.js';
 
@@ -12,7 +14,7 @@ const RETRY_MS = 1000;
 /** Nobody would repeat these transactions, so one long garbage collection must not make them time out. */
 const ATTEMPTS = 3;
 
-/** The transactions that no client calls: `gone`, timers, and the expiry of idempotency keys. Any node with the code runs them. */
+/** The transactions that no client calls: `gone`, timers, cron jobs, and the expiry of idempotency keys. Any node with the code runs them. */
 export class Scheduled {
   constructor(
     private readonly version: Version,
@@ -21,11 +23,13 @@ export class Scheduled {
 
   due(keyspace: Keyspace): number {
     const gone = Number(this.firstGone(keyspace)?.[1] ?? Infinity);
-    return Math.min(gone, firstTimer(keyspace, this.version.commands)?.due ?? Infinity, nextExpiry(keyspace));
+    const timer = firstTimer(keyspace, this.version.commands)?.due ?? Infinity;
+    return Math.min(gone, timer, nextExpiry(keyspace), nextCronJob(this.version, keyspace));
   }
 
   run(batch: Batch): void {
     while (batch.hasRoom && this.runGone(batch));
+    startCronJobs(batch);
     const later = nextTimerId(batch.writes);
     while (batch.hasRoom && this.runTimer(batch, later));
     while (batch.hasRoom && nextExpiry(batch.writes) <= batch.now) expireFirst(batch.writes);
@@ -62,14 +66,14 @@ export class Scheduled {
       `timer ${timer.id}`,
       '',
       ({ writes }) => {
-        deleteTimer(writes, timer.id);
+        cancelTimer(writes, timer.id);
         // Its arguments come from the engine's own code, perhaps of a later version than this node's schema.
         invoke(resolve(timer.line, this.version, 'timer', 'none') as Invocation, batch.runtime.context);
         return '';
       },
       ATTEMPTS,
     );
-    if (typeof result !== 'string') deleteTimer(batch.writes, timer.id);
+    if (typeof result !== 'string') cancelTimer(batch.writes, timer.id);
     if (isPostponed(batch, `the timer for ${timer.command}`, result))
       putTimer(batch.writes, { ...timer, due: batch.now + RETRY_MS });
     return true;

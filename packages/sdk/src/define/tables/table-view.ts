@@ -101,8 +101,8 @@ export class TableView {
   }
 
   *#lookUp(declared: IndexSchema, range?: Range): Entries {
-    if (this.size === 0) return;
     const index = this.#complete(declared);
+    if (index === undefined) return;
     this.#table.refresh(index);
     const encode = (value: unknown): string => [value].flat().map(encodePart).join('');
     // A row that the loop moves ahead in the index must not come again (the Halloween problem).
@@ -116,14 +116,16 @@ export class TableView {
     }
   }
 
-  /** @throws TemporaryError if the index would miss rows */
-  #complete(declared: IndexSchema): CatalogIndex {
+  /** Undefined: the table is empty. @throws TemporaryError if the index would miss rows */
+  #complete(declared: IndexSchema): CatalogIndex | undefined {
     const { schema, catalog } = this.#table;
     const index = catalog.indexes.find(({ signature }) => signature === declared.signature);
     const migrates = schema.migrations
       .slice(catalog.oldestShape)
       .some(({ keeps = [] }) => declared.fields.some((field) => !keeps.includes(field)));
     if (index !== undefined && index.backfill === undefined && !migrates) return index;
+    // Only now, because a live query that reads the size runs again for each new row.
+    if (this.size === 0) return undefined;
     const stuck = !migrates
       ? index?.backfill?.error
       : catalog.shape < schema.shape

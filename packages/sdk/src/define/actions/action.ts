@@ -1,0 +1,47 @@
+import { token } from '../../ports/token.js';
+
+/** Limits of one action. */
+export interface ActionOptions {
+  /** Milliseconds after which an attempt has failed, and its signal aborts. Default 30,000. */
+  readonly timeout?: number;
+  /** Attempts that run at once in the whole cluster, up to 256. Default 16. */
+  readonly concurrency?: number;
+}
+
+export type ActionFunction = (context: never, ...args: never[]) => unknown;
+
+/** An action as this node's code declares it. */
+export interface Action extends Required<ActionOptions> {
+  readonly name: string;
+  readonly run: ActionFunction;
+}
+
+/** Gives the function that runs in place of an action. Only the testkit offers it. */
+export type ActionFakes = (engine: string, action: string) => ActionFunction;
+export const ActionFakes = token<ActionFakes>('ActionFakes');
+
+const MAX_TIMEOUT_MS = 24 * 3_600_000;
+const MAX_CONCURRENCY = 256;
+
+/** @param demand throws unless the condition holds */
+export function actionsOf(
+  functions: Readonly<Record<string, ActionFunction>>,
+  options: Readonly<Record<string, ActionOptions | undefined>>,
+  demand: (holds: boolean, otherwise: string) => void,
+): Map<string, Action> {
+  for (const name of Object.keys(options))
+    demand(Object.hasOwn(functions, name), `"actionOptions" names ${name}, which "actions" lacks`);
+  return new Map(
+    Object.entries(functions).map(([name, run]) => {
+      const { timeout = 30_000, concurrency = 16, ...unknown } = options[name] ?? {};
+      demand(typeof run === 'function', `the action ${name} must be a function`);
+      demand(Object.keys(unknown).length === 0, `the options of ${name} are timeout and concurrency`);
+      demand(timeout >= 1 && timeout <= MAX_TIMEOUT_MS, `the timeout of ${name} is 1 ms to 24 hours`);
+      demand(
+        Number.isInteger(concurrency) && concurrency >= 1 && concurrency <= MAX_CONCURRENCY,
+        `the concurrency of ${name} is 1 to ${MAX_CONCURRENCY}`,
+      );
+      return [name, { name, run: run.bind(functions), timeout: Math.ceil(timeout), concurrency }];
+    }),
+  );
+}

@@ -1,0 +1,157 @@
+import { connect, type DaemonOptions } from '../client/connect.js';
+import type { Connection } from '../client/connection.js';
+import type { ActionFailure } from './actions/action-rows.js';
+import { serviceOf } from './define-engine.js';
+import { decodeKey } from './storage/keys.js';
+import { Prefix, type Pair } from './storage/keyspace.js';
+import { pairsOf } from './storage/scan.js';
+import { rowPrefix, type Catalog } from './tables/catalog.js';
+import { storedRow } from './tables/rows.js';
+import { timerOf } from './timer-queue.js';
+import { use } from './use.js';
+import { readValue } from './values.js';
+import { DROP_ACTION, Lines, RETRY_ACTION, RequestId } from './wire.js';
+
+export interface EngineOverview {
+  readonly tables: readonly { readonly name: string; readonly rows: number }[];
+  /** What counts against `maxBytes`. */
+  readonly bytes: number;
+  readonly failingActions: number;
+}
+
+export interface PageRequest {
+  /** `next` of the page before. */
+  readonly after?: string | undefined;
+  /** Default 50, and 1,000 at most. A page of large items has fewer. */
+  readonly limit?: number | undefined;
+}
+
+export interface InspectedPage<T> {
+  readonly items: readonly T[];
+  /** Absent on the last page. */
+  readonly next?: string;
+}
+
+/** A command or an action that is scheduled. */
+export interface InspectedTimer {
+  readonly timer: number;
+  readonly name: string;
+  readonly args: readonly unknown[];
+  /** For an action that runs, the end of its lease. */
+  readonly due: Date;
+}
+
+export interface FailingAction extends InspectedTimer {
+  readonly attempts: number;
+  readonly since: Date;
+  readonly error: string;
+}
+
+/** Shows an operator the data of an engine with tables, as one node has it now, also without quorum. Users who may only read are refused. */
+export class EngineInspector implements AsyncDisposable {
+  private constructor(
+    private readonly connection: Connection,
+    private readonly command: (name: string, timer: number) => Promise<boolean>,
+  ) {}
+
+  /** @throws CoterieError as `connect` */
+  static async connect(
+    { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },
+    daemon: DaemonOptions = {},
+  ): Promise<EngineInspector> {
+    return new EngineInspector(
+      await connect({ ...daemon, service, requests: RequestId }),
+      async (command, timer) => {
+        await using client = use({ name, service, commands: [], queries: [], events: [], arity: {} }, daemon);
+        return (await client.call(command, timer)) as boolean;
+      },
+    );
+  }
+
+  async overview(): Promise<EngineOverview> {
+    const count = async (key: string): Promise<number> => Number((await this.get(key)) ?? 0);
+    const { tables } = JSON.parse((await this.get(Prefix.catalog)) ?? '{"tables":[]}') as Catalog;
+    return {
+      tables: await Promise.all(
+        tables.map(async ({ name }) => ({ name, rows: await count(Prefix.rowCount + name) })),
+      ),
+      bytes: await count(Prefix.usedBytes),
+      failingActions: await count(Prefix.failureCount),
+    };
+  }
+
+  /** In the order of their keys, and in the shape in which they are stored. */
+  rows(table: string, page: PageRequest = {}): Promise<InspectedPage<{ key: unknown; row: unknown }>> {
+    const prefix = rowPrefix(table);
+    return this.page(prefix, page, ([key, row]) => ({
+      key: decodeKey(key.slice(prefix.length)),
+      row: storedRow(row),
+    }));
+  }
+
+  /** By name, and then by time. */
+  timers(page: PageRequest = {}): Promise<InspectedPage<InspectedTimer>> {
+    return this.page(Prefix.timer, page, inspected);
+  }
+
+  /** The actions whose last attempt has failed, the oldest first. */
+  failingActions(page: PageRequest = {}): Promise<InspectedPage<FailingAction>> {
+    return this.page(Prefix.failure, page, async ([key, text]) => {
+      const timer = decodeKey(key.slice(1)) as number;
+      const { action: name, attempts, since, error } = JSON.parse(text) as ActionFailure;
+      const place = await this.get(Prefix.timerId + timer);
+      const line = place && (await this.get(place));
+      // The next attempt may begin between the two reads.
+      const scheduled = line ? inspected([place!, line]) : { timer, name, args: [], due: new Date() };
+      return { ...scheduled, attempts, since: new Date(since), error };
+    });
+  }
+
+  /** Ends the backoff of a failing action. False: there is none with this number. */
+  retry(timer: number): Promise<boolean> {
+    return this.command(RETRY_ACTION, timer);
+  }
+
+  /** Gives a failing action up. False: there is none with this number. */
+  drop(timer: number): Promise<boolean> {
+    return this.command(DROP_ACTION, timer);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.connection.close();
+  }
+
+  private scan(prefix: string, after: string, limit: number): Promise<Lines> {
+    return this.connection.call(
+      RequestId.scan,
+      Lines,
+      { first: limit, floor: 0, text: `${prefix}\t${after}` },
+      Lines,
+    );
+  }
+
+  private async get(key: string): Promise<string | undefined> {
+    const [pair] = pairsOf(await this.scan(key, '', 1));
+    return pair?.[0] === key ? pair[1] : undefined;
+  }
+
+  private async page<T>(
+    prefix: string,
+    { after = '', limit = 50 }: PageRequest,
+    read: (pair: Pair) => T | Promise<T>,
+  ): Promise<InspectedPage<T>> {
+    const last = Buffer.from(after, 'base64url').toString();
+    if (after !== '' && !last.startsWith(prefix)) throw new RangeError('the cursor is not from this listing');
+    const answer = await this.scan(prefix, last, limit);
+    const pairs = pairsOf(answer);
+    const items: T[] = [];
+    for (const pair of pairs) items.push(await read(pair));
+    const next = answer.floor === 1 ? pairs.at(-1)?.[0] : undefined;
+    return next === undefined ? { items } : { items, next: Buffer.from(next).toString('base64url') };
+  }
+}
+
+function inspected(pair: Pair): InspectedTimer {
+  const { id, command, due, line } = timerOf(pair);
+  return { timer: id, name: command, args: (readValue(line) as unknown[]).slice(1), due: new Date(due) };
+}

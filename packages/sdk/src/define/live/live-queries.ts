@@ -1,0 +1,102 @@
+import { errorOf } from '../calls.js';
+import type { Link } from '../host.js';
+import { readValue } from '../values.js';
+import { EventId, Lines, RequestId, VALUE, type Failure } from '../wire.js';
+
+type Step = IteratorResult<unknown, undefined>;
+
+/** The results of one live query. It keeps only the latest one that was not read. */
+class Results implements AsyncIterableIterator<unknown, undefined> {
+  private latest: string | undefined;
+  private lastRead: string | undefined;
+  private ending: { reason: Error | undefined } | undefined;
+  private readonly readers: (() => void)[] = [];
+
+  constructor(
+    readonly line: string,
+    private readonly left: () => void,
+  ) {}
+
+  put(text: string): void {
+    if (text[0] !== VALUE) return this.end(errorOf(JSON.parse(text.slice(1)) as Failure));
+    this.latest = text;
+    for (const wake of this.readers.splice(0)) wake();
+  }
+
+  end(reason: Error | undefined): void {
+    if (this.ending !== undefined) return;
+    this.ending = { reason };
+    this.left();
+    for (const wake of this.readers.splice(0)) wake();
+  }
+
+  async next(): Promise<Step> {
+    while (this.latest === this.lastRead && this.ending === undefined)
+      await new Promise<void>((wake) => this.readers.push(wake));
+    if (this.ending === undefined)
+      return { done: false, value: readValue((this.lastRead = this.latest!).slice(1)) };
+    const { reason } = this.ending;
+    this.ending.reason = undefined;
+    if (reason !== undefined) throw reason;
+    return { done: true, value: undefined };
+  }
+
+  return(): Promise<Step> {
+    this.end(undefined);
+    return Promise.resolve({ done: true, value: undefined });
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+}
+
+/** The live queries of a client. It begins them again on each new connection. */
+export class LiveQueries {
+  private readonly all = new Map<number, Results>();
+  private last = 0;
+  private link: Link | undefined;
+
+  /** @param changed called when the first one begins, and when the last one ends */
+  constructor(private readonly changed: () => void) {}
+
+  get size(): number {
+    return this.all.size;
+  }
+
+  /** @param aborted makes the error for an abort of the signal */
+  watch(
+    line: string,
+    signal: AbortSignal | undefined,
+    aborted: () => Error,
+  ): AsyncIterableIterator<unknown, undefined> {
+    const number = ++this.last;
+    const abort = (): void => results.end(aborted());
+    const results: Results = new Results(line, () => {
+      signal?.removeEventListener('abort', abort);
+      this.all.delete(number);
+      this.send(number, '');
+      if (this.all.size === 0) this.changed();
+    });
+    signal?.addEventListener('abort', abort);
+    this.all.set(number, results);
+    this.send(number, line);
+    if (this.all.size === 1) this.changed();
+    return results;
+  }
+
+  /** Undefined: the connection has ended. */
+  connected(link: Link | undefined): void {
+    this.link = link;
+    link?.on(EventId.watched, Lines, ({ first, text }) => this.all.get(first)?.put(text));
+    for (const [number, { line }] of this.all) this.send(number, line);
+  }
+
+  end(reason: Error | undefined): void {
+    for (const results of this.all.values()) results.end(reason);
+  }
+
+  private send(number: number, text: string): void {
+    this.link?.send(RequestId.watch, Lines, { first: number, floor: 0, text });
+  }
+}
