@@ -29,8 +29,9 @@ const arrows = {
   '{engine,ipc,store}-*': ['sdk'],
   'transport-*': ['sdk', 'udp-sockets'],
   metrics: ['sdk'],
+  http: ['sdk'],
   'create-coterie': ['sdk'],
-  member: ['sdk', 'config', 'platform', 'core', 'engine-history'],
+  member: ['sdk', 'config', 'platform', 'core', 'engine-history', 'http'],
 };
 
 /** Those of the arrows whose packages are plugins. */

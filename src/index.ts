@@ -7,6 +7,7 @@ export * from '@coterie/engine-history/client';
 export * from '@coterie/engine-locks/client';
 export * from '@coterie/engine-quorum/client';
 export * from '@coterie/engine-sam/client';
+export { remote } from '@coterie/http/client';
 export * from '@coterie/member';
 export { backup } from '@coterie/store-leveldb/client';
 export { CoterieError, CsError } from '@coterie/sdk';

@@ -1,4 +1,5 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
+import { httpHandler, type HttpHandler, type HttpOptions } from '@coterie/http';
 import type { CoterieError, NodeId } from '@coterie/sdk';
 import type { StreamSocket } from '@coterie/sdk/client';
 import { use, type EngineClient, type EngineDescription } from '@coterie/sdk/define';
@@ -42,6 +43,7 @@ export class Member implements AsyncDisposable {
   private end: CoterieError | undefined;
   private readonly ending = new AbortController();
   private readonly clients = new Map<EngineDescription, EngineClient>();
+  private readonly handlers: HttpHandler[] = [];
   private becomingReady: Promise<void> | undefined;
 
   /** Programs get a member from `join`. @param lacks true for the name of an engine that it surely does not have */
@@ -54,6 +56,7 @@ export class Member implements AsyncDisposable {
         reason?.code === 'COTERIE_E_MEMBER_ENDED' ? reason : ended(reason?.message ?? 'it was closed');
       this.ending.abort();
       for (const client of this.clients.values()) void client.close();
+      for (const handler of this.handlers) void handler.close();
       return reason;
     });
   }
@@ -84,8 +87,7 @@ export class Member implements AsyncDisposable {
    */
   use<D extends EngineDescription>(engine: D): EngineClient<D> {
     if (!this.clients.has(engine)) {
-      if (this.lacks(engine.name))
-        throw refused(`this member does not run the engine ${engine.name}: add it to "engines" of join`);
+      this.mustRun(engine);
       const inner: EngineClient = use<EngineDescription>(engine, { open: this.open });
       const close = (): Promise<void> => {
         if (this.clients.get(engine) === client) this.clients.delete(engine);
@@ -95,6 +97,19 @@ export class Member implements AsyncDisposable {
       this.clients.set(engine, client);
     }
     return this.clients.get(engine) as EngineClient<D>;
+  }
+
+  /**
+   * Serves these engines over HTTP, from the program's own server: see docs/http.md.
+   *
+   * @example app.use('/api', member.http({ engines: [shop], tokens: { full: process.env.API_TOKEN } }));
+   * @throws CoterieError COTERIE_E_MEMBER_OPTIONS, or TypeError for the tokens
+   */
+  http(options: HttpOptions): HttpHandler {
+    for (const engine of options.engines) this.mustRun(engine);
+    const handler = httpHandler(options, { open: this.open });
+    this.handlers.push(handler);
+    return handler;
   }
 
   /**
@@ -146,6 +161,11 @@ export class Member implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  private mustRun({ name }: { readonly name: string }): void {
+    if (this.lacks(name))
+      throw refused(`this member does not run the engine ${name}: add it to "engines" of join`);
   }
 
   private connect(): PortStream {

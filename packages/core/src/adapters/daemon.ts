@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { formatProblem, readConfiguration, type Configuration, type Problem } from '@coterie/config';
-import { ConfigurationEditor, CoterieError, type ErrorCode } from '@coterie/sdk';
+import { ConfigurationEditor, CoterieError, LocalSocket, type ErrorCode } from '@coterie/sdk';
 import { SOCKET_NAME } from '@coterie/sdk/client';
 import {
   FileStorage,
@@ -163,7 +163,10 @@ class Daemon {
       logs,
       processes: systemProcesses,
       configurationFile: file,
-      hostPorts: new Map([[ConfigurationEditor, file.editor]]),
+      hostPorts: new Map<symbol, unknown>([
+        [ConfigurationEditor, file.editor],
+        [LocalSocket, { path: join(this.line.runDir, SOCKET_NAME) }],
+      ]),
       httpListener: new SystemHttpListener(),
       clientFiles: new SharedFolders(),
       ringIds: this.ringIds(),

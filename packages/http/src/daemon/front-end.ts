@@ -1,0 +1,101 @@
+import { Worker } from 'node:worker_threads';
+import {
+  Config,
+  Database,
+  LocalSocket,
+  Logger,
+  Timers,
+  inject,
+  type FrontEnd,
+  type Timer,
+} from '@coterie/sdk';
+import type { Section, ServerData, ServerNote } from './settings.js';
+
+const RETRY_MS = 10_000;
+/** For the calls that are underway. */
+const STOP_TIMEOUT_MS = 2000;
+
+/** Runs the HTTP server in a thread of its own, as a client of the daemon: so no load on it keeps the ring's thread from the token. */
+export class HttpFrontEnd implements FrontEnd {
+  private readonly retry: Timer;
+  private thread: Worker | undefined;
+  /** The last change, which the next one waits for. */
+  private changed: Promise<void> = Promise.resolve();
+  private stopped = false;
+  /** The last reason why it did not work, which is logged once. */
+  private fault: string | undefined;
+
+  constructor(
+    @inject(Config) private readonly config: Config<Section>,
+    @inject(Database) private readonly database: Database,
+    @inject(Timers) timers: Timers,
+    @inject(Logger) private readonly log: Logger,
+    @inject(LocalSocket, { optional: true }) private readonly socket: LocalSocket | undefined,
+  ) {
+    this.retry = timers.timer(() => void this.change());
+    config.onReload(() => void this.change());
+  }
+
+  start(): Promise<void> {
+    return this.change();
+  }
+
+  stop(): Promise<void> {
+    this.stopped = true;
+    return this.change();
+  }
+
+  private change(): Promise<void> {
+    return (this.changed = this.changed.then(async () => {
+      await this.close();
+      if (this.config.present && !this.stopped) this.open(this.config.section);
+    }));
+  }
+
+  private open(section: Section): void {
+    const names = section.engines?.match(/[^\s,]+/g) ?? [];
+    if (names.length === 0) return this.failed('the setting "engines" names no engine');
+    if (this.socket === undefined) return this.failed('this node has no socket for clients');
+    const engines = names.map((name) => ({
+      name,
+      service: Number(this.database.get(`runtime.services.${name}.service_id`)?.value),
+    }));
+    // The others are served meanwhile.
+    const missing = engines.filter(({ service }) => Number.isNaN(service)).map(({ name }) => name);
+    if (missing.length > 0)
+      this.log.warn(`COTERIE_W_HTTP_START: the daemon runs no engine ${missing.join(', ')}`);
+    const workerData: ServerData = {
+      section,
+      engines: engines.map((engine) => (missing.includes(engine.name) ? { name: engine.name } : engine)),
+      path: this.socket.path,
+    };
+    const thread = (this.thread = new Worker(new URL('server.js', import.meta.url), { workerData }));
+    thread.on('error', ({ message }: Error) => this.thread === thread && this.failed(message));
+    thread.on('message', (note: ServerNote) =>
+      note.kind === 'listening' ? this.listening(section) : this.log.warn(note.text),
+    );
+  }
+
+  private listening({ listen, engines, tls_cert_file: certificate }: Section): void {
+    this.fault = undefined;
+    this.log.info(`serves ${engines} at ${certificate === undefined ? 'http' : 'https'}://${listen}/`);
+    if (certificate === undefined && !/^(127\.|\[::1\]|localhost:)/.test(listen))
+      this.log.warn(`COTERIE_W_HTTP_CLEARTEXT: ${listen} has no TLS certificate`);
+  }
+
+  private failed(reason: string): void {
+    if (reason !== this.fault) this.log.warn(`COTERIE_W_HTTP_START: cannot serve HTTP: ${reason}`);
+    this.fault = reason;
+    this.retry.start(RETRY_MS);
+  }
+
+  private async close(): Promise<void> {
+    const { thread } = this;
+    this.retry.stop();
+    this.thread = undefined;
+    if (thread === undefined || thread.threadId === -1) return;
+    const late = setTimeout(() => void thread.terminate(), STOP_TIMEOUT_MS);
+    await new Promise((resolve) => thread.once('exit', resolve).postMessage('stop'));
+    clearTimeout(late);
+  }
+}

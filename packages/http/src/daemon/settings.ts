@@ -1,0 +1,22 @@
+import type { EngineAddress } from '../served-engine.js';
+
+/** The section `http`, as its schema has checked it. */
+export interface Section {
+  readonly engines?: string;
+  readonly listen: string;
+  readonly token_file?: string;
+  readonly read_token_file?: string;
+  readonly tls_cert_file?: string;
+  readonly tls_key_file?: string;
+}
+
+/** What the server's thread starts with. */
+export interface ServerData {
+  readonly section: Section;
+  readonly engines: readonly EngineAddress[];
+  /** The daemon's socket. */
+  readonly path: string;
+}
+
+/** From the server's thread. To it goes any message, which stops it. */
+export type ServerNote = { readonly kind: 'listening' } | { readonly kind: 'warning'; readonly text: string };

@@ -1,0 +1,3 @@
+import './errors.js';
+
+export { httpHandler, type HttpHandler, type HttpOptions } from './handler.js';

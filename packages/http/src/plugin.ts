@@ -1,0 +1,4 @@
+import { definePlugin } from '@coterie/sdk';
+import { HttpFrontEnd } from './daemon/front-end.js';
+
+export const plugin = definePlugin({ frontEnds: [HttpFrontEnd] });

@@ -1,0 +1,38 @@
+import type { OutgoingHttpHeaders } from 'node:http';
+import { mayHaveTakenEffect } from '@coterie/sdk/client';
+import type { Problem } from './client/protocol.js';
+
+/** An answer that the engine had no part in. */
+export class Refusal extends Error {
+  constructor(
+    readonly status: number,
+    message: string,
+    readonly headers: OutgoingHttpHeaders = {},
+  ) {
+    super(message);
+  }
+}
+
+/** What JavaScript throws for a bug in a handler, and the SDK for a limit. */
+const BUGS: readonly unknown[] = ['TypeError', 'ReferenceError', 'RangeError'];
+
+export function problemOf(error: unknown): Problem {
+  if (error instanceof Refusal) {
+    const code = error.status === 503 ? 'COTERIE_E_HTTP_UNAVAILABLE' : 'COTERIE_E_HTTP_REFUSED';
+    return { status: error.status, code, detail: error.message, mayHaveTakenEffect: false };
+  }
+  const { code, message: detail, cause } = error as Error & { code?: string };
+  const effect = mayHaveTakenEffect(error);
+  const problem = { detail, mayHaveTakenEffect: effect };
+  if (code === 'COTERIE_E_CALL_FAILED' || code === 'COTERIE_E_CALL_INVALID') {
+    const data: Record<string, unknown> = { ...(cause as object | undefined) };
+    return { status: code === 'COTERIE_E_CALL_INVALID' ? 400 : statusOf(data), code, ...problem, data };
+  }
+  return { status: effect ? 504 : 503, code: 'COTERIE_E_HTTP_UNAVAILABLE', ...problem };
+}
+
+function statusOf({ statusCode, name }: Record<string, unknown>): number {
+  if (Number.isInteger(statusCode) && (statusCode as number) >= 400 && (statusCode as number) < 600)
+    return statusCode as number;
+  return BUGS.includes(name) ? 500 : 422;
+}

@@ -1,0 +1,71 @@
+import type { DaemonOptions } from '@coterie/sdk/client';
+import {
+  describeEngine,
+  use,
+  type EngineClient,
+  type EngineDescription,
+  type Watchable,
+} from '@coterie/sdk/define';
+import { CALL_TIMEOUT_MS } from './limits.js';
+import { Refusal } from './problem.js';
+
+/** No engine has this query. Its refusal takes the way of any linearizable answer, so it proves that the node is current. */
+const PING = '';
+const PING_TIMEOUT_MS = 5000;
+
+export interface EngineAddress {
+  readonly name: string;
+  readonly service?: number;
+}
+
+/** The connections to one engine, which all requests share. */
+export class ServedEngine {
+  readonly commands: EngineClient;
+  /** A client of its own, because a query waits for the earlier commands of its client. Any node may get a caller's next request. */
+  readonly queries: EngineClient;
+
+  private constructor(
+    readonly description: EngineDescription,
+    daemon: DaemonOptions,
+  ) {
+    const options = { timeout: CALL_TIMEOUT_MS };
+    this.commands = use(description, daemon, options);
+    const pinged: EngineDescription = {
+      ...description,
+      commands: [],
+      queries: [...description.queries, PING],
+    };
+    this.queries = use(pinged, daemon, options).withOptions({ linearizable: true });
+  }
+
+  /** @throws Refusal */
+  static async open(engine: EngineAddress, daemon: DaemonOptions): Promise<ServedEngine> {
+    try {
+      return new ServedEngine(await describeEngine(engine, { ...daemon, wait: 0 }), daemon);
+    } catch (error) {
+      const { code, message } = error as Error & { code?: string };
+      throw new Refusal(
+        503,
+        `${engine.name}: ${code === 'COTERIE_E_CLIENT_REQUEST' ? 'it was not made by defineEngine' : message}`,
+      );
+    }
+  }
+
+  watch(query: string, args: readonly unknown[]): AsyncIterableIterator<unknown, undefined> {
+    return (Reflect.get(this.queries, query) as Watchable).watch(...args);
+  }
+
+  /** Resolves if the node has quorum and the latest state. */
+  async ping(): Promise<void> {
+    await this.queries
+      .withOptions({ timeout: PING_TIMEOUT_MS })
+      .call(PING)
+      .catch((error: Error & { code?: string }) => {
+        if (error.code !== 'COTERIE_E_CALL_INVALID') throw new Refusal(503, error.message.replace('.:', ':'));
+      });
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.commands.close(), this.queries.close()]);
+  }
+}

@@ -1,0 +1,121 @@
+import type { ServerResponse } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { EVENT_STREAM } from './client/protocol.js';
+import { MAX_UNREAD_EVENT_BYTES } from './limits.js';
+import { COMMON_HEADERS, encode, problemText, type Output } from './output.js';
+import { Refusal } from './problem.js';
+import type { ServedEngine } from './served-engine.js';
+
+const PING_INTERVAL_MS = 2000;
+/** More streams take turns, so that idle ones cost the same however many they are. */
+const HEARTBEATS_PER_PING = 500;
+
+/** The server-sent events of one engine. They end when the node is not current, so that their readers go to another one. */
+export class Streams {
+  /** In the order of their next heartbeats, each with the function that ends it. */
+  private readonly open = new Map<ServerResponse, (reason: unknown) => void>();
+  private pinging = false;
+
+  constructor(
+    private readonly engine: ServedEngine,
+    private readonly output: Output,
+  ) {}
+
+  /** The first result decides the status. */
+  watch(response: ServerResponse, query: string, args: readonly unknown[]): Promise<void> {
+    const results = this.engine.watch(query, args);
+    const pump = async (): Promise<void> => {
+      for await (const result of results) await this.send(response, `data: ${encode(response.req, result)}`);
+    };
+    return this.serve(response, pump, () => void results.return!());
+  }
+
+  listen(response: ServerResponse, event: string): Promise<void> {
+    const { queries } = this.engine;
+    let backlog: string[] | undefined;
+    let backlogBytes = 0;
+    const send = async (text: string): Promise<void> => {
+      if (backlog !== undefined) {
+        if ((backlogBytes += text.length) > MAX_UNREAD_EVENT_BYTES) response.destroy();
+        return void backlog.push(text);
+      }
+      for (let drained = this.send(response, text); drained !== undefined;) {
+        backlog = [];
+        backlogBytes = 0;
+        await drained;
+        drained = backlog.length === 0 ? undefined : this.send(response, backlog.join('\n\n'));
+        backlog = undefined;
+      }
+    };
+    const removers = [
+      queries.on(event, (payload) => void send(`data: ${encode(response.req, payload)}`)),
+      queries.onResync(() => void send('event: resync\ndata: null')),
+    ];
+    // After the ping the node knows of the listener, so a caller that has the status misses no later event.
+    const begin = (): Promise<void> => this.engine.ping().then(() => this.heartbeat(response));
+    return this.serve(response, begin, () => removers.forEach((remove) => remove()));
+  }
+
+  endAll(reason: unknown): void {
+    for (const end of [...this.open.values()]) end(reason);
+  }
+
+  /** Resolves when the stream has ended. @throws the reason if it has not begun */
+  private async serve(
+    response: ServerResponse,
+    run: () => Promise<void>,
+    release: () => void,
+  ): Promise<void> {
+    const reason = await new Promise<unknown>((end) => {
+      if (response.destroyed) return end(undefined);
+      this.open.set(response, end);
+      response.on('close', () => end(undefined));
+      run().catch(end);
+      if (!this.pinging) void this.keepPinging();
+    });
+    this.open.delete(response);
+    release();
+    if (reason === undefined) return;
+    if (!response.headersSent) throw reason as Error;
+    response.end(`event: error\ndata: ${problemText(response.req, reason)[1]}\n\n`);
+    // A peer that does not read must not keep the connection.
+    if (response.writableNeedDrain) response.destroy();
+  }
+
+  private send(response: ServerResponse, text: string): Promise<void> | undefined {
+    if (!this.open.has(response)) return undefined;
+    if (!response.headersSent) {
+      response.writeHead(200, { ...COMMON_HEADERS, 'content-type': EVENT_STREAM, 'x-accel-buffering': 'no' });
+      text = `${this.heartbeatLine()}\n\n${text}`;
+    }
+    return this.output.write(response, `${text}\n\n`);
+  }
+
+  private heartbeat(response: ServerResponse): void {
+    if (!response.writableNeedDrain) void this.send(response, this.heartbeatLine());
+  }
+
+  /** It tells when the next one is due. */
+  private heartbeatLine(): string {
+    return `: heartbeat ${Math.ceil(this.open.size / HEARTBEATS_PER_PING) * PING_INTERVAL_MS}`;
+  }
+
+  private async keepPinging(): Promise<void> {
+    this.pinging = true;
+    while ((await sleep(PING_INTERVAL_MS, undefined, { ref: false }), this.open.size > 0)) {
+      await this.engine
+        .ping()
+        .catch((error: unknown) =>
+          this.endAll(error instanceof Refusal ? error : new Refusal(503, String(error))),
+        );
+      let left = Math.min(HEARTBEATS_PER_PING, this.open.size);
+      for (const [response, end] of this.open) {
+        if (left-- === 0) break;
+        this.open.delete(response);
+        this.open.set(response, end);
+        if (response.headersSent && !response.writableEnded) this.heartbeat(response);
+      }
+    }
+    this.pinging = false;
+  }
+}
