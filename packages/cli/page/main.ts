@@ -1,4 +1,5 @@
 import { Charts } from './charts.js';
+import { DataView } from './data.js';
 import { DatabaseView } from './database.js';
 import { byId, setText } from './element.js';
 import { moment } from './numbers.js';
@@ -13,6 +14,7 @@ const BACKGROUND = 600_000;
 const views = Array.from(document.querySelectorAll<HTMLElement>('[data-view]'));
 const links = Array.from(document.querySelectorAll<HTMLAnchorElement>('nav a'));
 const charts = new Charts(byId('charts'));
+const engineData = new DataView();
 const database = new DatabaseView();
 
 let state: State | undefined;
@@ -42,6 +44,7 @@ function draw(): void {
   setText(byId('source'), `Seen from ${here(state)} at ${heardAt}. This page is read-only.`);
   if (view === 'ring') showRing(state);
   else if (view === 'engines') showEngines(state);
+  else if (view === 'data') engineData.open();
   else database.open();
 }
 

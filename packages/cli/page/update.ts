@@ -129,3 +129,15 @@ export interface Listing {
   /** Whether there are more keys. */
   readonly more: boolean;
 }
+
+/** A page of the data of an engine with tables, and what else can be shown. */
+export interface EngineData {
+  readonly engines: readonly string[];
+  readonly engine: string;
+  readonly views: readonly { readonly id: string; readonly title: string }[];
+  readonly view: string;
+  readonly columns: readonly string[];
+  readonly cells: readonly (readonly string[])[];
+  /** The cursor of the next page. */
+  readonly next?: string | undefined;
+}

@@ -1,5 +1,6 @@
 import type { PeerStatus } from '@coterie/sdk';
 import { compatible } from './compatible.js';
+import { engineCalls, isOfDefinedEngine } from './engine-calls.js';
 import { counter, gauge, histogram, type Give, type Metric } from './metric.js';
 import { nodeName, type PluginCount, type Reading } from './reading.js';
 
@@ -287,6 +288,7 @@ export const catalogue: readonly Metric[] = [
       for (const { name, problems } of engines) for (const kind of new Set(problems)) give(1, name, kind);
     },
   ),
+  ...engineCalls,
   gauge('coterie_ready', [], '1: every replicated engine serves on this node', ({ engines }, give) =>
     give(Number(engines.every(({ waiting }) => waiting === undefined))),
   ),
@@ -328,7 +330,7 @@ const COMMON = new Set(['failures', 'slow_handlers', 'restarts', 'divergences'])
 export function pluginMetrics({ plugins }: Reading): readonly Metric[] {
   const byName = new Map<string, PluginCount[]>();
   for (const counted of plugins) {
-    if (COMMON.has(counted.name)) continue;
+    if (COMMON.has(counted.name) || isOfDefinedEngine(counted.name)) continue;
     // Prometheus knows only these characters in names.
     const name = `coterie_plugin_${counted.name.replace(/[^A-Za-z0-9_]/g, '_')}`;
     const others = byName.get(name);

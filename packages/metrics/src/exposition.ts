@@ -1,8 +1,7 @@
 import { createRequire } from 'node:module';
 import type { Metric as PrometheusMetric } from 'prom-client';
 import { catalogue, pluginMetrics } from './catalogue.js';
-import type { Durations } from './durations.js';
-import type { Numbers } from './metric.js';
+import type { Buckets, Histogram, Histograms, Numbers } from './metric.js';
 import type { Reading } from './reading.js';
 
 /** A line of the text: a value with its labels. */
@@ -34,7 +33,7 @@ export function createExposition(compatibleNames: boolean): Exposition {
       const registry = new Registry();
       for (const metric of [...metrics, ...pluginMetrics(node)]) {
         const { name, help, type } = metric;
-        const values = metric.type === 'histogram' ? buckets(name, metric.read(node)) : series(metric, node);
+        const values = metric.type === 'histogram' ? histograms(metric, node) : series(metric, node);
         // The registry only calls `get`. The classes of prom-client are for numbers that they count themselves.
         const given = { name, get: () => Promise.resolve({ name, help, type, values }) };
         registry.registerMetric(given as unknown as PrometheusMetric);
@@ -55,8 +54,16 @@ function series({ labels: names, read }: Numbers, node: Reading): Series[] {
   return [...found.values()];
 }
 
+function histograms(metric: Histogram | Histograms, node: Reading): Series[] {
+  if ('read' in metric) return buckets(metric.name, metric.read(node));
+  return metric.each(node).flatMap(([values, durations]) => {
+    const own = Object.fromEntries(metric.labels.map((name, i) => [name, values[i]!]));
+    return buckets(metric.name, durations).map((each) => ({ ...each, labels: { ...own, ...each.labels } }));
+  });
+}
+
 /** In Prometheus, each bucket has the durations of those before it, too. */
-function buckets(name: string, { bounds, counts, sum }: Durations): Series[] {
+function buckets(name: string, { bounds, counts, sum }: Buckets): Series[] {
   let total = 0;
   const cumulative = Array.from(counts, (count, i): Series => {
     total += count;

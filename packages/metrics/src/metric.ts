@@ -24,7 +24,16 @@ export interface Histogram extends Described {
   read(node: Reading): Durations;
 }
 
-export type Metric = Numbers | Histogram;
+export type Buckets = Pick<Durations, 'bounds' | 'counts' | 'sum'>;
+
+/** A histogram for each combination of `labels`. */
+export interface Histograms extends Described {
+  readonly type: 'histogram';
+  readonly labels: readonly string[];
+  each(node: Reading): readonly (readonly [labels: readonly string[], Buckets])[];
+}
+
+export type Metric = Numbers | Histogram | Histograms;
 
 type Read<T> = (node: Reading) => T;
 

@@ -46,6 +46,8 @@ tests:
         values: 0x30
       - series: 'coterie_engine_failures_total{job="shop", instance="a", engine="cpg"}'
         values: 3x30
+      - series: 'coterie_failing_actions{job="shop", instance="a", engine="shop"}'
+        values: 0x30
       - series: 'coterie_clients_disconnected_total{job="shop", instance="a", reason="left"}'
         values: 0+9x30
       - series: 'coterie_clients_disconnected_total{job="shop", instance="a", reason="behind"}'
@@ -127,6 +129,8 @@ tests:
         values: 1x30
       - series: 'coterie_ready{job="shop", instance="a"}'
         values: 0x30
+      - series: 'coterie_failing_actions{job="shop", instance="a", engine="shop"}'
+        values: 2x30
       - series: 'coterie_engine_failures_total{job="shop", instance="a", engine="cpg"}'
         values: 0+1x30
       - series: 'coterie_clients_disconnected_total{job="shop", instance="a", reason="behind"}'
@@ -161,5 +165,6 @@ tests:
           - { labels: '{alertname="EngineProblem"}', value: 1 }
           - { labels: '{alertname="NotReady"}', value: 1 }
           - { labels: '{alertname="EngineFailing"}', value: 1 }
+          - { labels: '{alertname="ActionsFailing"}', value: 1 }
           - { labels: '{alertname="ClientsBehind"}', value: 1 }
           - { labels: '{alertname="ConfigurationDiffers"}', value: 1 }

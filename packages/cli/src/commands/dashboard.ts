@@ -4,6 +4,7 @@ import { QuorumClient } from '@coterie/engine-quorum/client';
 import { Flags } from '@oclif/core';
 import { Access } from '../dashboard/access.js';
 import { DatabaseReader } from '../dashboard/database.js';
+import { readEngineData } from '../dashboard/engine-data.js';
 import { DashboardServer } from '../dashboard/server.js';
 import { tellsOwners } from '../dashboard/socket-owner.js';
 import { Watcher } from '../dashboard/watcher.js';
@@ -13,7 +14,7 @@ const LOOPBACK = '127.0.0.1';
 export default class Dashboard extends DaemonCommand {
   static override summary = 'Show the cluster in a web browser, until Ctrl-C';
   static override description =
-    'The page shows the ring with its links, membership changes, traffic charts, the engines with their programs, and the database. It is read-only, and refuses the local users whom the daemon would refuse. To see it from another machine, run there: ssh -L 8405:127.0.0.1:8405 NODE';
+    'The page shows the ring with its links, membership changes, traffic charts, the engines with their programs and data, and the database. It is read-only, and refuses the local users whom the daemon would refuse. To see it from another machine, run there: ssh -L 8405:127.0.0.1:8405 NODE';
   static override flags = {
     port: Flags.integer({
       summary: 'TCP port to listen on; 0: any free port',
@@ -46,6 +47,11 @@ export default class Dashboard extends DaemonCommand {
         listen: (listener) => watcher.listen(listener),
         since: (time) => watcher.since(time),
         database: () => database.read(),
+        async engineData(query, socket) {
+          if (!(await access?.isOwn(socket)))
+            throw new Error('Only root and the user who has started the dashboard may see it.');
+          return readEngineData(runDir, query);
+        },
       },
       { host: flags.host, port: flags.port, refusal: access && ((socket) => access.refusal(socket)) },
     );

@@ -36,6 +36,12 @@ export class Access {
     return this.verdicts.get(uid);
   }
 
+  /** Only its owner sees the engines' data, which the daemon hides from users who may only read. */
+  async isOwn(socket: Socket): Promise<boolean> {
+    const uid = await (this.owners.get(socket) ?? ownerOfPeer(socket));
+    return typeof uid === 'number' && isOwner(uid);
+  }
+
   private async judge(uid: number): Promise<string | undefined> {
     try {
       if (await this.daemonAdmits(uid)) return undefined;

@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { isIP, type AddressInfo, type Socket } from 'node:net';
 import { printable } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
-import type { Listing, Update } from '../../page/update.js';
+import type { EngineData, Listing, Update } from '../../page/update.js';
 import { pageFiles } from './files.js';
 
 /** Browsers that get news. Each keeps one connection for it. */
@@ -39,6 +39,8 @@ export interface Source {
   listen(listener: () => void): () => void;
   since(time: number): Update;
   database(): Promise<Listing>;
+  /** @throws Error also if the peer of the socket may not see it */
+  engineData(query: URLSearchParams, socket: Socket): Promise<EngineData>;
 }
 
 /** Serves the page to browsers. It only answers, and never changes anything. */
@@ -103,7 +105,7 @@ export class DashboardServer implements AsyncDisposable {
   }
 
   private answer(request: IncomingMessage, response: ServerResponse): void {
-    const [path = ''] = (request.url ?? '').split('?');
+    const [path = '', query] = (request.url ?? '').split('?');
     const file = this.files.get(path);
     if (!this.isOwn(request.headers.host)) {
       this.refuse(response, 403, 'Use the IP address of this machine, or localhost, in the URL.');
@@ -115,7 +117,9 @@ export class DashboardServer implements AsyncDisposable {
     } else if (file !== undefined) {
       this.send(response, 200, file.type, file.body);
     } else if (path === '/updates') this.tell(request, response);
-    else if (path === '/database') void this.list(response);
+    else if (path === '/database') void this.list(response, this.source.database());
+    else if (path === '/data')
+      void this.list(response, this.source.engineData(new URLSearchParams(query), request.socket));
     else this.refuse(response, 404, 'Page not found.');
   }
 
@@ -156,10 +160,9 @@ export class DashboardServer implements AsyncDisposable {
     send();
   }
 
-  private async list(response: ServerResponse): Promise<void> {
+  private async list(response: ServerResponse, listing: Promise<object>): Promise<void> {
     try {
-      const listing = await this.source.database();
-      this.send(response, 200, 'application/json', json(listing));
+      this.send(response, 200, 'application/json', json(await listing));
     } catch (error) {
       this.refuse(response, 503, (error as Error).message);
     }

@@ -36,6 +36,10 @@ class Told implements Source {
     return { at: 0, keys: [{ key: 'note', type: 'str', value: this.trouble }], more: false };
   }
 
+  engineData(): Promise<never> {
+    return Promise.reject(new Error('there is none'));
+  }
+
   tell(): void {
     for (const listener of this.listeners) listener();
   }

@@ -145,6 +145,15 @@ groups:
           summary: 'The engine {{ $labels.engine }} on {{ $labels.instance }} throws errors.'
           description: 'The log of the daemon has them.'
 
+      - alert: ActionsFailing
+        expr: max by (job, engine) (coterie_failing_actions) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Actions of the engine {{ $labels.engine }} keep failing.'
+          description: '"coterie inspect {{ $labels.engine }} --failing" has their errors.'
+
       - alert: ClientsBehind
         expr: increase(coterie_clients_disconnected_total{reason="behind"}[5m]) > 0
         labels:

@@ -1,0 +1,73 @@
+import { Args, DaemonCommand, paint } from '@coterie/cli-kit';
+import type { EngineInspector, PageRequest } from '@coterie/sdk/define';
+import { Flags } from '@oclif/core';
+import { inspecting, usage } from '../engines/defined-engine.js';
+import { listFailing, listRows, listTimers, type Listing } from '../engines/listings.js';
+
+/** A longer cell does not widen its column. */
+const MAX_PADDING = 50;
+
+export default class Inspect extends DaemonCommand {
+  static override summary = 'Show the tables, rows, timers and failing actions of an engine';
+  static override description =
+    'For engines with tables. It shows the copy of one node, also without quorum. With --json, values are as in "coterie call".';
+  static override examples = ['shop', 'shop orders --limit 10', 'shop --failing'].map(
+    (words) => `<%= config.bin %> inspect ${words}`,
+  );
+  static override enableJsonFlag = true;
+  static override args = {
+    engine: Args.string({ description: 'Name of the engine', required: true, ignoreStdin: true }),
+    table: Args.string({ description: 'List the rows of this table', ignoreStdin: true }),
+  };
+  static override flags = {
+    timers: Flags.boolean({ summary: 'List the scheduled commands and actions', exclusive: ['failing'] }),
+    failing: Flags.boolean({ summary: 'List the actions whose last attempt has failed' }),
+    limit: Flags.integer({ summary: 'Items on a page', default: 50, min: 1, max: 1000 }),
+    after: Flags.string({ summary: 'Go on behind an earlier page', helpValue: 'CURSOR' }),
+  };
+
+  async run(): Promise<unknown> {
+    const { args, flags } = await this.parse(Inspect);
+    const { engine, table } = args;
+    if (table !== undefined && (flags.timers || flags.failing))
+      throw usage('name a table, or --timers, or --failing');
+    const page: PageRequest = { after: flags.after, limit: flags.limit };
+    const found = await inspecting(engine, this.exitIfHung(this.runDir(flags)), async (inspector) => {
+      if (table !== undefined) return this.list(await listRows(inspector, table, page));
+      if (flags.timers) return this.list(await listTimers(inspector, page));
+      return flags.failing ? this.list(await listFailing(inspector, page)) : this.overview(engine, inspector);
+    });
+    const { toPlainJson } = await import('@coterie/sdk/define');
+    return JSON.parse(toPlainJson(found));
+  }
+
+  private async overview(engine: string, inspector: EngineInspector): Promise<object> {
+    const overview = await inspector.overview();
+    const { tables, bytes, failingActions } = overview;
+    this.list({
+      items: tables,
+      columns: ['Table', 'Rows'],
+      cells: tables.map(({ name, rows }) => [name, `${rows}`]),
+    });
+    this.log(`\n${bytes} bytes in all.`);
+    if (failingActions > 0)
+      this.log(paint.bad(`Failing actions: ${failingActions}. See "coterie inspect ${engine} --failing".`));
+    return overview;
+  }
+
+  private list({ columns, cells, items, next }: Listing): object {
+    const widths = columns.map(({ length }, at) =>
+      Math.max(length, ...cells.map((row) => Math.min(MAX_PADDING, row[at]!.length))),
+    );
+    const line = (row: readonly string[]): string =>
+      row
+        .map((cell, at) => cell.padEnd(widths[at]!))
+        .join('  ')
+        .trimEnd();
+    this.log(
+      cells.length === 0 ? 'There are none.' : [paint.quiet(line(columns)), ...cells.map(line)].join('\n'),
+    );
+    if (next !== undefined) this.log(paint.quiet(`There are more: add --after ${next}`));
+    return { items, next };
+  }
+}

@@ -1,0 +1,89 @@
+import { counter, gauge, type Buckets, type Give, type Metric } from './metric.js';
+import type { Reading } from './reading.js';
+
+/* What the SDK counts for an engine with tables: `stats.ENGINE.call.NAME.*`, `table.NAME.rows` and `data.*`. */
+
+const CALL = /^call\.([\w-]+)\.(count|errors|microseconds|ms_\d+)$/;
+const ROWS = /^table\.(\w+)\.rows$/;
+const DATA = /^data\.(bytes|failing_actions)$/;
+
+export function isOfDefinedEngine(name: string): boolean {
+  return CALL.test(name) || ROWS.test(name) || DATA.test(name);
+}
+
+/** The numbers of each command and action. */
+function calls({ plugins }: Reading): { labels: [string, string]; numbers: Map<string, number> }[] {
+  const found = new Map<string, ReturnType<typeof calls>[number]>();
+  for (const { plugin, name, value } of plugins) {
+    const [, command, what] = CALL.exec(name) ?? [];
+    if (command === undefined) continue;
+    const key = `${plugin} ${command}`;
+    if (!found.has(key)) found.set(key, { labels: [plugin, command], numbers: new Map() });
+    found.get(key)!.numbers.set(what!, value);
+  }
+  return [...found.values()];
+}
+
+const ofEachCall = (what: string) => (node: Reading, give: Give) => {
+  for (const { labels, numbers } of calls(node)) give(numbers.get(what) ?? 0, ...labels);
+};
+
+const ofEachEngine =
+  (wanted: string) =>
+  ({ plugins }: Reading, give: Give) => {
+    for (const { plugin, name, value } of plugins) if (name === wanted) give(value, plugin);
+  };
+
+function durationsOf(numbers: ReadonlyMap<string, number>): Buckets {
+  const buckets = [...numbers]
+    .filter(([what]) => what.startsWith('ms_'))
+    .map(([what, count]) => [Number(what.slice(3)) / 1000, count] as const)
+    .sort(([a], [b]) => a - b);
+  const counts = buckets.map(([, count]) => count);
+  const beyond = counts.reduce((left, count) => left - count, numbers.get('count') ?? 0);
+  return {
+    bounds: buckets.map(([bound]) => bound),
+    counts: Float64Array.from([...counts, beyond]),
+    sum: (numbers.get('microseconds') ?? 0) / 1e6,
+  };
+}
+
+export const engineCalls: readonly Metric[] = [
+  counter(
+    'coterie_commands_total',
+    ['engine', 'command'],
+    'Commands of clients, and attempts of actions, that this node has run',
+    ofEachCall('count'),
+  ),
+  counter(
+    'coterie_command_errors_total',
+    ['engine', 'command'],
+    'Those of them that have failed',
+    ofEachCall('errors'),
+  ),
+  {
+    type: 'histogram',
+    name: 'coterie_command_duration_seconds',
+    labels: ['engine', 'command'],
+    help: 'From the arrival of a command to its answer, or the time of an attempt',
+    each: (node) => calls(node).map(({ labels, numbers }) => [labels, durationsOf(numbers)]),
+  },
+  gauge('coterie_table_rows', ['engine', 'table'], 'Rows of an engine table', ({ plugins }, give) => {
+    for (const { plugin, name, value } of plugins) {
+      const [, table] = ROWS.exec(name) ?? [];
+      if (table !== undefined) give(value, plugin, table);
+    }
+  }),
+  gauge(
+    'coterie_engine_data_bytes',
+    ['engine'],
+    'What counts against `maxBytes` of an engine with tables',
+    ofEachEngine('data.bytes'),
+  ),
+  gauge(
+    'coterie_failing_actions',
+    ['engine'],
+    'Actions whose last attempt has failed',
+    ofEachEngine('data.failing_actions'),
+  ),
+];
