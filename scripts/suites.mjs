@@ -27,6 +27,7 @@ export const FIXED_PART = [
   { path: 'test/e2e/daemon.test.ts' },
   { path: 'test/e2e/durable.test.ts' },
   { path: 'test/e2e/force.test.ts' },
+  { path: 'test/e2e/http.test.ts' },
   { path: 'test/e2e/locks.test.ts' },
   { path: 'test/e2e/version.test.ts' },
   { path: 'test/author/compositions.test.ts' },
@@ -36,6 +37,7 @@ export const FIXED_PART = [
   { path: 'test/packaging/prebuilds.test.ts' },
   { path: 'packages/cli/test/processes/commands.test.ts' },
   { path: 'packages/core/test/processes/coteried.test.ts' },
+  { path: 'packages/http/test/processes' },
   { path: 'packages/member/test/processes/member.test.ts' },
 ];
 

@@ -12,6 +12,7 @@ const root = join(import.meta.dirname, '../..');
 const surface = [
   [/^sdk$/, undefined],
   [/^member$/, undefined],
+  [/^http$/, undefined],
   [/^testkit$/, undefined],
   [/^engine-/, /^\.\/(client|objects)$/],
 ];

@@ -1,4 +1,4 @@
-# First: kubectl create secret generic shop --from-literal=key=$(openssl rand -hex 32)
+# First: kubectl create secret generic shop --from-literal=key=$(openssl rand -hex 32) --from-literal=token=$(openssl rand -hex 32)
 apiVersion: v1
 kind: Service
 metadata:
@@ -45,20 +45,46 @@ spec:
     metadata:
       labels: { app: shop }
     spec:
-      securityContext: { fsGroup: 1000 }
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
+      # The loss of one machine or zone must not take two replicas.
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector: { matchLabels: { app: shop } }
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: { matchLabels: { app: shop } }
+      volumes:
+        - { name: tmp, emptyDir: {} }
       containers:
         - name: shop
           image: shop
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
           env:
             - { name: SHOP_MEMBERS, value: shop-0.shop shop-1.shop shop-2.shop }
             - name: SHOP_KEY
               valueFrom:
                 secretKeyRef: { name: shop, key: key }
+            - name: SHOP_TOKEN
+              valueFrom:
+                secretKeyRef: { name: shop, key: token }
+            - { name: SHOP_PAYMENT_URL, value: 'http://payments/charge' }
           ports:
             - containerPort: 8080
             - { containerPort: 5405, protocol: UDP }
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: tmp, mountPath: /tmp }
           # The web server starts when the replica has its name, and has loaded the orders from its disk.
           startupProbe: { httpGet: { path: /livez, port: 8080 }, periodSeconds: 2, failureThreshold: 150 }
           livenessProbe: { httpGet: { path: /livez, port: 8080 }, periodSeconds: 10 }

@@ -14,7 +14,7 @@ export const RELEASED_DEPENDENCIES = [
     'engine-quorum',
     'engine-sam',
   ],
-  ...['ipc-qb', 'metrics', 'transport-knet', 'transport-udp'],
+  ...['http', 'ipc-qb', 'metrics', 'transport-knet', 'transport-udp'],
 ];
 
 /**

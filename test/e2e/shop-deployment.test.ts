@@ -5,7 +5,7 @@ import { CONTAINER_NEEDS, Containers } from './containers.js';
 import { PATIENCE } from './member-program.js';
 import { HOSTS, ShopDeployment, type Pod } from './shop-deployment.js';
 
-describeWith(CONTAINER_NEEDS, 'the example shop, deployed and under load', function () {
+describeWith(CONTAINER_NEEDS, 'a shop on checkpoint tables, deployed and under load', function () {
   this.timeout(400_000);
   this.bail(true);
   let site: Containers;

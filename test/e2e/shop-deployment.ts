@@ -22,6 +22,7 @@ export class Pod {
   /** It gets no further requests. */
   terminating = false;
   underway = 0;
+  lastProbe = '';
 
   constructor(
     readonly host: number,
@@ -54,8 +55,10 @@ export class Pod {
   }
 
   async probe(): Promise<void> {
-    for (; this.program.end === undefined; await sleep(200))
-      this.ready = (await this.ask('GET', '/readyz')).status === 200;
+    for (; this.program.end === undefined; await sleep(200)) {
+      const { status, body } = await this.ask('GET', '/readyz');
+      [this.ready, this.lastProbe] = [status === 200, body];
+    }
     this.ready = false;
   }
 
@@ -85,7 +88,12 @@ export class ShopDeployment {
   // oxlint-disable-next-line no-unused-private-class-members -- it is the condition of a loop
   private open = false;
 
-  constructor(private readonly site: Containers) {}
+  /** @param program what new pods run */
+  constructor(
+    private readonly site: Containers,
+    public program = join(project, 'test/dist-test/e2e/checkpoints-shop.js'),
+    private readonly environment: Readonly<Record<string, string>> = {},
+  ) {}
 
   /** Starts a pod at another address than the last one had. @param replicas the length of its list */
   async start(ordinal: number, replicas: number, newVolume = false): Promise<Pod> {
@@ -96,12 +104,13 @@ export class ShopDeployment {
     if (newVolume || !volumes.has(ordinal))
       volumes.set(ordinal, join(site.app.folder, `volume-${all.length}`));
     const settings = {
+      ...this.environment,
       SHOP_MEMBERS: Array.from({ length: replicas }, (_, n) => `shop-${n}.shop`).join(' '),
       SHOP_KEY: KEY,
       SHOP_DATA: volumes.get(ordinal),
       PORT: join(site.app.folder, `web-${all.length}`),
     };
-    const shop = JSON.stringify(join(project, 'examples/shop/dist/shop.js'));
+    const shop = JSON.stringify(this.program);
     const code = `Object.assign(process.env, ${JSON.stringify(settings)});\nawait import(${shop});`;
     const pod = new Pod(host, settings.PORT, await site.start(host, `shop-${ordinal}`, code));
     all.push(pod);
@@ -127,9 +136,15 @@ export class ShopDeployment {
   }
 
   ready(): Promise<void> {
-    return this.site.app.until(
-      () => [...this.pods.values()].every(({ ready }) => ready),
-      'all pods are ready',
+    const pods = (): Pod[] => [...this.pods.values()];
+    const said = (): string =>
+      pods()
+        .map(({ lastProbe, program }) => `${lastProbe}\n${program.said}`)
+        .join('\n---\n');
+    return until(
+      () => pods().every(({ ready }) => ready),
+      () => `all pods are ready:\n${said()}`,
+      PATIENCE,
     );
   }
 

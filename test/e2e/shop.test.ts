@@ -26,7 +26,9 @@ describe('the example shop', function () {
         SHOP_KEY: 'x'.repeat(32),
         PORT: `${port}`,
       };
-      replicas.push(new RunningProgram(join(project, 'examples/shop/dist/shop.js'), [], settings));
+      replicas.push(
+        new RunningProgram(join(project, 'test/dist-test/e2e/checkpoints-shop.js'), [], settings),
+      );
     }
   });
 

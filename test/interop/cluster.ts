@@ -50,7 +50,7 @@ export interface ClusterPlan {
   /** The command that runs Node.js for the coterieds. The default is the program of this process. */
   readonly node?: readonly string[];
   /** More sections for corosync.conf. */
-  readonly sections?: string;
+  readonly sections?: string | ((node: number) => string);
   /** Further lines of the section `quorum`. */
   readonly quorum?: readonly string[];
 }
@@ -82,7 +82,11 @@ export class Cluster {
       // The network may have more hosts than the ring has nodes.
       const endpoints = hosts.seenBy(i + 1).slice(0, plan.nodes.length);
       const totem = [...(plan.totem ?? []), ...(plan.encrypted ? encryption(own) : [])];
-      writeFileSync(join(own, CONF), corosyncConf({ ...plan, totem }, endpoints, join(own, 'state')));
+      const sections = typeof plan.sections === 'function' ? plan.sections(i + 1) : (plan.sections ?? '');
+      writeFileSync(
+        join(own, CONF),
+        corosyncConf({ ...plan, totem, sections }, endpoints, join(own, 'state')),
+      );
       return this.make(i + 1, kind);
     });
   }

@@ -9,7 +9,7 @@ import { CHECKOUT } from './node.js';
 
 const DEADLINE_MS = 60_000;
 
-describe('The example shop after all replicas were killed', function () {
+describe('A shop on checkpoint tables and locks after all replicas were killed', function () {
   this.timeout(5 * DEADLINE_MS);
   const replicas: RunningProgram[] = [];
   let ports: readonly number[];
@@ -40,7 +40,7 @@ describe('The example shop after all replicas were killed', function () {
       SHOP_DATA: folder,
       SHOP_KEY: 'x'.repeat(32),
     };
-    const shop = join(CHECKOUT, 'examples/shop/dist/shop.js');
+    const shop = join(CHECKOUT, 'test/dist-test/e2e/checkpoints-shop.js');
     for (const port of ports.slice(0, count))
       replicas.push(new RunningProgram(shop, [], { ...settings, PORT: `${port}` }));
     for (const port of ports.slice(0, count)) await answers(port, '/readyz', /^ready/);

@@ -1,0 +1,119 @@
+/*
+ * Durable writes over HTTP, beside etcd's HTTP gateway, in turns on one machine. Then the same writers with and without live
+ * queries of other rows, each on a connection of its own.
+ *
+ * usage: npm run bench:http [-- --seconds 3 --rounds 3 --writers 64 --watchers 10000 --folder /var/tmp]
+ */
+import type { Socket } from 'node:net';
+import { cpus, loadavg } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { Cluster } from './durable/cluster.js';
+import { HttpWriter, watch } from './http/connections.js';
+import { etcdArguments, freePorts, versionOf } from './locks/etcd.js';
+import { NODES } from './locks/service.js';
+
+const KEYS = 10_000;
+const VALUE = Buffer.alloc(256, 'v');
+const WARM_UP_ROUNDS = 3;
+const SETTLE_MS = 2000;
+
+const { values } = parseArgs({
+  options: {
+    seconds: { type: 'string', default: '3' },
+    rounds: { type: 'string', default: '3' },
+    writers: { type: 'string', default: '64' },
+    watchers: { type: 'string', default: '10000' },
+    folder: { type: 'string', default: '/var/tmp' },
+  },
+});
+
+/** Writes a second, and microseconds of CPU time for one in the three nodes. */
+type Round = readonly [rate: number, cost: number];
+
+const median = (all: readonly number[]): number => all.toSorted((a, b) => a - b)[all.length >> 1]!;
+const inParallel = (count: number, loop: (at: number) => Promise<void>): Promise<unknown> =>
+  Promise.all(Array.from({ length: count }, (_, at) => loop(at)));
+
+async function measure(cluster: Cluster): Promise<Round> {
+  const [start, before] = [performance.now(), cluster.processorTime];
+  let writes = 0;
+  await inParallel(Number(values.writers), async (at) => {
+    for (; performance.now() < start + 1000 * Number(values.seconds); writes++) {
+      // A row that does not change would not be replicated.
+      VALUE.write(`${Math.random()}`);
+      await cluster.writers[at % NODES.length]!.put(`key-${Math.floor(Math.random() * KEYS)}`, VALUE);
+    }
+  });
+  return [(1000 * writes) / (performance.now() - start), (1000 * (cluster.processorTime - before)) / writes];
+}
+
+async function withWatchers(cluster: Cluster): Promise<Round> {
+  const sockets: Socket[] = [];
+  let next = 0;
+  await inParallel(60, async (at) => {
+    const { port } = cluster.writers[at % NODES.length] as HttpWriter;
+    // Their keys lie between those that are written.
+    while (next < Number(values.watchers)) sockets.push(await watch(port, `key-${next++}w`));
+  });
+  await sleep(SETTLE_MS);
+  const round = await measure(cluster);
+  if (sockets.some(({ destroyed }) => destroyed)) throw new Error('a stream has ended');
+  for (const socket of sockets) socket.resetAndDestroy();
+  await sleep(SETTLE_MS);
+  return round;
+}
+
+const ports = await freePorts(4 * NODES.length);
+const [ring, web] = [ports.splice(0, NODES.length), ports.splice(0, NODES.length)];
+const members = Object.fromEntries(
+  NODES.map((id) => [id, { ring0_addr: '127.0.0.1', ring0_port: ring[id - 1] }]),
+);
+await using own = new Cluster(
+  {
+    command: (node, folder) => [
+      process.execPath,
+      join(import.meta.dirname, 'http/member.js'),
+      JSON.stringify({ cluster: 'bench', node, members, runDir: false, folder: join(folder, `${node}`) }),
+      `${web[node - 1]}`,
+    ],
+    connect: async (node) =>
+      new HttpWriter(web[node - 1]!, '/values/put', (key, value) => [
+        key,
+        value.toString('hex').slice(0, value.length),
+      ]),
+  },
+  values.folder,
+);
+await using etcd = new Cluster(
+  {
+    command: (node, folder) => ['etcd', ...etcdArguments(node, folder, ports)],
+    connect: async (node) =>
+      new HttpWriter(ports[node - 1]!, '/v3/kv/put', (key, value) => ({
+        key: btoa(key),
+        value: value.toString('base64'),
+      })),
+  },
+  values.folder,
+);
+console.log(`${cpus().length} x ${cpus()[0]!.model}, Node ${process.version}, ${versionOf('etcd')}`);
+await Promise.all([own.start(), etcd.start()]);
+for (let round = 0; round < WARM_UP_ROUNDS; round++) await measure(own);
+await measure(etcd);
+const cases: readonly (readonly [string, () => Promise<Round>, Round[]])[] = [
+  ['Coterie', () => measure(own), []],
+  ['etcd', () => measure(etcd), []],
+  [`Coterie with ${values.watchers} watchers`, () => withWatchers(own), []],
+];
+for (let round = 0; round < Number(values.rounds); round++)
+  for (const [, run, rounds] of cases) rounds.push(await run());
+console.log(
+  `${values.writers} writers, median of ${values.rounds} rounds, load average ${loadavg()[0]!.toFixed(1)}`,
+);
+for (const [name, , rounds] of cases) {
+  const [rate, cost] = [0, 1].map((column) => Math.round(median(rounds.map((round) => round[column]!))));
+  console.log(
+    `${name}: ${rate} writes a second (${rounds.map(([each]) => Math.round(each)).join(', ')}), ${cost} µs of CPU each`,
+  );
+}

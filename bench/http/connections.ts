@@ -1,0 +1,69 @@
+import { connect, type Socket } from 'node:net';
+import type { Writer } from '../durable/cluster.js';
+import { TOKEN } from './values.js';
+
+/** HTTP/1.1 with keep-alive. Node's own client would take more CPU time than either server, which shares the machine with it. */
+export class HttpWriter implements Writer {
+  private readonly idle: Socket[] = [];
+
+  constructor(
+    readonly port: number,
+    private readonly path: string,
+    private readonly bodyOf: (key: string, value: Buffer) => unknown,
+  ) {}
+
+  async put(key: string, value: Buffer): Promise<void> {
+    const socket = this.idle.pop() ?? open(this.port, this.idle);
+    const body = JSON.stringify(this.bodyOf(key, value));
+    await exchange(socket, `POST ${this.path}`, `Content-Length: ${body.length}`, body, (text) => {
+      const [head, length] = /^[^]*?content-length: (\d+)[^]*?\r\n\r\n/i.exec(text) ?? [];
+      return head !== undefined && text.length >= head.length + Number(length);
+    });
+    this.idle.push(socket);
+  }
+
+  async close(): Promise<void> {
+    for (const socket of this.idle.splice(0)) socket.destroy();
+  }
+}
+
+/** Resolves with the connection when the live query has its first result. */
+export async function watch(port: number, key: string): Promise<Socket> {
+  const socket = open(port, []);
+  await exchange(socket, `GET /values/get?args=[%22${key}%22]`, 'Accept: text/event-stream', '', (text) =>
+    text.includes('data: '),
+  );
+  return socket;
+}
+
+/** @param pool which it leaves when the server closes it */
+function open(port: number, pool: Socket[]): Socket {
+  const socket: Socket = connect({ port, host: '127.0.0.1', noDelay: true })
+    .on('error', () => undefined)
+    .on('close', () => pool.includes(socket) && pool.splice(pool.indexOf(socket), 1));
+  return socket.setEncoding('latin1');
+}
+
+function exchange(
+  socket: Socket,
+  line: string,
+  header: string,
+  body: string,
+  isWhole: (text: string) => boolean,
+): Promise<void> {
+  return new Promise((resolve, reject) => {
+    let text = '';
+    const closed = (): void => reject(new Error(`closed after: ${text}`));
+    const read = (more: string): void => {
+      text += more;
+      if (!text.startsWith('HTTP/1.1 200')) return void socket.destroy();
+      if (!isWhole(text)) return;
+      socket.off('data', read).off('close', closed);
+      resolve();
+    };
+    socket.on('data', read).on('close', closed);
+    socket.write(
+      `${line} HTTP/1.1\r\nHost: bench\r\nAuthorization: Bearer ${TOKEN}\r\n${header}\r\n\r\n${body}`,
+    );
+  });
+}

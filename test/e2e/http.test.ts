@@ -1,0 +1,276 @@
+import assert from 'node:assert/strict';
+import { execFile, execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { shop } from '@acme/shop';
+import { use } from '@coterie/sdk/define';
+import { describeWith, freeTcpPort, program, temporaryFolder, until } from '@coterie/test-support';
+import { DaemonFolder } from '../author/daemon-folder.js';
+import type { Cluster } from '../interop/cluster.js';
+import { project } from '../interop/nodes.js';
+import { browser, openBrowser } from './browser.js';
+import { RunningProgram } from './running-program.js';
+import { startRing } from './with-ring.js';
+
+const CLI = join(project, 'packages/cli/bin/coterie.js');
+const TOKEN = 'token-of-the-test-daemon';
+const HOSTILE = '<img src=x onerror="document.title=1">\u001b[2J\u202e';
+const PATIENCE_MS = 60_000;
+const run = promisify(execFile);
+
+describeWith(
+  [browser, ...['setpriv', 'curl', 'python3', 'openssl'].map(program)],
+  'the example shop in daemons with HTTP',
+  function () {
+    this.timeout(4 * PATIENCE_MS);
+    let folder: string;
+    let cluster: Cluster;
+    let ports: { http: number[]; metrics: number };
+    let paymentStatus = 200;
+    const payments = createServer((_, response) => response.writeHead(paymentStatus).end());
+    const file = (name: string): string => join(folder, name);
+    const url = (node: number): string => `http://127.0.0.1:${ports.http[node - 1]}`;
+    const post = (node: number, path: string, body: string, token = TOKEN): Promise<Response> =>
+      fetch(`${url(node)}/shop/${path}`, {
+        method: 'POST',
+        body,
+        headers: { authorization: `Bearer ${token}` },
+      });
+    const metrics = async (): Promise<string> =>
+      (await fetch(`http://127.0.0.1:${ports.metrics}/metrics`)).text();
+    const logged = (node: number, pattern: RegExp): Promise<void> =>
+      until(
+        () => pattern.test(cluster.node(node).log()),
+        () => cluster.node(node).log(),
+        PATIENCE_MS,
+      );
+    const coterie = (...args: string[]): Promise<string> =>
+      run(process.execPath, [CLI, ...args, '--run-dir', cluster.node(1).runDir]).then(
+        ({ stdout }) => stdout,
+        ({ stderr }: { stderr: string }) => `failed: ${stderr}`,
+      );
+
+    before(async () => {
+      folder = temporaryFolder('coterie-http-');
+      ports = {
+        http: [await freeTcpPort(), await freeTcpPort(), await freeTcpPort()],
+        metrics: await freeTcpPort(),
+      };
+      const paymentPort = await freeTcpPort();
+      payments.listen(paymentPort, '127.0.0.1');
+      // As an editor on Windows saves it.
+      writeFileSync(file('tokens'), `\ufeff# the test\r\n${TOKEN}\r\n`);
+      const certificate = [
+        '-subj',
+        '/CN=test',
+        '-addext',
+        'subjectAltName=IP:127.0.0.1',
+        '-keyout',
+        file('key'),
+        '-out',
+        file('cert'),
+      ];
+      execFileSync('openssl', ['req', '-x509', '-newkey', 'ed25519', '-nodes', ...certificate], {
+        stdio: 'ignore',
+      });
+      const daemon = new DaemonFolder(file('daemon'));
+      daemon.install(packageOfShop(folder));
+      const sections = (node: number): string =>
+        [
+          `shop {\npayment_url: http://127.0.0.1:${paymentPort}/\n}`,
+          node === 1 ? `metrics {\nlisten: 127.0.0.1:${ports.metrics}\n}` : '',
+          `http {\nengines: shop\nlisten: 127.0.0.1:${ports.http[node - 1]}\ntoken_file: ${file(node === 2 ? 'later' : 'tokens')}`,
+          node === 3 ? `tls_cert_file: ${file('cert')}\ntls_key_file: ${file('key')}\n}` : '}',
+        ].join('\n');
+      cluster = await startRing({ nodes: 3, project: () => daemon.folder, sections });
+      await logged(1, /serves shop at http:/);
+      await use(shop, { runDir: cluster.node(1).runDir }).restock('coffee', 1000);
+    });
+
+    after(async () => {
+      payments.close();
+      await cluster?.dispose(false);
+      rmSync(folder, { recursive: true, force: true });
+    });
+
+    it('runs the examples of docs/http.md for curl and Python', async () => {
+      const page = readFileSync(join(project, 'docs/http.md'), 'utf8');
+      const env = { ...process.env, URL: url(1), TOKEN, no_proxy: '*' };
+      const block = (language: string): string =>
+        new RegExp(`^\`\`\`${language}\\n([^]*?)^\`\`\`$`, 'm').exec(page)![1]!;
+      const shell = await run(
+        'bash',
+        ['-ec', block('sh').replace('curl -N', 'timeout 3 curl -N').replace(/\n$/, ' || true')],
+        { env },
+      );
+      assert.match(
+        shell.stdout,
+        /^null"[\da-f-]{36}"\[\["coffee",1000\],\["tea",8\]\]: heartbeat[^]*^data: \[\["coffee",1000\],\["tea",8\]\]$/m,
+      );
+      assert.match(
+        (await run('python3', ['-c', block('python')], { env })).stdout,
+        /^409 only 7 left\n(reserved\n)?paid\n$/,
+      );
+    });
+
+    it('speaks TLS with a certificate', async () => {
+      await logged(3, /serves shop at https:/);
+      const curl = ['-s', '--noproxy', '*', '--cacert', file('cert'), '-H', `Authorization: Bearer ${TOKEN}`];
+      assert.match(
+        (await run('curl', [...curl, `${url(3).replace('http', 'https')}/shop/stock`])).stdout,
+        /coffee/,
+      );
+      await assert.rejects(post(3, 'stock', ''));
+    });
+
+    it('names a missing token file, starts when it is there, and follows its changes', async () => {
+      await logged(2, /COTERIE_W_HTTP_START.*token_file: ENOENT/);
+      writeFileSync(file('later'), TOKEN);
+      await logged(2, /serves shop at/);
+      assert.equal((await post(2, 'stock', '')).status, 200);
+      writeFileSync(file('later'), `${TOKEN}-2`);
+      await until(async () => (await post(2, 'stock', '')).status === 401, 'the revocation', PATIENCE_MS);
+      assert.equal((await post(2, 'stock', '', `${TOKEN}-2`)).status, 200);
+    });
+
+    it('keeps its ring under a flood of calls, large bodies and idle connections', async () => {
+      const ring = async (): Promise<string> => /^coterie_ring_info.*$/m.exec(await metrics())![0];
+      const before = await ring();
+      const idle = Array.from({ length: 500 }, () =>
+        connect(ports.http[0]!, '127.0.0.1').on('error', () => undefined),
+      );
+      const nested = `[[${'[],'.repeat(300_000)}0]]`;
+      const statuses = new Set<number>();
+      const end = performance.now() + 8000;
+      await Promise.all(
+        Array.from({ length: 200 }, async (_, at) => {
+          while (performance.now() < end) {
+            const response = await (at < 8 ? post(1, 'status', nested) : post(1, 'restock', '["flood", 1]'));
+            await response.arrayBuffer();
+            statuses.add(response.status);
+          }
+        }),
+      );
+      for (const socket of idle) socket.destroy();
+      assert.ok(statuses.has(200) && statuses.has(400), [...statuses].join());
+      assert.equal(await ring(), before);
+    });
+
+    it('shows tables, rows and timers in the CLI, page by page and as text', async () => {
+      await post(1, 'restock', JSON.stringify([HOSTILE, 5]));
+      assert.match(await coterie('inspect', 'shop'), /^stock +4$/m);
+      const first = await coterie('inspect', 'shop', 'stock', '--limit', '2');
+      assert.match(first, /\\x1B\[2J\\u202e' +5\n'coffee' +1000\n/);
+      const rest = await coterie(
+        'inspect',
+        'shop',
+        'stock',
+        '--json',
+        '--after',
+        /--after (\S+)/.exec(first)![1]!,
+      );
+      assert.deepEqual(
+        (JSON.parse(rest) as { items: { key: string }[] }).items.map(({ key }) => key),
+        ['flood', 'tea'],
+      );
+      assert.match(await coterie('inspect', 'shop', '--timers'), /^\d+ +20\S+Z +expire\('[\da-f-]{36}'\)$/m);
+      assert.match(await coterie('inspect', 'shop', 'nothing'), /no table "nothing", only stock, orders/);
+      assert.match(
+        await coterie('call', 'shop', 'restock', 'tea', '1234567890123456789'),
+        /^failed: .*would be rounded/,
+      );
+      assert.match(await coterie('call', 'shop', 'fail', HOSTILE), /^failed: .*\\x1b\[2J\\u202e\n$/);
+    });
+
+    it('shows failing actions in the CLI, the metrics and the dashboard, and retries and drops them', async () => {
+      paymentStatus = 500;
+      for (const _ of [1, 2]) await post(1, 'order', JSON.stringify([HOSTILE, 1]));
+      await until(
+        async () => (await metrics()).includes('coterie_failing_actions{engine="shop"} 2'),
+        'two failures',
+        PATIENCE_MS,
+      );
+      const text = await metrics();
+      for (const line of [
+        'coterie_table_rows{engine="shop",table="stock"} 4',
+        'coterie_commands_total{engine="shop",command="order"} 5',
+        'coterie_command_errors_total{engine="shop",command="order"} 1',
+        'coterie_command_duration_seconds_bucket{engine="shop",command="order",le="+Inf"} 5',
+      ])
+        assert.ok(
+          text.includes(line),
+          `${line} in ${text.match(/^coterie_(command|table).*/gm)?.join('\n')}`,
+        );
+
+      const dashboard = new RunningProgram(
+        CLI,
+        ['dashboard', '--run-dir', cluster.node(1).runDir, '--port', '0'],
+        {},
+      );
+      try {
+        await dashboard.says(/http/);
+        await using chromium = await openBrowser();
+        const page = await chromium.newPage();
+        page.setDefaultTimeout(PATIENCE_MS);
+        await page.goto(`${/http\S+/.exec(dashboard.lines(/http/)[0]!)![0]}#data`);
+        await page.getByRole('rowheader', { name: '<img src=x' }).waitFor();
+        await page.getByLabel('Show').selectOption('failing');
+        await page.getByText('the payment service has answered 500').nth(1).waitFor();
+        if (process.env['SCREENSHOT']) await page.screenshot({ path: process.env['SCREENSHOT'] });
+        assert.equal(await page.locator('#data-table img').count(), 0);
+      } finally {
+        dashboard.kill();
+      }
+
+      const timers = Array.from(
+        (await coterie('inspect', 'shop', '--failing')).matchAll(/^(\d+) .*charge\(.*answered 500$/gm),
+        ([, timer]) => timer!,
+      );
+      assert.equal(await coterie('action', 'drop', 'shop', timers[0]!), '');
+      assert.match(await coterie('action', 'retry', 'shop', timers[0]!), /no failing action/);
+      assert.equal(await coterie('action', 'retry', 'shop', timers[1]!), '');
+      paymentStatus = 200;
+      await coterie('action', 'retry', 'shop', timers[1]!);
+      await until(
+        async () => (await metrics()).includes('coterie_failing_actions{engine="shop"} 0'),
+        'no failure',
+        PATIENCE_MS,
+      );
+      const latest = await use(shop, { runDir: cluster.node(1).runDir }).latest();
+      assert.deepEqual(
+        latest.slice(0, 2).map(([, { status }]) => status),
+        ['paid', 'reserved'],
+      );
+    });
+  },
+);
+
+/** The example's engine as a plugin, with a command that throws its argument. */
+function packageOfShop(parent: string): string {
+  const folder = join(parent, 'shop');
+  mkdirSync(folder);
+  symlinkSync(join(project, 'node_modules'), join(parent, 'node_modules'));
+  const source = readFileSync(join(project, 'examples/shop/dist/engine.js'), 'utf8');
+  writeFileSync(
+    join(folder, 'plugin.js'),
+    source
+      .replace('const shop', 'const plugin')
+      .replace('commands: {', 'commands: { fail(_, text) { throw new Error(text); },'),
+  );
+  writeFileSync(join(folder, 'schema.json'), JSON.stringify(shop.schema));
+  const coterie = { ...shop.manifest, entry: './plugin.js', sdk: '^0.1.0', config: './schema.json' };
+  writeFileSync(
+    join(folder, 'package.json'),
+    JSON.stringify({
+      name: 'shop',
+      version: '1.0.0',
+      type: 'module',
+      files: ['plugin.js', 'schema.json'],
+      coterie,
+    }),
+  );
+  return folder;
+}
