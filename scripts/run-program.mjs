@@ -22,7 +22,8 @@ export async function runProgram([program, ...args], { background = false, env }
   child.stdout.on('data', (chunk) => process.stdout.write(chunk));
   child.stderr.on('data', (chunk) => process.stderr.write(chunk));
   if (background) demote(child.pid);
-  const release = onExit(() => void (background ? process.kill(-child.pid) : child.kill()));
+  // mocha runs the tests in a child of its own, to which it passes on only SIGINT.
+  const release = onExit(() => void (background ? process.kill(-child.pid) : child.kill('SIGINT')));
   const [code] = await once(child, 'close').finally(release);
   return code ?? 1;
 }

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { describeWith, isAlive, program, root, until } from '@coterie/test-support';
+import { once } from 'node:events';
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describeWith, isAlive, program, root, temporaryFolder, until } from '@coterie/test-support';
 import { hasEnded } from './thread-states.js';
 
 const RUN = `
@@ -15,6 +17,23 @@ process.send({ pid: cluster.node(1).pid, paths: [cluster.folder, '/run/netns/' +
 
 describeWith([root, ...['ip', 'nsenter', 'setpriv'].map(program)], 'An interrupted run', function () {
   this.timeout(120_000);
+
+  it('leaves no test process when only the runner gets the signal', async () => {
+    const test = join(temporaryFolder('coterie-runner-'), 'waits.cjs');
+    writeFileSync(
+      test,
+      "it('waits', () => new Promise(() => { process.stderr.write(`${process.pid}`); setInterval(() => {}, 1000); }));",
+    );
+    const script = `import { runProgram } from '${import.meta.resolve('../../../scripts/run-program.mjs')}';
+      await runProgram([process.execPath, 'node_modules/mocha/bin/mocha.js', '${test}']);`;
+    const runner = spawn(process.execPath, ['--input-type=module', '-e', script], {
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
+    const pid = Number(await once(runner.stderr, 'data'));
+    assert.ok(isAlive(pid));
+    runner.kill('SIGTERM');
+    await until(() => !isAlive(pid) || hasEnded(pid));
+  });
 
   for (const signal of ['SIGINT', 'SIGKILL'] as const) {
     it(`leaves no daemon, namespace or folder after ${signal}`, async () => {
