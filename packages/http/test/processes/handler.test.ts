@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { get, type IncomingMessage } from 'node:http';
+import { get, request, type IncomingMessage } from 'node:http';
 import { until } from '@coterie/test-support';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { Ajv2020 } from 'ajv/dist/2020.js';
@@ -75,9 +75,9 @@ describe('the HTTP handler of a member', function () {
     [422, /refused/, '/counter/refuse', '[{"statusCode": 200}]'],
     [500, /Cannot read/, '/counter/bug', ''],
   ];
-  for (const [status, detail, ...request] of failures)
-    it(`answers ${status} for ${detail.source} at ${request[0]}`, async () => {
-      const [found, problem] = await ask(...request);
+  for (const [status, detail, ...asked] of failures)
+    it(`answers ${status} for ${detail.source} at ${asked[0]}`, async () => {
+      const [found, problem] = await ask(...asked);
       assert.match(String(problem['detail']), detail);
       assert.deepEqual([found, problem['status'], problem['mayHaveTakenEffect']], [status, status, false]);
     });
@@ -98,6 +98,21 @@ describe('the HTTP handler of a member', function () {
     await until(() => data().at(-1)?.startsWith('"100 ') === true);
     assert.ok(data().length < 50, `${data().length} results`);
     response.destroy();
+  });
+
+  it('refuses further bodies while 64 MiB of them are underway, and recovers', async () => {
+    const headers = { authorization: `Bearer ${FULL}`, 'content-length': 1_000_000 };
+    const statuses: unknown[] = [];
+    const uploads = Array.from({ length: 70 }, () =>
+      request(`${url}/counter/echo`, { method: 'POST', headers }, ({ statusCode }) =>
+        statuses.push(statusCode),
+      ).on('error', () => undefined),
+    );
+    for (const upload of uploads) upload.write(Buffer.alloc(999_999, ' '));
+    await until(() => statuses.length > 0);
+    for (const upload of uploads) upload.destroy();
+    assert.deepEqual(new Set(statuses), new Set([503]));
+    await until(async () => (await ask('/counter/echo', `[1]${' '.repeat(999_000)}`))[0] === 200);
   });
 
   it('has an OpenAPI document that a validator accepts, with the schemas of the arguments', async () => {

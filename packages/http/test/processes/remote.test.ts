@@ -13,6 +13,7 @@ describe('the remote client', function () {
   const faults: ((serve: () => void, ...exchange: Parameters<RequestListener>) => void)[] = [];
   /** The node of each request. */
   const asked: number[] = [];
+  let gone: number;
 
   function connect(options: Partial<RemoteOptions> = {}) {
     const client = remote<typeof counter>({ engine: 'counter', urls, token: FULL, ...options });
@@ -119,7 +120,8 @@ describe('the remote client', function () {
       for await (const sum of client.sum.watch('live')) seen.push(sum);
     })();
     await until(async () => (await client.add('live', 1), heard.length > 0 && seen.length > 0));
-    const left = site.members[asked.at(-1)!]!.close();
+    gone = asked.at(-1)!;
+    const left = site.members[gone]!.close();
     let last = 0;
     for (let n = 0; n < 20; n++) last = await client.add('live', 1);
     await left;
@@ -130,5 +132,19 @@ describe('the remote client', function () {
     );
     await client.add('later', 1);
     await until(() => heard.at(-1) === 'later');
+  });
+
+  it('is sent away by a node that has lost quorum', async () => {
+    const [last, other] = [0, 1, 2].filter((node) => node !== gone) as [number, number];
+    const headers = { authorization: `Bearer ${READ}`, accept: 'text/event-stream' };
+    const stream = await fetch(`${urls[last]}/counter/sum?args=["none"]`, { headers });
+    await site.members[other]!.close();
+    const command = fetch(`${urls[last]}/counter/add`, {
+      method: 'POST',
+      body: '["a", 1]',
+      headers: { authorization: `Bearer ${FULL}` },
+    });
+    assert.match(await stream.text(), /^data: 0\n[^]*^event: error\ndata: .*"status":503.*no quorum/m);
+    assert.ok([503, 504].includes((await command).status));
   });
 });
