@@ -23,7 +23,7 @@ const additional = startsWith(
   'runtime\\.force_state ',
   'runtime\\.services\\.(admin|checkpoints|cluster-map|confdb|history|locks|reload|sam|store)\\.',
   'internal_configuration\\.service\\.(65|70|71|72|74|75|80|81|82)\\.',
-  'stats\\.(admin|cfg|checkpoints|cluster-map|cmap|confdb|cpg|history|iba|locks|members|metrics|qb|quorum|reload|sam|store|udp|votequorum|service|transport)\\.',
+  'stats\\.(admin|cfg|checkpoints|cluster-map|cmap|confdb|cpg|history|http|iba|locks|members|metrics|qb|quorum|reload|sam|store|udp|votequorum|service|transport)\\.',
   'stats\\.srp\\.rx_dropped\\.',
   'stats\\.knet\\.(failures|restarts|slow_handlers)',
 );
