@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Cluster } from './durable/cluster.js';
-import { HttpWriter, watch } from './http/connections.js';
+import { AUTHORIZATION, HttpWriter, watch } from './http/connections.js';
 import { etcdArguments, freePorts, versionOf } from './locks/etcd.js';
 import { NODES } from './locks/service.js';
 
@@ -79,10 +79,12 @@ await using own = new Cluster(
       `${web[node - 1]}`,
     ],
     connect: async (node) =>
-      new HttpWriter(web[node - 1]!, '/values/put', (key, value) => [
-        key,
-        value.toString('hex').slice(0, value.length),
-      ]),
+      new HttpWriter(
+        web[node - 1]!,
+        '/values/put',
+        (key, value) => [key, value.toString('hex').slice(0, value.length)],
+        [AUTHORIZATION],
+      ),
   },
   values.folder,
 );

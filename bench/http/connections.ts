@@ -2,6 +2,8 @@ import { connect, type Socket } from 'node:net';
 import type { Writer } from '../durable/cluster.js';
 import { TOKEN } from './values.js';
 
+export const AUTHORIZATION = `Authorization: Bearer ${TOKEN}`;
+
 /** HTTP/1.1 with keep-alive. Node's own client would take more CPU time than either server, which shares the machine with it. */
 export class HttpWriter implements Writer {
   private readonly idle: Socket[] = [];
@@ -10,12 +12,14 @@ export class HttpWriter implements Writer {
     readonly port: number,
     private readonly path: string,
     private readonly bodyOf: (key: string, value: Buffer) => unknown,
+    private readonly headers: readonly string[] = [],
   ) {}
 
   async put(key: string, value: Buffer): Promise<void> {
     const socket = this.idle.pop() ?? open(this.port, this.idle);
     const body = JSON.stringify(this.bodyOf(key, value));
-    await exchange(socket, `POST ${this.path}`, `Content-Length: ${body.length}`, body, (text) => {
+    const headers = [...this.headers, `Content-Length: ${body.length}`];
+    await exchange(socket, `POST ${this.path}`, headers, body, (text) => {
       const [head, length] = /^[^]*?content-length: (\d+)[^]*?\r\n\r\n/i.exec(text) ?? [];
       return head !== undefined && text.length >= head.length + Number(length);
     });
@@ -30,7 +34,8 @@ export class HttpWriter implements Writer {
 /** Resolves with the connection when the live query has its first result. */
 export async function watch(port: number, key: string): Promise<Socket> {
   const socket = open(port, []);
-  await exchange(socket, `GET /values/get?args=[%22${key}%22]`, 'Accept: text/event-stream', '', (text) =>
+  const headers = [AUTHORIZATION, 'Accept: text/event-stream'];
+  await exchange(socket, `GET /values/get?args=[%22${key}%22]`, headers, '', (text) =>
     text.includes('data: '),
   );
   return socket;
@@ -47,7 +52,7 @@ function open(port: number, pool: Socket[]): Socket {
 function exchange(
   socket: Socket,
   line: string,
-  header: string,
+  headers: readonly string[],
   body: string,
   isWhole: (text: string) => boolean,
 ): Promise<void> {
@@ -62,8 +67,6 @@ function exchange(
       resolve();
     };
     socket.on('data', read).on('close', closed);
-    socket.write(
-      `${line} HTTP/1.1\r\nHost: bench\r\nAuthorization: Bearer ${TOKEN}\r\n${header}\r\n\r\n${body}`,
-    );
+    socket.write(`${line} HTTP/1.1\r\nHost: bench\r\n${headers.join('\r\n')}\r\n\r\n${body}`);
   });
 }
