@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CoterieError, CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
@@ -247,6 +248,49 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
       assert.equal(await ended(none), 127);
     });
 
+    it('prints nothing of its own after a success', async () => {
+      const run = coterie(1, 'job', '--', 'true');
+      assert.deepEqual([await ended(run), run.out], [0, '']);
+    });
+
+    /** Lets a program that ignores SIGTERM hold a lock on node 1, and `strike`s when another one waits for it on node 2. */
+    async function handOver(name: string, strike: (holder: ReturnType<typeof coterie>) => void) {
+      const file = join(cluster.folder, name);
+      const loop = `trap '' TERM; echo $$; while :; do echo first >>"$0"; sleep 0.01; done`;
+      const holder = coterie(1, name, '--', 'sh', '-c', loop, file);
+      await until('the holder', PATIENCE, () => (/^\d+\n/.test(holder.out) ? undefined : holder.out));
+      try {
+        const next = coterie(2, name, '--', 'sh', '-c', 'echo second >>"$0"; sleep 0.5', file);
+        const client = await connect(2);
+        await until('the next holder', PATIENCE, async () =>
+          (await client.query(name)).pending.length === 1 ? undefined : 'does not wait',
+        );
+        strike(holder);
+        assert.equal(await ended(next), 0, next.out);
+        const written = readFileSync(file, 'utf8');
+        assert.ok(written.endsWith('first\nsecond\n'), 'the first program has written after the second');
+        await ended(holder);
+        return holder;
+      } finally {
+        if (holder.code === undefined) process.kill(-Number.parseInt(holder.out), 'SIGKILL');
+      }
+    }
+
+    for (const signal of ['SIGKILL', 'SIGQUIT'] as const)
+      it(`ends the program before the next holder starts, after ${signal}`, async () => {
+        await handOver(signal, ({ child }) => child.kill(signal));
+      });
+
+    it('ends the program before the next holder starts, if the daemon is frozen', async () => {
+      try {
+        const holder = await handOver('frozen', () => cluster.node(1).pause());
+        assert.match(holder.out, /the daemon has not confirmed it/);
+      } finally {
+        cluster.node(1).resume();
+        await cluster.agree(NODES, PATIENCE);
+      }
+    });
+
     it('does not run it if another program has the lock', async () => {
       const client = await connect(2);
       const lock = await client.acquire('job', { mode: 'shared' });
@@ -270,6 +314,31 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
       assert.throws(() => process.kill(sleeper, 0), { code: 'ESRCH' });
       await lock.release();
     });
+  });
+
+  it('gives up a lock before another node gets it, if its daemon is frozen', async () => {
+    const [one, two] = [await connect(1), await connect(2)];
+    const lock = await one.acquire('unconfirmed');
+    cluster.node(1).pause();
+    try {
+      await using _next = await settles(two.acquire('unconfirmed'));
+      assert.ok(isCode('COTERIE_E_LOCK_LOST')(lock.signal.reason));
+    } finally {
+      cluster.node(1).resume();
+      await cluster.agree(NODES, PATIENCE);
+    }
+    await (await settles(one.acquire('unconfirmed'))).release();
+  });
+
+  it('keeps a lock while another node fails, and through a pause of its own', async () => {
+    const one = await connect(1);
+    await using lock = await one.acquire('confirmed');
+    await cluster.node(3).die();
+    await cluster.agree([1, 2], PATIENCE);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3 * cluster.token);
+    await cluster.start(3);
+    await cluster.agree(NODES, PATIENCE);
+    assert.equal(lock.signal.aborted, false);
   });
 
   it('loses its locks with the daemon, asks again, and goes on when the daemon is back', async () => {

@@ -13,6 +13,8 @@ import {
   Sessions,
   Stability,
   Storage,
+  Timers,
+  empty,
   inject,
   replicate,
   type Client,
@@ -21,6 +23,7 @@ import {
   type NodeId,
   type Synchroniser,
 } from '@coterie/sdk';
+import { Heartbeats } from './heartbeats.js';
 import { LockTable, type Claim, type ClaimListener } from './lock-table.js';
 import { Programs, type GivenUp } from './programs.js';
 import { Claimed, Purged, Released, RingMessage, State } from './ring-messages.js';
@@ -54,6 +57,7 @@ export class LocksEngine implements Engine, ClaimListener {
   private readonly fences: HybridClock;
   private readonly programs: Programs;
   private readonly watches: Watches;
+  private readonly heartbeats: Heartbeats | undefined;
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
@@ -65,6 +69,7 @@ export class LocksEngine implements Engine, ClaimListener {
     @inject(Clock) clock: Clock,
     @inject(Storage) storage: Storage,
     @inject(Logger) log: Logger,
+    @inject(Timers) timers?: Timers,
   ) {
     this.fences = new HybridClock({ name: 'locks', since: 2, cluster, clock, storage, log });
     const replication = replicate(
@@ -93,17 +98,23 @@ export class LocksEngine implements Engine, ClaimListener {
       (name) => (this.counts ? this.table.holder(name) : undefined),
       ({ owner }, client) => sessions.client(owner) === client,
     );
+    if (timers !== undefined && cluster.failureTimeouts !== undefined) {
+      const hasClaims = (client: Client): boolean => this.programs.size(client) > 0;
+      this.heartbeats = new Heartbeats(timers, () => cluster.failureTimeouts!, hasClaims);
+    }
     sessions.onEnd((ended, only) => this.table.end(ended, this.fences.now, only));
     cluster.onQuorum((quorate) => this.quorumChanged(quorate));
   }
 
   onSynchronised(): void {
+    this.heartbeats?.beat();
     this.programs.agreedAll();
     this.watches.changedAll();
   }
 
   onDisconnect(client: Client): void {
     this.watches.disconnected(client);
+    this.heartbeats?.delete(client);
   }
 
   dump(): unknown {
@@ -162,6 +173,14 @@ export class LocksEngine implements Engine, ClaimListener {
   unwatch({ number }: Infer<typeof wire.Unwatch>, client: Client): void {
     const known = this.watches.delete(client, number);
     client.respond(LockRequest.unwatch, known ? CsError.OK : CsError.NOT_EXIST);
+  }
+
+  @Request(LockRequest.heartbeats, empty, { readOnly: true })
+  sendHeartbeats(_: undefined, client: Client): void {
+    const { heartbeats } = this;
+    if (heartbeats === undefined) return client.respond(LockRequest.heartbeats, CsError.NOT_SUPPORTED);
+    heartbeats.add(client);
+    client.respond(LockRequest.heartbeats, CsError.OK, wire.Heartbeat, heartbeats.terms);
   }
 
   @Delivery(RingMessage.claimed, Claimed)

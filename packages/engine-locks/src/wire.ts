@@ -31,7 +31,15 @@ export const MOST_CLAIMS = 50_000;
 /** The most locks that a program can have or wait for, and the most that it can follow. */
 export const MOST_OF_A_PROGRAM = 10_000;
 
-export const LockRequest = { claim: 0, release: 1, list: 2, purge: 3, watch: 4, unwatch: 5 } as const;
+export const LockRequest = {
+  claim: 0,
+  release: 1,
+  list: 2,
+  purge: 3,
+  watch: 4,
+  unwatch: 5,
+  heartbeats: 6,
+} as const;
 export const LockEvent = {
   granted: 0,
   denied: 1,
@@ -40,6 +48,7 @@ export const LockEvent = {
   listed: 4,
   holder: 5,
   renumbered: 6,
+  heartbeat: 7,
 } as const;
 
 export const Mode = { shared: 1, exclusive: 2 } as const;
@@ -111,6 +120,18 @@ export const Granted = message({
   /** The fencing token: each later grant has a higher one. */
   fence: u64,
 });
+
+/**
+ * The answer to the request `heartbeats`, which has no body, and from then on an event while the program has claims. Earlier releases
+ * refuse the request with INVALID_PARAM.
+ */
+export const Heartbeat = message({
+  /** Milliseconds without a heartbeat or a grant after which the program has to give up its locks. */
+  timeout: u32,
+  /** Further milliseconds that it has to stop its work. */
+  grace: u32,
+});
+export type Heartbeat = Infer<typeof Heartbeat>;
 
 export const DeniedReason = {
   /** With `ifAvailable`: others have the lock, or wait for it. */

@@ -28,6 +28,7 @@ export { type Client, Clients } from './ports/clients.js';
 export {
   type Agreement,
   Cluster,
+  type FailureTimeouts,
   QuorumControl,
   type QuorumForecast,
   type SyncDelivery,

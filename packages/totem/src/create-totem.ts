@@ -85,6 +85,11 @@ class ComposedTotem implements Totem {
     this.protocol.context.failureTimeout.reconfigure(settings);
   }
 
+  get failureTimeouts(): Totem['failureTimeouts'] {
+    const { tokenLossTimeout, settings } = this.protocol.context;
+    return { token: tokenLossTimeout, consensus: settings.consensus };
+  }
+
   get state(): Totem['state'] {
     return this.protocol.context.state;
   }

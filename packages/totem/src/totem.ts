@@ -1,5 +1,6 @@
 import type {
   Clock,
+  FailureTimeouts,
   GatherRequest,
   Logger,
   NodeId,
@@ -128,6 +129,8 @@ export interface Totem {
   gather(reason: GatherRequest): void;
   /** Takes new settings from a reload. Each has its effect when it is used next. */
   reconfigure(settings: TotemSettings): void;
+  /** Those in force. */
+  readonly failureTimeouts: FailureTimeouts;
   readonly state: RingState;
   readonly ring: RingId;
   readonly members: readonly NodeId[];

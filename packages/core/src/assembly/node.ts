@@ -109,6 +109,7 @@ export class NodeParts {
 
     const observations = (this.observations = new NodeObservations(() => ({ ...observed, clientRouter })));
     const totem = (this.totem = this.createRing());
+    state.failureTimeouts = () => totem.failureTimeouts;
     const stable = (this.stable = new StableMessages(totem));
     const watch = new HandlerWatch(clock, () => settings().token * HANDLER_SHARE);
     const router = (this.engineRouter = new EngineRouter(totem, logs('serv'), watch, counters, stable));

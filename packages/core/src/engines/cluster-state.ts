@@ -1,6 +1,7 @@
 import {
   CoterieError,
   sameRing,
+  type FailureTimeouts,
   type NodeId,
   type QuorumControl,
   type QuorumForecast,
@@ -31,6 +32,7 @@ export class ClusterState implements QuorumControl {
   reason = '';
   /** Called when this node finds the ring quorate and has not heard so from another member. */
   quorumFound: () => void = () => undefined;
+  failureTimeouts: () => FailureTimeouts | undefined = () => undefined;
   /** For the ring. Undefined if there is no provider. */
   outlook: QuorumForecast | undefined;
   private readonly changed: Listeners<boolean>;

@@ -86,6 +86,10 @@ export class EngineCluster implements Cluster {
     return this.state.quorateIn;
   }
 
+  get failureTimeouts() {
+    return this.state.failureTimeouts();
+  }
+
   get wire() {
     return this.participation.wire;
   }

@@ -3,6 +3,7 @@ import { ServiceError, type Connection } from '@coterie/sdk/client';
 import * as wire from '../wire.js';
 import { LockEvent, LockRequest, LostReason, Mode } from '../wire.js';
 import { Feed } from './feed.js';
+import { HeartbeatWatch } from './heartbeat-watch.js';
 import { Lock, type LockMode } from './lock.js';
 
 /** The program that has a lock. */
@@ -49,8 +50,15 @@ export class Link {
   private readonly waiting = new Map<number, Waiting>();
   private readonly locks = new Map<number, Lock>();
   private readonly watches = new Map<number, Feed<Leader | undefined>>();
+  private readonly heartbeats = new HeartbeatWatch(
+    () => this.locks.size > 0,
+    (terms) => this.giveUp(terms),
+  );
 
   constructor(readonly connection: Connection) {
+    const heard = (terms: wire.Heartbeat): void => this.heartbeats.heard(terms);
+    connection.on(LockEvent.heartbeat, wire.Heartbeat, heard);
+    connection.call(LockRequest.heartbeats, empty, undefined, wire.Heartbeat).then(heard, () => undefined);
     connection.on(LockEvent.granted, wire.Granted, ({ number, fence }) => this.granted(number, fence));
     connection.on(LockEvent.renumbered, wire.Granted, ({ number, fence }) =>
       this.locks.get(number)?.renumber(fence),
@@ -130,9 +138,9 @@ export class Link {
     return { leaders, stop };
   }
 
-  private async release(number: number): Promise<void> {
+  private async release(number: number, orphan = 0): Promise<void> {
     try {
-      await this.connection.call(LockRequest.release, wire.Release, { number, orphan: 0 }, empty);
+      await this.connection.call(LockRequest.release, wire.Release, { number, orphan }, empty);
     } catch (error) {
       if (!isGone(error)) throw error;
     }
@@ -147,7 +155,19 @@ export class Link {
     };
     const lock = new Lock({ release }, terms.name, terms.mode, fence);
     this.locks.set(number, lock);
+    this.heartbeats.heard();
     this.settle(number, lock);
+  }
+
+  /** The daemon is silent, and the others are about to go on without it. */
+  private giveUp({ timeout, grace }: wire.Heartbeat): void {
+    const locks = [...this.locks];
+    this.locks.clear();
+    for (const [number, lock] of locks) {
+      lock.lose(`the daemon has not confirmed it for ${timeout} ms`, undefined, grace);
+      // If the daemon resumes in time, the claim is still there.
+      setTimeout(() => void this.release(number, 1).catch(() => undefined), grace).unref();
+    }
   }
 
   private lost(number: number, reason: number): void {

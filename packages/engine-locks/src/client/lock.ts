@@ -21,7 +21,7 @@ export interface LockOwner {
 
 /**
  * A lock that this program has, until it releases the lock or loses it. It loses a lock when its node is cut off from the
- * majority of the cluster, when the connection to the daemon ends, and when another program steals the lock.
+ * majority of the cluster, when the connection to the daemon ends, when the daemon stops sending heartbeats, and when another program steals the lock.
  */
 export class Lock implements AsyncDisposable {
   private readonly losing = new AbortController();
@@ -30,6 +30,8 @@ export class Lock implements AsyncDisposable {
   private released: Promise<void> | undefined;
 
   private number: bigint;
+  /** @internal Milliseconds from the loss until another program may get the lock. Undefined: it may have it already. */
+  grace: number | undefined;
 
   /** Use `LocksClient.acquire` or `request`. */
   constructor(
@@ -91,8 +93,9 @@ export class Lock implements AsyncDisposable {
   }
 
   /** @internal The program no longer has the lock. */
-  lose(why: string, cause?: Error): void {
+  lose(why: string, cause?: Error, grace?: number): void {
     if (this.released !== undefined) return;
+    this.grace = grace;
     this.endFeeds();
     this.losing.abort(new CoterieError('COTERIE_E_LOCK_LOST', `lock ${this.name}: ${why}`, { cause }));
   }

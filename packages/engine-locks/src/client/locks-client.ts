@@ -212,6 +212,11 @@ export class LocksClient implements AsyncDisposable {
     await lead((signal) => this.acquire(name, { signal }), this.connections.signal, options, work);
   }
 
+  /** @internal The descriptor of the connection, on which all locks depend. */
+  get descriptor(): number | undefined {
+    return this.channel.connection.descriptor;
+  }
+
   /** Releases all locks, and disconnects. Requests that wait fail with COTERIE_E_CLIENT_CLOSED. */
   close(): Promise<void> {
     return this.connections.close();

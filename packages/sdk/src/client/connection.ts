@@ -203,6 +203,12 @@ export class Connection implements AsyncDisposable {
     return queue;
   }
 
+  /** @internal The descriptor of the socket. Undefined: it is closed, or the daemon is in this process. */
+  get descriptor(): number | undefined {
+    const descriptor = (this.socket as { _handle?: { fd?: number } | null })._handle?.fd ?? -1;
+    return descriptor < 0 ? undefined : descriptor;
+  }
+
   /** From now on the connection does not keep the program running. */
   unref(): void {
     (this.socket as { unref?(): void }).unref?.();

@@ -3,6 +3,14 @@ import type { ShutdownReason } from '../reasons.js';
 import type { NodeId, View } from '../ring.js';
 import { token } from './token.js';
 
+/** Milliseconds. The other members give up a node that has fallen silent after the sum of both. */
+export interface FailureTimeouts {
+  /** Until the token counts as lost. */
+  readonly token: number;
+  /** Until a node that does not answer joins counts as failed. */
+  readonly consensus: number;
+}
+
 /** The ring as an engine sees it. */
 export interface Cluster {
   readonly nodeId: NodeId;
@@ -19,6 +27,8 @@ export interface Cluster {
    * none since the start, or there is no quorum provider.
    */
   readonly quorateIn?: number;
+  /** Those in force, which `totem.failure_timeout` may have shortened. Undefined: the executive is of an earlier release. */
+  readonly failureTimeouts?: FailureTimeouts | undefined;
   /** For synchronisers. Undefined for services below 64. */
   readonly agreement?: Agreement;
   /**

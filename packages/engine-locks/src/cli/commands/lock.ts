@@ -4,6 +4,7 @@ import { Args, DaemonCommand, Flags, divideAtDashes, launchCode, paint } from '@
 import { CoterieError, type ProcessEnd, type ProcessGroup } from '@coterie/sdk';
 import { SystemProcesses } from '@coterie/sdk/client';
 import { LocksClient, type Lock as HeldLock } from '../../client/index.js';
+import { Guard } from '../guard.js';
 
 /** The exit code if the program did not get the lock: EX_TEMPFAIL of sysexits.h. */
 const NOT_LOCKED = 75;
@@ -14,7 +15,7 @@ const LOOK = 50;
 
 export default class Lock extends DaemonCommand {
   static override summary = 'Run a program while holding a cluster-wide lock';
-  static override description = `The program runs on one node at a time, or with --shared beside others that share the lock. It finds the fencing token of the lock in COTERIE_LOCK_FENCE. If the lock is lost, because this node is partitioned from the cluster or its daemon exits, the program and all processes that it has started get SIGTERM, and SIGKILL ${KILL_TIMEOUT / 1000} seconds later. Exit code: that of the program; ${NOT_LOCKED} if it did not get the lock, 127 if the program does not exist, 126 if it cannot run.`;
+  static override description = `The program runs on one node at a time, or with --shared beside others that share the lock. It finds the fencing token of the lock in COTERIE_LOCK_FENCE. If the lock is lost, because this node is partitioned from the cluster or its daemon exits, the program and all processes that it has started get SIGTERM, and SIGKILL ${KILL_TIMEOUT / 1000} seconds later. If the daemon hangs, they get both signals before another node can get the lock. If this command is killed, they get SIGKILL before the lock is released. Exit code: that of the program; ${NOT_LOCKED} if it did not get the lock, 127 if the program does not exist, 126 if it cannot run.`;
   static override usage = 'lock NAME [FLAGS] -- PROGRAM [ARGUMENTS]';
   static override examples = [
     '<%= config.bin %> lock invoices -- ./print.sh',
@@ -44,7 +45,8 @@ export default class Lock extends DaemonCommand {
     const runDir = this.runDir(flags);
     await using locks = await LocksClient.connect({ runDir });
     const lock = await this.acquire(locks, args.name, flags);
-    const end = await runWith(lock, [file, ...rest], runDir);
+    using guard = await Guard.start(locks.descriptor);
+    const end = await runWith(lock, guard, [file, ...rest], runDir);
     if (end.kind === 'not-started') {
       process.exitCode = launchCode(end.reason);
       throw new CoterieError('COTERIE_E_USAGE', `cannot run ${file}: ${end.reason}`);
@@ -73,7 +75,12 @@ export default class Lock extends DaemonCommand {
 }
 
 /** Runs a program, and ends it with all its processes if the lock is lost. */
-async function runWith(lock: HeldLock, command: [string, ...string[]], runDir: string): Promise<ProcessEnd> {
+async function runWith(
+  lock: HeldLock,
+  guard: Guard,
+  command: [string, ...string[]],
+  runDir: string,
+): Promise<ProcessEnd> {
   const environment = {
     ...(process.env as Record<string, string>),
     COTERIE_RUN_DIR: runDir,
@@ -84,24 +91,26 @@ async function runWith(lock: HeldLock, command: [string, ...string[]], runDir: s
     const processes = new SystemProcesses({ input: 'shared' });
     group = processes.start({ command, environment, channel: false }, { ended: resolve });
   });
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
+  if (group !== undefined) guard.watch(group.pid);
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const)
     process.on(signal, () => group?.signal(signal));
   let cleared: Promise<void> | undefined;
   const lost = () => {
     process.stderr.write(`${paint.quiet((lock.signal.reason as Error).message)}\n`);
-    cleared = group && clear(group);
+    cleared = group && clear(group, lock.grace === undefined ? KILL_TIMEOUT : lock.grace / 2);
   };
   if (lock.signal.aborted) lost();
   else lock.signal.addEventListener('abort', lost, { once: true });
   const end = await ended;
+  lock.signal.removeEventListener('abort', lost);
   await cleared;
   return end;
 }
 
-/** Ends all processes of the group. */
-async function clear(group: ProcessGroup): Promise<void> {
+/** Ends all processes of the group. @param timeout milliseconds from SIGTERM to SIGKILL */
+async function clear(group: ProcessGroup, timeout: number): Promise<void> {
   group.signal('SIGTERM');
-  const deadline = performance.now() + KILL_TIMEOUT;
+  const deadline = performance.now() + Math.min(timeout, KILL_TIMEOUT);
   while (group.signal(undefined)) {
     if (performance.now() > deadline) return void group.signal('SIGKILL');
     await setTimeout(LOOK);
