@@ -1,4 +1,5 @@
 /** A member with a table, which its parent drives through messages. The argument is {@link ReplicaOptions} as JSON. */
+import { execFileSync } from 'node:child_process';
 import { CheckpointsClient } from '@coterie/engine-checkpoints/client';
 import { LocksClient } from '@coterie/engine-locks/client';
 import { join } from '@coterie/member';
@@ -42,6 +43,8 @@ const commands = {
       if (Buffer.alloc(value.length, key).equals(value)) keys.push(key);
     return keys;
   },
+  /** What a child of this program has open. */
+  filesOfChild: async () => execFileSync('ls', ['-l', '/proc/self/fd/'], { encoding: 'utf8' }),
   token: async () => {
     await using locks = await LocksClient.connect(member);
     return `${await locks.request('a', ({ fence }) => fence)}`;

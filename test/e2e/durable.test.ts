@@ -101,6 +101,14 @@ describe('durable state in real processes', function () {
     return promisify(execFile)(process.execPath, [join(project, 'packages/cli/bin/coterie.js'), ...args]);
   }
 
+  it("passes none of its files on to a child of the member's program", async () => {
+    await boot();
+    await at(1).call('set', 'k');
+    const files = await at(1).call('filesOfChild');
+    assert.match(files, / 1 -> /);
+    assert.ok(!files.includes(folder), files);
+  });
+
   describeWith(
     [root, file('/dev/loop-control'), program('mkfs.ext4'), program('fsfreeze')],
     'on ext4',

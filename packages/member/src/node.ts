@@ -9,6 +9,7 @@ import {
   type StreamListener,
 } from '@coterie/core';
 import {
+  closeOnExec,
   FileStorage,
   RecentLines,
   ReservedRingIds,
@@ -90,6 +91,8 @@ export class MemberNode {
     });
     const folder = options.folder && folderOf(options, options.folder, node);
     if (folder) refuseIgnoredData(options.folder!, folder, configuration.local.nodeId);
+    // Only a member with a folder opens LevelDB.
+    if (folder !== undefined) closeOnExec(logs('main'));
     const storage = folder === undefined ? memory() : new FileStorage(folder);
     const history =
       options.history === undefined

@@ -1,3 +1,4 @@
+// Two things that Node.js has no interface for. The first is close-on-exec: see src/processes/descriptors.ts. The second is
 // SCHED_RR for the thread of the event loop, for as long as that thread mostly sleeps: see src/processes/realtime.ts.
 // The guard is a native thread because it has to act while JavaScript spins, and a Worker would cost 10 MB.
 #include <fcntl.h>
@@ -165,14 +166,39 @@ napi_value Start(napi_env env, napi_callback_info) {
   return result;
 }
 
+/** The same on all architectures; the headers of Debian 11 may lack them. */
+constexpr long kCloseRange = 436;
+constexpr unsigned kCloseRangeCloexec = 4;
+/** Before Linux 5.11 each descriptor costs a system call. The kernel hands out the lowest free number. */
+constexpr int kMostDescriptors = 16384;
+
+/** Runs in the child of fork(2), where no other thread can open a file. libuv then clears the flag of those that it passes on. */
+void MarkDescriptors() {
+  const int before = errno;
+  if (syscall(kCloseRange, 3u, ~0u, kCloseRangeCloexec) != 0) {
+    for (int fd = 3; fd < kMostDescriptors; fd++) fcntl(fd, F_SETFD, FD_CLOEXEC);
+  }
+  errno = before;
+}
+
+/** closeOnExec(): an errno, or 0. */
+napi_value CloseOnExec(napi_env env, napi_callback_info) {
+  static const int error = pthread_atfork(nullptr, nullptr, MarkDescriptors);
+  napi_value result;
+  napi_create_int32(env, error, &result);
+  return result;
+}
+
 }  // namespace
 
 NAPI_MODULE_INIT() {
-  napi_value start, visits, hash;
+  napi_value start, close_on_exec, visits, hash;
   napi_create_external_arraybuffer(env, &idle_visits, sizeof idle_visits, nullptr, nullptr, &visits);
   napi_set_named_property(env, exports, "idleVisits", visits);
   napi_create_function(env, "start", NAPI_AUTO_LENGTH, Start, nullptr, &start);
   napi_set_named_property(env, exports, "start", start);
+  napi_create_function(env, "closeOnExec", NAPI_AUTO_LENGTH, CloseOnExec, nullptr, &close_on_exec);
+  napi_set_named_property(env, exports, "closeOnExec", close_on_exec);
   napi_create_string_utf8(env, QUOTE_VALUE(SOURCE_HASH), NAPI_AUTO_LENGTH, &hash);
   napi_set_named_property(env, exports, "sourceHash", hash);
   return exports;

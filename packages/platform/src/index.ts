@@ -5,6 +5,7 @@ export { Logging } from './logging/logging.js';
 export { RecentLines } from './logging/recent-lines.js';
 export { TraceFile } from './logging/trace-file.js';
 export { processName } from './processes/accounts.js';
+export { closeOnExec } from './processes/descriptors.js';
 export { IdleVisits } from './processes/idle-visits.js';
 export { takePriority } from './processes/priority.js';
 export { takeRealtime } from './processes/realtime.js';

@@ -5,6 +5,7 @@ import { formatProblem, readConfiguration, type Configuration, type Problem } fr
 import { ConfigurationEditor, CoterieError, LocalSocket, type ErrorCode } from '@coterie/sdk';
 import { SOCKET_NAME } from '@coterie/sdk/client';
 import {
+  closeOnExec,
   FileStorage,
   IdleVisits,
   Logging,
@@ -150,6 +151,7 @@ class Daemon {
   /** `again`: the watchdog has terminated an engine together with the executive, which starts again without it. */
   async run(): Promise<ExitCode | 'again'> {
     this.prioritize(() => takePriority(this.configuration.system.nice ?? 0));
+    closeOnExec(this.log);
     const { logs } = this.logging;
     const { plugins, importTimes } = await load(this.plan);
     const configuration = await settleNetmtu(this.configuration, plugins, timers);
