@@ -10,7 +10,6 @@ const missing = startsWith(
   'resources\\.(system\\.|watchdog_timeout)',
   'runtime\\.services\\.(mon|wd|pload)\\.',
   'internal_configuration\\.service\\.[467]\\.',
-  'runtime\\.blackbox\\.',
   'stats\\.ipcs\\.service\\d+\\.[^.]+\\.C\\.(queued|sent|send_retries|recv_retries) ',
   'stats\\.srp\\.(avg_|continuous_sendmsg_failures)',
   // corosync has such a key for each time when the machine delayed the daemon.

@@ -27,6 +27,7 @@ import {
 } from '@coterie/platform';
 import { letOptimize, optimizeEarly, optimizeOnStableRings } from '@coterie/platform/tiering';
 import { LOOP, defaultStateDir } from '@coterie/sdk/internal';
+import { onDemand } from '../engines/state-keys.js';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
@@ -41,11 +42,14 @@ import { letHeapGrow } from './heap.js';
 import { runDetached, tellParent } from './detach.js';
 import { ExitCode, exitCodeAfter, exitCodeOf } from './exit-codes.js';
 import { publishVersion, readPlugins } from './installation.js';
+import { followLogging } from './logging-keys.js';
 import { packageFiles } from './package-files.js';
 import { rehearse } from './rehearsal.js';
 
 /** Milliseconds on a ring in which V8 has enough to compile as it is. More would make the first messages wait. */
 const FRESH = 5000;
+/** Each does what SIGUSR2 does (fplay_key_change_notify_fn in main.c). */
+const DUMP_KEYS = ['runtime.blackbox.dump_flight_data', 'runtime.blackbox.dump_state'];
 
 const timers = new SystemTimers(systemClock);
 /** The signals so far that have asked the process to end. */
@@ -185,6 +189,8 @@ class Daemon {
     publishVersion(executive.database);
     refuse(executive.check());
     file.attach(executive);
+    followLogging(executive.database, this.logging);
+    for (const key of DUMP_KEYS) onDemand(executive.database, key, () => void this.dump(executive));
     this.handleSignals(executive, file);
     if (signals > 0) return ExitCode.LEFT;
     // Engines may have a large state to load.
@@ -254,10 +260,7 @@ class Daemon {
         .reload()
         .catch((error: unknown) => this.log.error(`cannot reload the configuration: ${describe(error)}`));
     });
-    on('SIGUSR2', () => {
-      this.trace?.flush();
-      void this.dump(executive);
-    });
+    on('SIGUSR2', () => void this.dump(executive));
     on('exit', () => {
       this.trace?.flushNow();
       this.logging.flush();
@@ -268,6 +271,7 @@ class Daemon {
   }
 
   private async dump(executive: Executive): Promise<void> {
+    this.trace?.flush();
     try {
       const dump = JSON.stringify(executive.dump(), (_, member: unknown) =>
         typeof member === 'bigint' ? member.toString() : member,

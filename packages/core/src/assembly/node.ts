@@ -51,6 +51,7 @@ import { Composition } from './composition.js';
 import { EngineSet } from './engine-set.js';
 import type { EngineOffer, PluginOffer } from './offer.js';
 import { SilentMembers } from './silent-members.js';
+import { withTransportKeys } from './transport-keys.js';
 
 /** Share of the token timeout that a handler of an engine may take. */
 const HANDLER_SHARE = 0.1;
@@ -157,7 +158,8 @@ export class NodeParts {
     state.quorumFound = () => synchronisation.tellQuorum(state.view.ring);
 
     const inForce = () => this.configuration;
-    followTiming(database, inForce, log, (retuned) => this.adopt(retuned));
+    const withKeys = () => withTransportKeys(this.configuration, database, log);
+    followTiming(database, withKeys, log, (retuned) => this.adopt(retuned));
     onDemand(database, FORCE_GATHER, () => {
       log.warn(`${FORCE_GATHER} is set: the ring is formed anew`);
       this.gather('forced');

@@ -1,0 +1,57 @@
+import { loadConfiguration, type Loaded, type Settings } from '@coterie/config';
+import type { Logging } from '@coterie/platform';
+import type { Database } from '@coterie/sdk';
+
+/** Every reload changes this key, and opens the log itself. */
+const RELOAD = 'config.reload_in_progress';
+const KEY = /^logging\.(?:logger_subsys\.(.+)\.)?([a-z_]+)$/;
+
+/** Puts changes that clients make below `logging.` into force (main_logging_notify in logconfig.c). */
+export function followLogging(database: Database, logging: Logging): void {
+  const log = logging.logs('main');
+  database.onChange(['logging.', RELOAD], (keys) => {
+    if (keys.has(RELOAD)) return;
+    const changed = [...keys].join(', ');
+    const { configuration, problems } = interpret(sectionOf(database));
+    const names = [...keys].map((key) => key.slice(key.lastIndexOf('.') + 1));
+    for (const { severity, message } of problems) {
+      if (severity === 'error') log.error(`the change of ${changed} has no effect: ${message}`);
+      else if (names.some((name) => message.includes(name))) log.warn(message);
+    }
+    try {
+      if (configuration !== undefined) logging.open(configuration.logging);
+    } catch (error) {
+      log.error(`the change of ${changed} has no effect: ${(error as Error).message}`);
+    }
+  });
+}
+
+/** The keys as the section of a file. */
+function sectionOf(database: Database): Settings {
+  const general = new Map<string, string>();
+  const subsystems = new Map<string, Settings>();
+  for (const key of database.keys('logging.')) {
+    const [, subsys, name] = KEY.exec(key) ?? [];
+    const held = database.get(key)?.value;
+    if (name === undefined || typeof held !== 'string') continue;
+    if (subsys === undefined) general.set(name, held);
+    else subsystems.set(subsys, { ...subsystems.get(subsys), [name]: held, subsys });
+  }
+  return { ...Object.fromEntries(general), logger_subsys: [...subsystems.values()] };
+}
+
+/** Checks the section by the rules of a file. The rest is the least that a file needs. */
+function interpret(logging: Settings): Loaded {
+  const address = '127.0.0.1';
+  return loadConfiguration({
+    file: 'the database',
+    sections: {
+      totem: { version: 2, transport: 'udpu' },
+      nodelist: { node: [{ nodeid: 1, ring0_addr: address }] },
+      logging,
+    },
+    host: { hostname: '', addresses: [address] },
+    pluginSchemas: new Map(),
+    transports: ['udpu'],
+  });
+}
