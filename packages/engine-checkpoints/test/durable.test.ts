@@ -250,6 +250,26 @@ describe('durable tables', function () {
     assert.equal(await after.get('a'), 'CS_ERR_NOT_EXIST');
   });
 
+  it('go on from the time of the stop, also on a node that stopped without quorum', async () => {
+    const c = await started({ nodes: 3 });
+    const inSeconds = (seconds: number) => ({
+      expires: Math.round(c.node(1).process.wall()) + 1000 * seconds,
+    });
+    const { program, table } = await writer(c, 1);
+    await program.set(table, 'old', 'old', inSeconds(12));
+    await c.run(8000);
+    for (const node of [2, 3]) c.leave(node);
+    await c.run(5000);
+    c.leave(1);
+    await c.run(30_000);
+    await boot(c);
+    const after = await writer(c, 1);
+    await after.program.set(after.table, 'new', 'new', inSeconds(8));
+    await c.run(6000);
+    assert.deepEqual([await after.get('old'), await after.get('new')], ['CS_ERR_NOT_EXIST', 'new']);
+    agree(c);
+  });
+
   it('are refused while a member runs the version without them', async () => {
     const earlier = { ...plugin, wire: { min: 1, max: 1 } };
     const c = await started({ nodes: 3, plugins: (node) => [node === 3 ? earlier : plugin] });

@@ -25,6 +25,8 @@ type Stored = Infer<typeof Stored>;
 const SEND_RETRY_MS = 2;
 /** How often an idle node looks whether its files are still there, and stores how far its writes are acknowledged. */
 const CHECK_INTERVAL_MS = 1000;
+/** While something waits to expire, a power loss takes back at most so much of the agreed time. */
+const STORE_TIME_MS = 10_000;
 /** What is loaded between two pauses, and what an entry costs besides its bytes. */
 const LOAD_SLICE_BYTES = 256 * 1024;
 const ENTRY_COST_BYTES = 16;
@@ -90,6 +92,8 @@ export class DurableState<T> implements Keeper, Disk {
   /** The last write whose acknowledgement this node has asked for, and the last one that its store knows as acknowledged. */
   private awaited: LogPoint | undefined;
   private storedCommit: LogPoint | undefined;
+  /** The agreed time in the last commit. */
+  private storedTime = Infinity;
   /** The file to which this node's own state has gone, while a transfer replaces it. */
   private backup: string | undefined;
   /** For a node that leaves: the commit that may be underway, and one more. */
@@ -192,10 +196,17 @@ export class DurableState<T> implements Keeper, Disk {
     this.proceed();
   }
 
+  storeTime(): void {
+    if (this.busy || this.port.time <= this.storedTime) return;
+    this.written = -1;
+    this.proceed();
+  }
+
   settle(): boolean {
     if (this.commitsLeft === Infinity) {
       this.commitsLeft = 2;
       if (this.used) this.check();
+      this.storeTime();
     }
     return !this.busy || this.failure !== undefined || this.commitsLeft <= 0;
   }
@@ -335,7 +346,8 @@ export class DurableState<T> implements Keeper, Disk {
     this.timers.check.start(CHECK_INTERVAL_MS);
     if (this.busy) return;
     const isStale = storedCommit !== undefined && isAfter(epochs.node.log.commit, storedCommit);
-    if (!this.isLost() && !isStale) return;
+    const isLate = this.port.time - this.storedTime > STORE_TIME_MS;
+    if (!this.isLost() && !isStale && !isLate) return;
     this.written = -1;
     this.proceed();
   }
@@ -381,6 +393,7 @@ export class DurableState<T> implements Keeper, Disk {
     this.busy = false;
     this.commitsLeft--;
     this.storedCommit = head.log?.commit;
+    this.storedTime = head.time;
     epochs.node.committed(head);
     epochs.save(hasFailed);
     if (!timers.check.running) timers.check.start(CHECK_INTERVAL_MS);

@@ -356,6 +356,8 @@ export class EpochTracker implements Custodian, Ballots {
     if (view !== undefined && sameRing(report.ring, view.ring)) this.reports.set(from, report);
     else if (decision !== undefined && sameRing(report.ring, decision.round.view.ring)) {
       const { reason, writable } = decision;
+      // This may be the last ring with quorum before a full stop, and any member's time may count after that.
+      if ((report.flags & Flag.leaving) !== 0 && from !== this.cluster.nodeId) this.disk?.storeTime();
       decision.take(from, report);
       this.follow(decision, { reason, writable });
     }

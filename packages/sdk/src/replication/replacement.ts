@@ -29,6 +29,8 @@ export interface Disk {
   readonly canSetAside: boolean;
   /** Calls `then` when the store has all changes so far, unless the ring ends before. */
   flush(then: () => void): void;
+  /** Commits if the agreed time has advanced since the last commit. */
+  storeTime(): void;
   /** The node is leaving. False: a last commit is underway. */
   settle(): boolean;
   /** Writes a backup before the next commit, and returns its name. Undefined: there is nothing to write, or no store. */
