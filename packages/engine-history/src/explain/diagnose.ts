@@ -13,8 +13,9 @@ import {
   stalled,
   withdrew,
 } from './node-faults.js';
-import { pathFaults } from './path-faults.js';
+import { pathFaults, type PathFaults } from './path-faults.js';
 import { troubledPaths } from './paths.js';
+import type { Subject } from './subject.js';
 import type { Finding } from './verdict.js';
 import type { Rule, Witness } from './witness.js';
 
@@ -39,30 +40,63 @@ export interface Witnesses {
 }
 
 /**
- * All faults of an incident, at least one. The first is closest to the change.
+ * All faults of an incident, at least one. The first is the cause of the change, or `unknown`.
  * @param own the node whose changes are meant
+ * @param subject undefined: nodes have only come
  */
-export function diagnose(own: NodeId, { whole: witness, near, since }: Witnesses): Finding[] {
-  const ofNodes = nodeFaults(keyMismatch(since), [near, witness]);
+export function diagnose(own: NodeId, witnesses: Witnesses, subject: Subject | undefined): Finding[] {
+  const { whole: witness, near, since } = witnesses;
+  const key = keyMismatch(since);
+  const ofNodes = nodeFaults(key, [near, witness]);
   const paths = troubledPaths(witness);
   const ofPaths = pathFaults(witness, paths, nodesOf(ofNodes));
-  const findings = [...ofNodes, ...ofPaths.findings];
-  if (findings.length === 0) {
-    const byJoins = witness.nodes.every((node) =>
-      witness.noted(node).every(({ pings }) => pings === undefined),
-    );
-    const rules = otherRules(
-      byJoins,
-      paths.every(({ trail }) => trail.troubled < 2),
-    );
-    const subject = isGrowth(near.incident.change) ? witness : near;
-    for (const rule of rules) {
-      const found = rule(subject);
-      if (found !== undefined) return [found];
-    }
-    const { left } = witness.incident.change;
-    return [unknown(witness, [...left.filter((node) => !witness.knows(node)), ...ofPaths.unexplained])];
+  const byJoins = witness.nodes.every((node) =>
+    witness.noted(node).every(({ pings }) => pings === undefined),
+  );
+  const isSound = paths.every(({ trail }) => trail.troubled < 2);
+  const otherFault = (among: Witness): Finding | undefined =>
+    otherRules(byJoins, isSound)
+      .map((rule) => rule(among))
+      .find((found) => found !== undefined && (subject?.fits(found) ?? true));
+  const { left } = witness.incident.change;
+  if (ofNodes.length + ofPaths.findings.length === 0) {
+    const found = otherFault(isGrowth(near.incident.change) ? witness : near);
+    return [
+      found ?? unknown(witness, [...left.filter((node) => !witness.knows(node)), ...ofPaths.unexplained]),
+    ];
   }
+  const findings = withUnexplained(own, witness, ofNodes, ofPaths);
+  if (subject === undefined) return findings;
+  const cause =
+    (key && left.some((node) => key.nodes.includes(node) || key.nodes.includes(own)) && subject.fits(key)
+      ? key
+      : undefined) ??
+    subject.nodeFault() ??
+    ofPaths.findings.find((found) => subject.fits(found)) ??
+    otherFault(subject.witness) ??
+    unknown(
+      subject.witness,
+      left.filter((node) => node !== own),
+    );
+  return ledBy(cause, findings);
+}
+
+/** Puts a finding first, in place of those that say the same. */
+export function ledBy(first: Finding, findings: readonly Finding[]): Finding[] {
+  const isSame = ({ cause, nodes }: Finding): boolean =>
+    (cause === first.cause || (cause === 'unknown' && nodes.length > 0)) &&
+    nodes.every((node) => first.nodes.includes(node));
+  return [first, ...findings.filter((finding) => !isSame(finding))];
+}
+
+/** The findings, and one about the nodes whose going none of them explains. */
+function withUnexplained(
+  own: NodeId,
+  witness: Witness,
+  ofNodes: readonly Finding[],
+  ofPaths: PathFaults,
+): Finding[] {
+  const findings = [...ofNodes, ...ofPaths.findings];
   const named = nodesOf(findings);
   // Where joins get lost, the ring also drops sound nodes. Their histories show that nothing else was wrong.
   const dropsOthers = ofPaths.findings.some(({ cause }) => cause !== 'cut');

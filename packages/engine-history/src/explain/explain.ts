@@ -6,11 +6,14 @@ import {
   beforeRestart,
   changesOf,
   incidentOf,
+  isGrowth,
   withAbsences,
   withSequel,
+  type Change,
   type Incident,
 } from './changes.js';
-import { diagnose } from './diagnose.js';
+import { diagnose, ledBy } from './diagnose.js';
+import { Subject, ownRestart } from './subject.js';
 import { causes, type Verdict } from './verdict.js';
 import { Witness } from './witness.js';
 
@@ -35,14 +38,19 @@ export function explain(
   const whole = withDowntime(withAbsences(all, near, ring), histories);
   const incident = ring === undefined ? withSequel(whole, histories) : whole;
   const witness = new Witness(histories, incident);
-  const findings = diagnose(own.node, {
+  const witnesses = {
     whole: witness,
     near: new Witness(histories, near),
     since: ring === undefined ? witness.until(Math.max(incident.to, own.records.at(-1)!.at)) : witness,
-  });
+  };
+  const restart = ring === undefined ? ownRestart(histories, near, incident) : undefined;
+  const subject = restart || isGrowth(incident.change) ? undefined : new Subject(histories, incident);
+  const faults = diagnose(own.node, witnesses, subject);
+  const findings = restart === undefined ? faults : ledBy(restart, faults);
   const [finding, ...also] = findings.map((each) => ({ ...each, advice: causes[each.cause] }));
-  const { change, changes, first } = incident;
-  return { ...finding!, title: titleOf(witness), change, changes, first, also };
+  const { changes, first } = incident;
+  const change = restart === undefined ? incident.change : all.at(-1)!;
+  return { ...finding!, title: titleOf(witness, change), change, changes, first, also };
 }
 
 /** A node that has restarted has not seen itself go. The others have. */
@@ -56,8 +64,7 @@ function withDowntime(incident: Incident, [own, ...others]: readonly NodeHistory
   return { ...incident, from: Math.min(incident.from, went - UNNOTICED) };
 }
 
-function titleOf(witness: Witness): string {
-  const { ring, members, left, joined, quorate } = witness.incident.change;
+function titleOf(witness: Witness, { ring, members, left, joined, quorate }: Change): string {
   const quorum = quorate === undefined ? '' : quorate ? ', quorate' : ', not quorate';
   if (ring === NONE) return `the ring of ${witness.list(left)} broke, and no new ring has formed`;
   // Who was away for a moment only has left and joined.

@@ -12,7 +12,8 @@ export const keyMismatch: Rule = (witness) => {
     nodes,
     summary: `The key of ${witness.list(nodes)} differs, so the nodes cannot decrypt each other's packets.`,
     evidence: found
-      .slice(0, 4)
+      .sort((a, b) => a.at - b.at)
+      .slice(-4)
       .map(({ at, who, peer, why }) => ({ at, text: `${who} about ${witness.name(peer)}: ${why}` })),
   };
 };

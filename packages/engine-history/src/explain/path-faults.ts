@@ -76,7 +76,7 @@ function cuts(witness: Witness, pairs: readonly Pair[], faulty: readonly NodeId[
   );
   const received = (taken: readonly Pair[]): Evidence[] =>
     evidenceOf(taken, ({ from, to, trail }) => ({
-      at: trail.silent(INTERRUPTED - 1)[0]?.[0] ?? trail.begin,
+      at: (trail.silent(INTERRUPTED).at(-1) ?? trail.silent(INTERRUPTED - 1).at(-1))?.[0] ?? trail.begin,
       text: `${witness.name(from)} received nothing from ${witness.name(to)}`,
     }));
   const findings = nodes.map((node): Finding => {

@@ -138,6 +138,32 @@ describe('The verdict on an incident', function () {
         assert.deepEqual(faultsBy(histories, node), faults, `on node ${node}`);
     });
 
+  const restarted: Story = async (world) => {
+    world.leave(3);
+    await world.run(2 * SECOND);
+    world.start(3);
+  };
+  const stalled: Story = async (world) => world.node(3).process.pause(8 * SECOND);
+  const earlierFaults = { restarted, stalled, unplugged: unplugged(15 * SECOND) };
+  const latestFaults: readonly (readonly [cause: string, Story])[] = [
+    ['crash', async (world) => world.crash(3)],
+    ['goodbye', async (world) => world.leave(3)],
+    ['cut', unplugged(15 * SECOND)],
+  ];
+  for (const [before, earlier] of Object.entries(earlierFaults))
+    for (const [cause, latest] of latestFaults)
+      it(`leads with the latest fault of a node that was ${before} before: ${cause}`, async () => {
+        const [own, ...others] = await historiesAfter(async (world) => {
+          await earlier(world);
+          await world.run(20 * SECOND);
+          await latest(world);
+        }, 'knet');
+        const verdict = explain(own!, others)!;
+        assert.deepEqual([verdict.cause, verdict.nodes], [cause, [3]]);
+        const without = others.filter(({ node }) => node !== 3);
+        assert.equal(explain(own!, without)!.cause, cause === 'goodbye' ? cause : 'unknown');
+      });
+
   it('says "unknown" about a second node whose history is missing', async () => {
     const histories = await historiesAfter(async (world) => {
       world.leave(2);
