@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith, program, root } from '@coterie/test-support';
+import { coterie } from '../e2e/cli.js';
 import { Background } from './background.js';
 import { Cluster } from './cluster.js';
 import { Hosts } from './hosts.js';
@@ -31,17 +32,22 @@ describeWith(needs, 'two coteried with corosync-qdevice', function () {
         library: 'libcpg',
         qnetd: hosts.address(QNETD),
         own: { run: '/run' },
+        sections: 'metrics {\nlisten: 127.0.0.1:9864\n}\n',
       },
       hosts,
     );
-    const run = join(cluster.folder, 'qnetd');
-    mkdirSync(join(run, 'corosync-qnetd'), { recursive: true });
-    const mount = `mount --bind ${run} /run && exec corosync-qnetd -f -s off`;
-    qnetd = new Background(hosts.on(QNETD, 'sh', '-c', mount));
+    startQnetd();
     await cluster.start(1, 2);
     await cluster.agree([1, 2], PATIENCE);
     for (const id of [1, 2]) startDevice(id);
   });
+
+  function startQnetd(): void {
+    const run = join(cluster.folder, 'qnetd');
+    mkdirSync(join(run, 'corosync-qnetd'), { recursive: true });
+    const mount = `mount --bind ${run} /run && exec corosync-qnetd -f -s off`;
+    qnetd = new Background(hosts.on(QNETD, 'sh', '-c', mount));
+  }
 
   function startDevice(id: number): void {
     const node = cluster.node(id);
@@ -81,6 +87,38 @@ describeWith(needs, 'two coteried with corosync-qdevice', function () {
       const { output } = await cluster.node(2).run('corosync-quorumtool', '-s');
       return wanted.every((line) => line.test(output)) ? undefined : output;
     });
+  });
+
+  const says = (id: number, pattern: RegExp) =>
+    until(`the status of node ${id}`, PATIENCE, async () => {
+      const { output } = await coterie(cluster.node(id), 'status');
+      return pattern.test(output) ? undefined : output;
+    });
+  const WELL = /^All is well[^]*survives 1 more node failure/;
+
+  it('warn in their status and their metrics while corosync-qnetd is dead', async () => {
+    const scrape = `fetch('http://127.0.0.1:9864/metrics').then((answer) => answer.text()).then(console.log)`;
+    const metrics = async () => (await cluster.node(1).run(process.execPath, '-e', scrape)).output;
+    await qnetd.end('SIGKILL');
+    try {
+      await says(1, /^The quorum device casts no vote: [^]*survives no further node failure/);
+      assert.match(await metrics(), /^coterie_quorum_device_votes 0$/m);
+    } finally {
+      startQnetd();
+    }
+    for (const id of [1, 2]) await says(id, WELL);
+    assert.match(await metrics(), /^coterie_quorum_device_votes 1$/m);
+  });
+
+  it('both warn while one of them has no corosync-qdevice', async () => {
+    await devices[1]!.end('SIGTERM');
+    try {
+      await says(2, /^The quorum device casts no vote: it has not registered/);
+      await says(1, /^The quorum device casts no vote on node 2[^]*survives no further node failure/);
+    } finally {
+      startDevice(2);
+    }
+    for (const id of [1, 2]) await says(id, WELL);
   });
 
   it('continue in exactly one half when they cannot reach each other', async () => {

@@ -4,6 +4,7 @@ import { runDirOf, type OnSkipped } from './daemon.js';
 import { whenHung } from './hang.js';
 import { outputWritten } from './output.js';
 import { paint } from './paint.js';
+import { withCause } from './unreachable.js';
 
 /** Exit code of a command that reads, when the node is not quorate. */
 export const NOT_QUORATE = 2;
@@ -63,11 +64,18 @@ export abstract class DaemonCommand extends Command {
     }),
   };
 
+  #runDir: string | undefined;
+
   protected runDir(
     flags: { 'run-dir'?: string | undefined; node?: number | undefined },
     skipped: OnSkipped = reportSkipped,
   ): string {
-    return runDirOf({ runDir: flags['run-dir'], node: flags.node }, process.cwd(), skipped);
+    this.#runDir = runDirOf({ runDir: flags['run-dir'], node: flags.node }, process.cwd(), skipped);
+    return this.#runDir;
+  }
+
+  protected override catch(error: Error): Promise<unknown> {
+    return super.catch(this.#runDir === undefined ? error : withCause(error, this.#runDir));
   }
 }
 

@@ -2,6 +2,7 @@ import { setTimeout } from 'node:timers/promises';
 import { CoterieError } from '@coterie/sdk';
 import { connect } from '@coterie/sdk/client';
 import './errors.js';
+import { withCause } from './unreachable.js';
 
 /** Milliseconds before each probe. Most commands have ended before the first. */
 const PAUSE = 1000;
@@ -27,10 +28,11 @@ export function whenHung(runDir: string, signal: AbortSignal, probe?: Probe): Pr
       // In steps, so that a pause of this process is not blamed on the daemon.
       for (let seconds = 0; seconds < TIMEOUT && !state.answered; seconds++) await pause(1000);
       if (state.answered) continue;
-      return new CoterieError(
+      const error = new CoterieError(
         'COTERIE_E_CLIENT_TIMEOUT',
         `the daemon at ${runDir} has not responded for ${TIMEOUT} s: it hangs, or its process is stopped`,
       );
+      return withCause(error, runDir);
     }
   };
   return new Promise((resolve) => void watch().then(resolve, () => undefined));

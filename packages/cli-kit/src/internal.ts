@@ -5,3 +5,4 @@ export { stamp } from './event-lines.js';
 export { outputWritten } from './output.js';
 export { claim, projectAt, runningCluster, workFolder, type RunningCluster } from './running-cluster.js';
 export { machineService, type Service, type ServiceHost } from './service.js';
+export { withCause } from './unreachable.js';

@@ -22,6 +22,7 @@ function machine(files: Readonly<Record<string, string>>, more: Partial<Machine>
     platform: 'linux-x64',
     read: (path) => files[path],
     exists: (path) => Object.keys(files).some((file) => file === path || file.startsWith(`${path}/`)),
+    freeSpace: () => undefined,
     ask: () => undefined,
     interfaceOf: () => 'eth0',
     hearsItself: () => Promise.resolve(true),

@@ -277,6 +277,32 @@ describe('The findings of status', () => {
   });
 });
 
+describe('The failures that status says a cluster survives', () => {
+  const survives = (members: number[], total: number, needed: number, withoutDevice?: number[]) => {
+    const votes = {
+      quorate: total >= needed,
+      expected: total,
+      total,
+      needed,
+      flags: [],
+      ...(withoutDevice && { withoutDevice }),
+    };
+    return snapshot(keys, { ring: '1.2c', members, quorate: votes.quorate, votes }).survives;
+  };
+
+  it('are those of the members with the most votes', () => {
+    assert.equal(survives([1, 2, 3], 4, 3), 0);
+    assert.equal(survives([1, 2, 3], 4, 2), 1);
+    assert.equal(survives([1], 1, 3), undefined);
+  });
+
+  it('count a quorum device only if all members have its vote, and leave one member', () => {
+    assert.equal(survives([1, 2], 3, 2, []), 1);
+    assert.equal(survives([1, 2], 3, 2, [2]), 0);
+    assert.equal(survives([1, 2], 9, 5, []), 1);
+  });
+});
+
 describe('The screen of status', () => {
   it('begins with the problems', () => {
     const lines = screen(seen([1], 1));

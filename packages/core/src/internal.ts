@@ -1,4 +1,4 @@
-/** For tests in other packages, and for the build. These exports are not public. */
+/** For tests in other packages, for the build, and for `coterie doctor`. These exports are not public. */
 export { compileSchema, coreSchemas, textOf } from '@coterie/config';
 export { isDatabaseKey } from '@coterie/sdk/internal';
 export { rehearse } from './adapters/rehearsal.js';
@@ -6,3 +6,5 @@ export { MAX_FRAME } from './ipc/stream-connection.js';
 export { StreamServer, type StreamServerPorts } from './ipc/stream-server.js';
 export { parseJson } from './plugins/json.js';
 export { decodeSync, encodeBarrier, encodeServices } from './sync/messages.js';
+export { keyFingerprint } from './adapters/key-fingerprint.js';
+export { stateFolderObstacle } from './adapters/places.js';

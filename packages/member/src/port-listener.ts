@@ -1,5 +1,6 @@
 import { type ByteStream, type ByteStreamEvents, type StreamListener } from '@coterie/core';
 import { UnixListener, serve } from '@coterie/platform';
+import type { Logger } from '@coterie/sdk';
 import type { StreamSocket } from '@coterie/sdk/client';
 
 /** Programs in this process may do everything. */
@@ -11,8 +12,8 @@ export class PortListener implements StreamListener {
   private readonly unix: UnixListener | undefined;
 
   /** @param socket undefined: there is none */
-  constructor(socket: string | undefined) {
-    this.unix = socket === undefined ? undefined : new UnixListener(socket);
+  constructor(socket: string | undefined, log: Pick<Logger, 'warn' | 'error'>) {
+    this.unix = socket === undefined ? undefined : new UnixListener(socket, log);
   }
 
   async open(accepted: (stream: ByteStream) => ByteStreamEvents): Promise<void> {

@@ -166,7 +166,10 @@ export class Resident {
       import('./node.js'),
       import('./port-listener.js'),
     ]);
-    const listener = new PortListener(runFolder && join(runFolder, SOCKET_NAME));
+    const listener = new PortListener(runFolder && join(runFolder, SOCKET_NAME), {
+      warn: (message) => this.log('warn', message),
+      error: (message) => this.log('error', message),
+    });
     const carryOver = { states: this.states, wanted: () => leaving.aborted && !this.leaving.signal.aborted };
     const node = await MemberNode.build({ ...options, nodes }, id, listener, this.log, carryOver);
     this.events.running(true);

@@ -84,6 +84,17 @@ export const catalogue: readonly Metric[] = [
   gauge('coterie_quorate', [], '1: this partition has quorum', ({ observations }, give) =>
     give(observations.quorate ? 1 : 0),
   ),
+  gauge(
+    'coterie_quorum_device_votes',
+    [],
+    'Votes that the quorum device casts on this node; absent without a device',
+    (node, give) => {
+      const { votes } = node;
+      if (votes === undefined || (votes.device === undefined && node.setting('quorum.device.model') === ''))
+        return;
+      give([...votes.members.values()].reduce((rest, member) => rest - member, votes.total));
+    },
+  ),
   gauge('coterie_ring_members', [], 'Nodes in the ring', ({ observations }, give) =>
     give(observations.view.members.length),
   ),

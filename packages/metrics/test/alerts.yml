@@ -12,6 +12,8 @@ tests:
         values: 0x23 0.1 0x5
       - series: 'coterie_ring_stalled_seconds{job="shop", instance="a"}'
         values: 0x10 4 0x19
+      - series: 'coterie_quorum_device_votes{job="shop", instance="a"}'
+        values: 1x23 0 1x5
       - series: 'coterie_nodelist_nodes{job="shop", instance="a"}'
         values: 2x30
       - series: 'coterie_ring_members{job="shop", instance="a"}'
@@ -145,6 +147,8 @@ tests:
         values: 1x30
       - series: 'coterie_ring_stalled_seconds{job="shop", instance="a"}'
         values: 4+60x30
+      - series: 'coterie_quorum_device_votes{job="shop", instance="a"}'
+        values: 0x30
       - series: 'coterie_link_loss_ratio{job="shop", instance="a", link="0", peer="2"}'
         values: 0.2x30
     promql_expr_test:
@@ -154,6 +158,7 @@ tests:
           - { labels: '{alertname="NotQuorate"}', value: 1 }
           - { labels: '{alertname="RingStalled"}', value: 1 }
           - { labels: '{alertname="NodeMissing"}', value: 1 }
+          - { labels: '{alertname="QuorumDeviceDown"}', value: 1 }
           - { labels: '{alertname="SplitBrain"}', value: 1 }
           - { labels: '{alertname="MembershipFlapping"}', value: 1 }
           - { labels: '{alertname="TokenNearlyLost"}', value: 1 }

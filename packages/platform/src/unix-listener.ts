@@ -1,10 +1,11 @@
 import { once } from 'node:events';
-import { chmodSync, existsSync, lstatSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, lstatSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { connect, createServer, type Server, Socket, type SocketConstructorOpts } from 'node:net';
 import { dirname } from 'node:path';
-import { CoterieError, type Peer, type PeerCredentials } from '@coterie/sdk';
+import { CoterieError, type Logger, type Peer, type PeerCredentials } from '@coterie/sdk';
 import { SYSTEM_RUN_DIR, type StreamSocket } from '@coterie/sdk/client';
 import {
+  attempt,
   type ByteStream,
   type ByteStreamEvents,
   type Inflow,
@@ -29,11 +30,20 @@ const UNKNOWN_PEER = { pid: -1, uid: -1, gid: -1 };
  */
 const MODE = { checked: 0o666, unchecked: 0o660 };
 
-/** A Unix socket in the file system. */
+/** Milliseconds between two looks whether the socket is still there. */
+const CHECK_INTERVAL = 1000;
+
+/** A Unix socket in the file system. If it is deleted, it comes back. */
 export class UnixListener implements StreamListener {
   private server: Server | undefined;
+  private timer: NodeJS.Timeout | undefined;
+  /** Why the deleted socket is not back yet. */
+  private failure: string | undefined;
 
-  constructor(private readonly path: string) {}
+  constructor(
+    private readonly path: string,
+    private readonly log?: Pick<Logger, 'warn' | 'error'>,
+  ) {}
 
   async open(
     accepted: (stream: ByteStream) => ByteStreamEvents,
@@ -48,11 +58,17 @@ export class UnixListener implements StreamListener {
       // Whatever the umask, the users of `readers` and `uidgid` must reach the system's daemon.
       if (isNew && folder === SYSTEM_RUN_DIR) chmodSync(folder, 0o755);
       await makeWay(this.path);
-      this.server = await listen(this.path, (socket) => {
-        const peer = credentials?.available ? peerOf(socket, credentials) : UNKNOWN_PEER;
-        attach(inflowOf(socket), peer, accepted);
-      });
-      chmodSync(this.path, credentials?.available ? MODE.checked : MODE.unchecked);
+      const bind = async (): Promise<void> => {
+        this.server = createServer({ pauseOnConnect: true }, (socket) => {
+          const peer = credentials?.available ? peerOf(socket, credentials) : UNKNOWN_PEER;
+          attach(inflowOf(socket), peer, accepted);
+        });
+        await listen(this.server, this.path);
+        chmodSync(this.path, credentials?.available ? MODE.checked : MODE.unchecked);
+      };
+      await bind();
+      const { mode } = statSync(folder);
+      this.timer = setInterval(() => void this.restore(bind, mode), CHECK_INTERVAL).unref();
     } catch (cause) {
       await this.close();
       if (cause instanceof CoterieError) throw cause;
@@ -63,12 +79,35 @@ export class UnixListener implements StreamListener {
 
   /** Does not wait for the connections that are still open. */
   async close(): Promise<void> {
+    clearInterval(this.timer);
     this.server?.close();
     this.server = undefined;
   }
 
   defer(run: () => void): void {
     setImmediate(run);
+  }
+
+  private async restore(bind: () => Promise<void>, folderMode: number): Promise<void> {
+    if (attempt(() => lstatSync(this.path, { throwIfNoEntry: false }) === undefined) !== true) return;
+    const deleted = `the socket ${this.path} was deleted`;
+    try {
+      const folder = dirname(this.path);
+      if (!existsSync(folder)) {
+        mkdirSync(folder, folderMode);
+        chmodSync(folder, folderMode);
+      }
+      // The connections of the old server stay.
+      this.server?.close();
+      await bind();
+      this.failure = undefined;
+      this.log?.warn(`${deleted}, so programs could not connect: listening on a new one`);
+    } catch (error) {
+      const { message } = error as Error;
+      if (message !== this.failure)
+        this.log?.error(`${deleted}, and programs cannot connect: ${message} [COTERIE_E_IPC_SOCKET]`);
+      this.failure = message;
+    }
   }
 }
 
@@ -95,11 +134,10 @@ async function answers(path: string): Promise<boolean> {
   }
 }
 
-async function listen(path: string, serve: (socket: Socket) => void): Promise<Server> {
-  const server = createServer({ pauseOnConnect: true }, serve);
+async function listen(server: Server, path: string): Promise<void> {
   server.maxConnections = MAX_SOCKETS;
   await once(server.listen(path), 'listening');
-  return server.on('error', () => undefined);
+  server.on('error', () => undefined);
 }
 
 /** Node has this handle in every version, but does not document it. */

@@ -1,29 +1,37 @@
 import { resolve } from 'node:path';
 import { DaemonCommand, paint, printable, unlessHung, type Examined } from '@coterie/cli-kit';
-import { outputWritten } from '@coterie/cli-kit/internal';
+import { machineService, outputWritten, withCause } from '@coterie/cli-kit/internal';
 import type { Configuration } from '@coterie/config';
 import type { PluginPlan } from '@coterie/core';
 import { readKeys } from '@coterie/engine-confdb/internal';
 import { readRing } from '@coterie/engine-quorum/internal';
 import { CoterieError, describeError } from '@coterie/sdk';
+import { defaultStateDir } from '@coterie/sdk/internal';
 import { Flags } from '@oclif/core';
 import { withOwnAddresses } from '../doctor/addresses.js';
 import * as checks from '../doctor/checks.js';
 import { configurationOf } from '../doctor/configuration-file.js';
 import { checkLinks } from '../doctor/links.js';
 import { thisMachine } from '../doctor/machine.js';
+import { checkKey, checkStateFolder } from '../doctor/node-files.js';
 import { checkCommands, pluginChecks } from '../doctor/plugin-checks.js';
 import { distrustOf } from '../plugins/commands.js';
 import { installedPlugins } from '../plugins/installed.js';
 import { planOf, pluginProject, projectFlag } from '../plugins/project.js';
 import { findings, type Finding } from '../status/findings.js';
 import { nodeTable } from '../status/node-table.js';
-import { snapshot, type LinkStatus, type Snapshot } from '../status/snapshot.js';
+import { SETTINGS, snapshot, type LinkStatus, type Snapshot } from '../status/snapshot.js';
+
+const OF_A_RUNNING_DAEMON: readonly string[] = [
+  'COTERIE_E_CLIENT_TIMEOUT',
+  'COTERIE_E_IPC_DESCRIPTORS',
+  'COTERIE_E_IPC_SOCKET',
+];
 
 export default class Doctor extends DaemonCommand {
   static override summary = 'Diagnose the plugins, configuration, machine and daemon, and suggest fixes';
   static override description =
-    'Checks the installed plugins, corosync.conf, this machine (MTU, multicast, socket buffers, clock, firewall) and the daemon, and runs the checks that plugins bring. Exit code 1: there are errors.';
+    'Checks the installed plugins, corosync.conf, the key, the state folder, this machine (MTU, multicast, socket buffers, shared memory, clock, firewall) and the daemon, and runs the checks that plugins bring. Exit code 1: there are errors.';
   static override enableJsonFlag = true;
   static override flags = {
     config: Flags.string({
@@ -79,8 +87,15 @@ export default class Doctor extends DaemonCommand {
       examine('firewall', checks.checkFirewall(configuration, thisMachine));
     }
     examine('socket buffers', checks.checkBuffers(thisMachine));
+    examine('shared memory', checks.checkSharedMemory(thisMachine));
     examine('clock', checks.checkClock(thisMachine));
     const daemon = await readDaemon(runDir);
+    if (configuration !== undefined && daemon.key !== undefined)
+      examine('key', await checkKey(configuration, daemon.key));
+    if (configuration !== undefined && daemon.now === undefined) {
+      const folder = configuration.system.stateDir ?? machineService()?.stateDir ?? defaultStateDir();
+      examine('state folder', await checkStateFolder(folder));
+    }
     examine('daemon', daemon.found);
     const links = daemon.now?.links ?? [];
     if (daemon.now && links.some(({ peer }) => peer !== undefined))
@@ -101,17 +116,20 @@ export default class Doctor extends DaemonCommand {
   }
 }
 
-async function readDaemon(runDir: string): Promise<{ now?: Snapshot; found: Finding[] }> {
-  const prefixes = ['nodelist.', 'runtime.', 'totem.', 'resources.process.', 'stats.srp.'];
+async function readDaemon(
+  runDir: string,
+): Promise<{ now?: Snapshot; key?: string | undefined; found: Finding[] }> {
   try {
-    const now = await unlessHung(runDir, async () =>
-      snapshot(await readKeys(runDir, prefixes), await readRing(runDir)),
-    );
-    return { now, found: findings(now) };
-  } catch (error) {
+    return await unlessHung(runDir, async () => {
+      const keys = await readKeys(runDir, [...SETTINGS, 'stats.srp.']);
+      const now = snapshot(keys, await readRing(runDir));
+      return { now, key: keys.get('runtime.ring.key_fingerprint')?.value.toString(), found: findings(now) };
+    });
+  } catch (thrown) {
+    const error = withCause(thrown, runDir);
     if (!(error instanceof CoterieError)) throw error;
     const what = `${error.message} [${error.code}]`;
-    if (error.code === 'COTERIE_E_CLIENT_TIMEOUT')
+    if (OF_A_RUNNING_DAEMON.includes(error.code))
       return { found: [{ severity: 'error', what, hint: remedyOf(error.code) }] };
     return { found: [{ severity: 'warning', what, hint: 'Start coteried on this machine.' }] };
   }

@@ -4,7 +4,7 @@ import { readRing } from '@coterie/engine-quorum/internal';
 import { Flags } from '@oclif/core';
 import { findings, type Finding } from '../status/findings.js';
 import { screen } from '../status/screen.js';
-import { snapshot, type Snapshot } from '../status/snapshot.js';
+import { SETTINGS, snapshot, type Snapshot } from '../status/snapshot.js';
 import { watchStatus } from '../status/watch.js';
 
 type Answer = Snapshot & { findings: Finding[] };
@@ -29,7 +29,7 @@ export default class Status extends DaemonCommand {
       return undefined;
     }
     const ring = await readRing(this.exitIfHung(runDir));
-    const prefixes = ['totem.', 'nodelist.', 'runtime.', 'resources.process.', 'stats.srp.'];
+    const prefixes = [...SETTINGS, 'stats.srp.'];
     const now = snapshot(await readKeys(runDir, prefixes), ring);
     for (const line of screen(now)) this.log(line);
     if (!now.quorate) process.exitCode = NOT_QUORATE;

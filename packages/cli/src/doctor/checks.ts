@@ -7,6 +7,9 @@ import type { Machine } from './machine.js';
 /** Bytes of the buffer that a UDP transport wants for each direction. */
 const SOCKET_BUFFER = 2 * 1024 * 1024;
 
+/** Bytes that one connection of libqb needs: three buffers of over 1 MiB. */
+const SHARED_MEMORY = 4 * 1024 * 1024;
+
 /** The settings that concern the network of this node. */
 export type NetworkSettings = Pick<Configuration, 'local' | 'capabilities' | 'transportSettings' | 'section'>;
 
@@ -73,6 +76,18 @@ export function checkBuffers(machine: Machine): Finding[] {
       },
     ];
   });
+}
+
+export function checkSharedMemory(machine: Machine): Finding[] {
+  const free = machine.freeSpace('/dev/shm');
+  if (free === undefined || free >= SHARED_MEMORY) return [];
+  return [
+    {
+      severity: 'error',
+      what: `/dev/shm is full (${free} bytes are free): programs that use corosync's libraries, such as Pacemaker, cannot connect.`,
+      hint: 'Delete what fills it ("du -sh /dev/shm/*"), or enlarge it: mount -o remount,size=1G /dev/shm',
+    },
+  ];
 }
 
 /** The ring does not need a common time, but a person who compares the logs of two nodes does. */

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statfsSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { attempt } from '@coterie/sdk/internal';
 
@@ -11,6 +11,8 @@ export interface Machine {
   readonly platform: string;
   read(path: string): string | undefined;
   exists(path: string): boolean;
+  /** The bytes that new files in a folder can have. */
+  freeSpace(folder: string): number | undefined;
   /** The output of a program; undefined if the program is missing or fails. */
   ask(program: string, ...args: readonly string[]): string | undefined;
   /** The interface with the address. */
@@ -30,6 +32,12 @@ export const thisMachine: Machine = {
   platform: `${process.platform}-${process.arch}`,
   read: (path) => attempt(() => readFileSync(path, 'utf8').trim()),
   exists: existsSync,
+  freeSpace(folder) {
+    const disk = attempt(() => statfsSync(folder));
+    // A tmpfs without limits has no blocks and no inodes.
+    if (disk === undefined || disk.blocks === 0) return undefined;
+    return disk.files > 0 && disk.ffree === 0 ? 0 : disk.bavail * disk.bsize;
+  },
   ask(program, ...args) {
     const { status, stdout } = spawnSync(program, args, { encoding: 'utf8', timeout: PROGRAM_TIMEOUT });
     return status === 0 ? stdout.trim() : undefined;

@@ -2,10 +2,9 @@ import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { QuorumClient, type QuorumState } from '@coterie/engine-quorum/client';
 import { readVotes } from '@coterie/engine-quorum/internal';
 import { formatRing, type DatabaseValue } from '@coterie/sdk';
-import { snapshot, type Snapshot } from '../status/snapshot.js';
+import { SETTINGS, snapshot, type Snapshot } from '../status/snapshot.js';
 import { Bell } from './bell.js';
 
-const SETTINGS = ['totem.', 'nodelist.', 'runtime.', 'resources.process.'];
 const STATISTICS = 'stats.';
 /** The counters that a snapshot has. */
 const RING = 'stats.srp.';
@@ -67,7 +66,9 @@ export class LiveNode implements AsyncDisposable {
 
   /** As {@link snapshot}, with the statistics that are here. */
   async known(): Promise<Snapshot> {
-    const votes = (await this.quorum.hasProvider()) ? await readVotes(this.quorum) : undefined;
+    const votes = (await this.quorum.hasProvider())
+      ? await readVotes(this.quorum, this.state?.members)
+      : undefined;
     if (this.loss !== undefined) throw this.loss;
     const { ring, members, quorate } = this.state!;
     return snapshot(this.keys, { ring: formatRing(ring), members, quorate, votes });

@@ -1,5 +1,6 @@
 import type { Finding } from '@coterie/cli-kit';
 import { connectionFindings, nodesApart } from './connection-findings.js';
+import { deviceFindings } from './device-findings.js';
 import { engineFindings } from './engine-findings.js';
 import { isIsolated, linkFindings, nodesWithOtherKey } from './link-findings.js';
 import { programFindings } from './program-findings.js';
@@ -55,7 +56,7 @@ export function findings(now: Snapshot): Finding[] {
       hint: 'Add it to corosync.conf on every node, or stop it.',
     });
   }
-  found.push(...versionFindings(now));
+  found.push(...deviceFindings(now), ...versionFindings(now));
   if (now.exposed) {
     found.push({
       severity: 'warning',

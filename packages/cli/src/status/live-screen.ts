@@ -4,7 +4,7 @@ import type { GatherReason } from '@coterie/sdk';
 import { duration } from '../live/duration.js';
 import { wrap } from '../width.js';
 import { nodeTable } from './node-table.js';
-import { problems, quorum, title } from './screen.js';
+import { problems, quorum, title, tolerance } from './screen.js';
 import type { RingChange, Snapshot } from './snapshot.js';
 
 /** Why a node has left its ring, where the log says it in the terms of the protocol. */
@@ -26,7 +26,7 @@ export function liveScreen(now: Snapshot, at: number, width = Infinity): string[
   ];
   const lines = [...problems(now, width), '', ...title(now, width), ...nodeTable(now, at)];
   if (ages.length > 0) lines.push(`  ${ages.join(', ')}`);
-  if (now.votes) lines.push('', quorum(now.votes));
+  if (now.votes) lines.push('', quorum(now.votes), ...tolerance(now));
   if (last !== undefined)
     lines.push('', paint.title('Changes'), ...now.changes.flatMap((change) => wrap(describe(change), width)));
   return lines;

@@ -10,7 +10,7 @@ const HEIGHT = 23;
 /** The output of `coterie status`: first the problems, then the ring, the votes and the plugins. */
 export function screen(now: Snapshot): string[] {
   const lines = [...problems(now), '', ...title(now), ...nodeTable(now)];
-  if (now.votes) lines.push('', quorum(now.votes));
+  if (now.votes) lines.push('', quorum(now.votes), ...tolerance(now));
   const names = now.plugins.map(({ name, version }) => printable(`${name} ${version}`.trim()));
   lines.push('', `${paint.title('Plugins')} ${names.length > 0 ? names.join(', ') : 'not reported'}`);
   return lines.length <= HEIGHT ? lines : lines.filter((line) => line !== '');
@@ -36,6 +36,13 @@ export function title(
   const text = `${ring} of cluster ${cluster || '(no name)'}: ${members} of ${nodes.length} nodes, seen from ${from} over ${transport}${how}`;
   const [first = '', ...others] = wrap(`Ring ${printable(text)}`, width);
   return [first.replace(/^Ring/, paint.title), ...others];
+}
+
+export function tolerance({ survives }: Snapshot): string[] {
+  if (survives === undefined) return [];
+  const failures =
+    survives === 0 ? 'no further node failure' : `${survives} more node failure${survives > 1 ? 's' : ''}`;
+  return [`  The cluster survives ${failures}.`];
 }
 
 export function quorum({ quorate, total, expected, needed, flags }: NonNullable<Snapshot['votes']>): string {

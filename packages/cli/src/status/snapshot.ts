@@ -1,8 +1,12 @@
 import type { RingStatus, VoteStatus } from '@coterie/engine-quorum/internal';
 import { legacyGatherCode, legacyLinkCode } from '@coterie/engine-history/internal';
 import type { DatabaseValue, GatherReason, LinkDownReason } from '@coterie/sdk';
+import { toleratedFailures } from './tolerance.js';
 
 export type { RingStatus };
+
+/** The prefixes of the keys that a snapshot needs, besides the statistics. */
+export const SETTINGS = ['totem.', 'nodelist.', 'quorum.device.', 'runtime.', 'resources.process.'];
 
 export interface NodeStatus {
   readonly nodeId: number;
@@ -145,6 +149,10 @@ export interface Snapshot {
   readonly quorate: boolean;
   /** Undefined if no provider counts votes. */
   readonly votes: VoteStatus | undefined;
+  /** How many more members may fail without a loss of quorum. Undefined without quorum, or without votes. */
+  readonly survives?: number | undefined;
+  /** The model of the configured quorum device. */
+  readonly device?: string | undefined;
   readonly nodes: readonly NodeStatus[];
   /** The members that run corosync. */
   readonly corosync?: readonly number[];
@@ -167,6 +175,8 @@ export interface Snapshot {
   readonly waitingCode: string | undefined;
   /** What `runtime.state.problem.*` says. */
   readonly problems?: readonly StateProblem[];
+  /** Says that the daemon cannot write to its state folder. */
+  readonly unwritable?: string | undefined;
   /** The last replicated state that this node has lost or discarded. */
   readonly discarded: string | undefined;
   readonly aside: readonly SuspendedEngine[];
@@ -185,6 +195,7 @@ const LATEST = 8.64e15;
 export type Keys = ReadonlyMap<string, DatabaseValue>;
 
 export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
+  const all = nodes(keys, ring.members);
   return {
     node: number(keys.get(`nodelist.node.${number(keys.get('nodelist.local_node_pos'))}.nodeid`)),
     cluster: text(keys, 'totem.cluster_name') ?? '',
@@ -194,7 +205,9 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     changes: changes(keys),
     quorate: ring.quorate,
     votes: ring.votes,
-    nodes: nodes(keys, ring.members),
+    survives: toleratedFailures(ring, all),
+    device: text(keys, 'quorum.device.model'),
+    nodes: all,
     corosync: words(text(keys, 'runtime.ring.corosync'))
       .map(Number)
       .filter((id) => ring.members.includes(id)),
@@ -209,6 +222,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     waiting: text(keys, 'runtime.state.waiting'),
     waitingCode: text(keys, 'runtime.state.code'),
     problems: stateProblems(keys),
+    unwritable: text(keys, 'runtime.state.unwritable'),
     discarded: text(keys, 'runtime.state.discarded')?.replace(/^\d+: /, ''),
     aside: suspendedEngines(keys),
     bugs: engineBugs(keys),

@@ -43,6 +43,13 @@ export function stateFindings(now: Snapshot): Finding[] {
       hint: WAITS[waitingCode] ?? 'Wait until this node is ready before you stop another one.',
     });
   }
+  if (now.unwritable !== undefined) {
+    found.push({
+      severity: 'error',
+      what: `The daemon ${now.unwritable}.`,
+      hint: 'Check the permissions of the folder, and whether its file system is mounted read-only. The daemon needs it for new rings, and for its next start.',
+    });
+  }
   if (discarded !== undefined) {
     found.push({
       severity: 'warning',

@@ -7,11 +7,12 @@ import {
   type Configuration,
   type ReviewedReload,
 } from '@coterie/config';
-import type { ConfigurationFile, Logger, ReloadReport } from '@coterie/sdk';
+import { value, type ConfigurationFile, type Logger, type ReloadReport } from '@coterie/sdk';
 import type { Logging } from '@coterie/platform';
 import type { Executive } from '../executive.js';
 import type { PluginPlan } from '../plugins/plan.js';
 import type { CommandLine } from './command-line.js';
+import { KEY_FINGERPRINT, keyFingerprint } from './key-fingerprint.js';
 import { logFileProblems } from './places.js';
 
 /** The corosync.conf of a running daemon. */
@@ -41,6 +42,7 @@ export class DaemonConfigurationFile implements ConfigurationFile {
   /** Tells which executive to reload. */
   attach(executive: Executive): void {
     this.executive = executive;
+    this.showKey();
   }
 
   async check(challenge?: string, text?: string): Promise<ReloadReport> {
@@ -88,8 +90,15 @@ export class DaemonConfigurationFile implements ConfigurationFile {
     this.logging.open(reload.configuration.logging);
     this.configuration = reload.configuration;
     this.executive?.reload(reload);
+    this.showKey();
     this.editor.reloaded();
     return report;
+  }
+
+  private showKey(): void {
+    const fingerprint = keyFingerprint(this.configuration);
+    if (fingerprint === undefined) this.executive?.database.delete(KEY_FINGERPRINT);
+    else this.executive?.database.set(KEY_FINGERPRINT, value.string(fingerprint));
   }
 
   private async load(text?: string): Promise<ReviewedReload> {

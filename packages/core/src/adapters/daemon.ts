@@ -45,6 +45,7 @@ import { publishVersion, readPlugins } from './installation.js';
 import { followLogging } from './logging-keys.js';
 import { packageFiles } from './package-files.js';
 import { rehearse } from './rehearsal.js';
+import { SelfCheck } from './self-check.js';
 
 /** Milliseconds on a ring in which V8 has enough to compile as it is. More would make the first messages wait. */
 const FRESH = 5000;
@@ -176,7 +177,7 @@ class Daemon {
       httpListener: new SystemHttpListener(),
       clientFiles: new SharedFolders(),
       ringIds: this.ringIds(),
-      listener: new UnixListener(join(this.line.runDir, SOCKET_NAME)),
+      listener: new UnixListener(join(this.line.runDir, SOCKET_NAME), logs('ipc')),
       uid: process.getuid?.() ?? -1,
       processName,
       observer: this.trace ?? idleVisits,
@@ -196,6 +197,7 @@ class Daemon {
     // Engines may have a large state to load.
     letOptimize(true);
     await executive.start();
+    using _check = new SelfCheck(this.storage.folder, executive.database, this.log);
     const pidFile = join(this.line.runDir, 'coteried.pid');
     try {
       writeFileSync(pidFile, `${process.pid}\n`);

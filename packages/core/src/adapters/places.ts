@@ -32,6 +32,12 @@ export function logFileProblems({ logging: { toLogfile, logfile }, file, lineOf 
   return problems(where, `cannot write the log file ${logfile}`, obstacleToFile(logfile, true));
 }
 
+/** Why no daemon can use this state folder. Undefined: one can, perhaps as another user. */
+export function stateFolderObstacle(folder: string): string | undefined {
+  const obstacle = obstacleToFolder(folder);
+  return obstacle?.certain ? obstacle.reason : undefined;
+}
+
 function stateProblems(
   { system, file, lineOf }: Configuration,
   folders: readonly string[],

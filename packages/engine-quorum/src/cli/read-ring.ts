@@ -1,4 +1,5 @@
-import { formatRing } from '@coterie/sdk';
+import { CsError, formatRing } from '@coterie/sdk';
+import { unless } from '@coterie/sdk/client';
 import { QuorumClient } from '../client.js';
 
 export interface VoteStatus {
@@ -8,6 +9,8 @@ export interface VoteStatus {
   /** Votes that the ring needs to be quorate. */
   readonly needed: number;
   readonly flags: readonly string[];
+  /** The members on which the quorum device casts no vote. Absent unless it casts one here. */
+  readonly withoutDevice?: readonly number[];
 }
 
 export interface RingStatus {
@@ -20,14 +23,14 @@ export interface RingStatus {
 /** Asks the quorum service for the present ring, its votes and whether it is quorate. */
 export async function readRing(runDir: string): Promise<RingStatus> {
   await using client = await QuorumClient.connect({ runDir });
-  const votes = (await client.hasProvider()) ? await readVotes(client) : undefined;
   for await (const { quorate, ring, members } of client.watch()) {
+    const votes = (await client.hasProvider()) ? await readVotes(client, members) : undefined;
     return { ring: formatRing(ring), members, quorate, votes };
   }
   throw new Error('the daemon ended its quorum events without an error');
 }
 
-export async function readVotes(client: QuorumClient): Promise<VoteStatus> {
+export async function readVotes(client: QuorumClient, members: readonly number[] = []): Promise<VoteStatus> {
   const { expectedVotes, totalVotes, quorum, flags } = await client.info();
   const { quorate, ...others } = flags;
   const set = Object.entries(others).filter(([, on]) => on);
@@ -37,5 +40,14 @@ export async function readVotes(client: QuorumClient): Promise<VoteStatus> {
     total: totalVotes,
     needed: quorum,
     flags: set.map(([name]) => name),
+    ...(flags.deviceCastsVote && { withoutDevice: await withoutDevice(client, members) }),
   };
+}
+
+async function withoutDevice(client: QuorumClient, members: readonly number[]): Promise<number[]> {
+  // A member that has just joined may not have reported yet.
+  const infos = await Promise.all(
+    members.map((node) => unless(undefined, [CsError.NOT_EXIST], client.info(node))),
+  );
+  return members.filter((_, i) => infos[i]?.flags.deviceCastsVote === false);
 }

@@ -41,6 +41,15 @@ groups:
           summary: 'Cluster {{ $labels.job }} lacks {{ $value }} of its nodes.'
           description: 'Check whether the daemon runs there. "coterie status" names the nodes.'
 
+      - alert: QuorumDeviceDown
+        expr: coterie_quorum_device_votes == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The quorum device of cluster {{ $labels.job }} casts no vote on {{ $labels.instance }}.'
+          description: 'The next failure may cost quorum. Check corosync-qdevice there, and corosync-qnetd.'
+
       - alert: SplitBrain
         expr: count by (job) (count by (job, representative, sequence) (coterie_ring_info)) > 1
         for: 1m

@@ -1,0 +1,16 @@
+import type { NodeStatus, RingStatus } from './snapshot.js';
+
+/** How many members may fail at once, whichever they are, without a loss of quorum. Undefined: there is none, or no votes. */
+export function toleratedFailures({ votes }: RingStatus, nodes: readonly NodeStatus[]): number | undefined {
+  if (!votes?.quorate) return undefined;
+  const weights = nodes
+    .filter(({ member }) => member)
+    .map((node) => node.votes ?? 1)
+    .sort((a, b) => b - a);
+  const ofMembers = weights.reduce((sum, weight) => sum + weight, 0);
+  // The members that remain may be those that lack the device.
+  let left = votes.withoutDevice?.length ? Math.min(votes.total, ofMembers) : votes.total;
+  let failures = 0;
+  while (failures < weights.length - 1 && (left -= weights[failures]!) >= votes.needed) failures++;
+  return failures;
+}
