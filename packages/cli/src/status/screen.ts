@@ -42,7 +42,7 @@ export function tolerance({ survives }: Snapshot): string[] {
   if (survives === undefined) return [];
   const failures =
     survives === 0 ? 'no further node failure' : `${survives} more node failure${survives > 1 ? 's' : ''}`;
-  return [`  The cluster survives ${failures}.`];
+  return [`The cluster survives ${failures}.`];
 }
 
 export function quorum({ quorate, total, expected, needed, flags }: NonNullable<Snapshot['votes']>): string {

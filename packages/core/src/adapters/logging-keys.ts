@@ -46,12 +46,12 @@ function interpret(logging: Settings): Loaded {
   return loadConfiguration({
     file: 'the database',
     sections: {
-      totem: { version: 2, transport: 'udpu' },
+      totem: { version: 2, transport: 'any' },
       nodelist: { node: [{ nodeid: 1, ring0_addr: address }] },
       logging,
     },
     host: { hostname: '', addresses: [address] },
     pluginSchemas: new Map(),
-    transports: ['udpu'],
+    transports: ['any'],
   });
 }
