@@ -5,6 +5,7 @@ import { formatProblem, readConfiguration, type Configuration, type Problem } fr
 import { ConfigurationEditor, CoterieError, LocalSocket, type ErrorCode } from '@coterie/sdk';
 import { SOCKET_NAME } from '@coterie/sdk/client';
 import {
+  closeOnExec,
   FileStorage,
   IdleVisits,
   Logging,
@@ -26,6 +27,7 @@ import {
 } from '@coterie/platform';
 import { letOptimize, optimizeEarly, optimizeOnStableRings } from '@coterie/platform/tiering';
 import { LOOP, defaultStateDir } from '@coterie/sdk/internal';
+import { onDemand } from '../engines/state-keys.js';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
@@ -40,11 +42,15 @@ import { letHeapGrow } from './heap.js';
 import { runDetached, tellParent } from './detach.js';
 import { ExitCode, exitCodeAfter, exitCodeOf } from './exit-codes.js';
 import { publishVersion, readPlugins } from './installation.js';
+import { followLogging } from './logging-keys.js';
 import { packageFiles } from './package-files.js';
 import { rehearse } from './rehearsal.js';
+import { SelfCheck } from './self-check.js';
 
 /** Milliseconds on a ring in which V8 has enough to compile as it is. More would make the first messages wait. */
 const FRESH = 5000;
+/** Each does what SIGUSR2 does (fplay_key_change_notify_fn in main.c). */
+const DUMP_KEYS = ['runtime.blackbox.dump_flight_data', 'runtime.blackbox.dump_state'];
 
 const timers = new SystemTimers(systemClock);
 /** The signals so far that have asked the process to end. */
@@ -150,6 +156,7 @@ class Daemon {
   /** `again`: the watchdog has terminated an engine together with the executive, which starts again without it. */
   async run(): Promise<ExitCode | 'again'> {
     this.prioritize(() => takePriority(this.configuration.system.nice ?? 0));
+    closeOnExec(this.log);
     const { logs } = this.logging;
     const { plugins, importTimes } = await load(this.plan);
     const configuration = await settleNetmtu(this.configuration, plugins, timers);
@@ -170,7 +177,7 @@ class Daemon {
       httpListener: new SystemHttpListener(),
       clientFiles: new SharedFolders(),
       ringIds: this.ringIds(),
-      listener: new UnixListener(join(this.line.runDir, SOCKET_NAME)),
+      listener: new UnixListener(join(this.line.runDir, SOCKET_NAME), logs('ipc')),
       uid: process.getuid?.() ?? -1,
       processName,
       observer: this.trace ?? idleVisits,
@@ -183,11 +190,14 @@ class Daemon {
     publishVersion(executive.database);
     refuse(executive.check());
     file.attach(executive);
+    followLogging(executive.database, this.logging);
+    for (const key of DUMP_KEYS) onDemand(executive.database, key, () => void this.dump(executive));
     this.handleSignals(executive, file);
     if (signals > 0) return ExitCode.LEFT;
     // Engines may have a large state to load.
     letOptimize(true);
     await executive.start();
+    using _check = new SelfCheck(this.storage.folder, executive.database, this.log);
     const pidFile = join(this.line.runDir, 'coteried.pid');
     try {
       writeFileSync(pidFile, `${process.pid}\n`);
@@ -252,10 +262,7 @@ class Daemon {
         .reload()
         .catch((error: unknown) => this.log.error(`cannot reload the configuration: ${describe(error)}`));
     });
-    on('SIGUSR2', () => {
-      this.trace?.flush();
-      void this.dump(executive);
-    });
+    on('SIGUSR2', () => void this.dump(executive));
     on('exit', () => {
       this.trace?.flushNow();
       this.logging.flush();
@@ -266,6 +273,7 @@ class Daemon {
   }
 
   private async dump(executive: Executive): Promise<void> {
+    this.trace?.flush();
     try {
       const dump = JSON.stringify(executive.dump(), (_, member: unknown) =>
         typeof member === 'bigint' ? member.toString() : member,

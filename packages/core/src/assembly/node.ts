@@ -51,6 +51,7 @@ import { Composition } from './composition.js';
 import { EngineSet } from './engine-set.js';
 import type { EngineOffer, PluginOffer } from './offer.js';
 import { SilentMembers } from './silent-members.js';
+import { withTransportKeys } from './transport-keys.js';
 
 /** Share of the token timeout that a handler of an engine may take. */
 const HANDLER_SHARE = 0.1;
@@ -109,6 +110,7 @@ export class NodeParts {
 
     const observations = (this.observations = new NodeObservations(() => ({ ...observed, clientRouter })));
     const totem = (this.totem = this.createRing());
+    state.failureTimeouts = () => totem.failureTimeouts;
     const stable = (this.stable = new StableMessages(totem));
     const watch = new HandlerWatch(clock, () => settings().token * HANDLER_SHARE);
     const router = (this.engineRouter = new EngineRouter(totem, logs('serv'), watch, counters, stable));
@@ -156,7 +158,8 @@ export class NodeParts {
     state.quorumFound = () => synchronisation.tellQuorum(state.view.ring);
 
     const inForce = () => this.configuration;
-    followTiming(database, inForce, log, (retuned) => this.adopt(retuned));
+    const withKeys = () => withTransportKeys(this.configuration, database, log);
+    followTiming(database, withKeys, log, (retuned) => this.adopt(retuned));
     onDemand(database, FORCE_GATHER, () => {
       log.warn(`${FORCE_GATHER} is set: the ring is formed anew`);
       this.gather('forced');
