@@ -16,6 +16,11 @@ export const errors = declareErrors({
     remedy:
       'Copy the key file from another node to the path in the message. For a new cluster, make a key with "coterie keygen" and copy it to all nodes.',
   },
+  COTERIE_E_CONFIG_REMOVED: {
+    meaning: 'This machine was removed from its cluster, which a comment in its corosync.conf records.',
+    remedy:
+      'Disable the service. Or add the machine again: run "coterie cluster invite" on a member, and the command that it prints here.',
+  },
   COTERIE_E_CONFIG_UNSUPPORTED: {
     meaning: 'The configuration uses a feature of corosync that Coterie does not have.',
     remedy:

@@ -16,6 +16,7 @@ import { loggingSettings } from './logging.js';
 import { readNodes, reportWithoutAddress, type ListedNode } from './nodes.js';
 import { niceValue } from './priority.js';
 import { Problems } from './problems.js';
+import { checkRemoval } from './removal.js';
 import { coreSchemas } from './schema-sections.js';
 import { totemSchemaFor } from './schema-totem.js';
 import { shown } from './text.js';
@@ -75,6 +76,7 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   const nodes = checkNodelist(root, nodelist, totem, transport, input, problems);
   const timing = checkedTiming(totem, nodes.length, problems);
   const local = localNode(nodes, nodelist, input, problems);
+  if (nodes.length > 0) checkRemoval(input.text ?? '', local?.node.nodeId, problems);
   const settings = isInstalled
     ? transportSettings(totem, transport, nodes, local?.node, input.host, timing, problems)
     : undefined;

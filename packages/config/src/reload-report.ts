@@ -5,7 +5,11 @@ import { formatProblem } from './problems.js';
 import { planReload, type Reload } from './reload.js';
 import { sameKey } from './shared-key.js';
 
-const UNLISTED: readonly string[] = ['COTERIE_E_CONFIG_LOCAL_NODE', 'COTERIE_E_CONFIG_RELOAD_LOCAL'];
+const UNLISTED: readonly string[] = [
+  'COTERIE_E_CONFIG_LOCAL_NODE',
+  'COTERIE_E_CONFIG_REMOVED',
+  'COTERIE_E_CONFIG_RELOAD_LOCAL',
+];
 
 export interface ReviewedReload {
   /** Undefined: the file has errors. */

@@ -34,7 +34,7 @@ export {
   type Synchroniser,
   type SyncView,
 } from './ports/cluster.js';
-export { CATCHING_UP, ConfigurationEditor } from './ports/config-editor.js';
+export { CATCHING_UP, ConfigurationEditor, type KeyFileEditor } from './ports/config-editor.js';
 export {
   type AgreedSettings,
   Config,

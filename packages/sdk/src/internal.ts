@@ -1,5 +1,6 @@
 /** For the other packages of this project, and for its build. These exports are not public. */
 export { attempt } from './attempt.js';
+export { isAdministrator } from './is-administrator.js';
 export { loggerOf } from './ports/runtime.js';
 export { makeFolder, makeFolderSync } from './make-folder.js';
 export { createAjv, notPrecompiled, precompiled, schemaKey, validatorOf } from './schema-validators.js';
@@ -17,7 +18,9 @@ export { defaultStateDir } from './state-dir.js';
 export type { ByteStream, ByteStreamEvents, StreamListener } from './ports/stream.js';
 export type { Audit, AuditedAgreement } from './ports/audit.js';
 export { LOOP, type Enclose, type Handler, type Supervised, type Supervisor } from './ports/supervisor.js';
+export { removalIn, withRemovalMark } from './removal-mark.js';
 export { listedNodes, settingDifferences } from './setting-differences.js';
+export { mayHaveWrites } from './replication/epoch-file.js';
 export { BlockPool } from './client/block-pool.js';
 export { type Inflow, SocketInflow, streamInflow } from './client/inflow.js';
 export { WriteBuffer } from './client/write-buffer.js';

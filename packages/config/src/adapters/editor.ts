@@ -1,8 +1,9 @@
 import { readFileSync, watch, type FSWatcher } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
-import type { AgreedSettings, ConfigurationEditor, Logger, ReloadReport } from '@coterie/sdk';
+import type { AgreedSettings, ConfigurationEditor, KeyFileEditor, Logger, ReloadReport } from '@coterie/sdk';
 import { agreedSettings } from '../agreed-settings.js';
 import type { Configuration } from '../configuration.js';
+import { keyFileOf } from '../key.js';
 import { privilegedChanges } from '../privileged-settings.js';
 import { FileReplacement } from './file-replacement.js';
 import { textOf } from './read.js';
@@ -12,6 +13,12 @@ export interface EditedDaemon {
   inForce(): Configuration;
   check(text: string): Promise<ReloadReport>;
   reload(): Promise<ReloadReport>;
+}
+
+class KeyReplacement extends FileReplacement implements KeyFileEditor {
+  read(): Uint8Array {
+    return readFileSync(this.path);
+  }
 }
 
 /** The port `ConfigurationEditor` for a file on this machine. */
@@ -32,6 +39,14 @@ export class FileEditor extends FileReplacement implements ConfigurationEditor {
 
   read(): string {
     return textOf(readFileSync(this.path)).text;
+  }
+
+  keyFile(): KeyFileEditor | undefined {
+    const { key, transport, capabilities } = this.daemon.inForce();
+    if (key === undefined) return undefined;
+    const source = { file: this.path, text: this.read() };
+    const path = keyFileOf({ ...source, capabilities: new Map([[transport, capabilities]]) });
+    return path === undefined ? undefined : new KeyReplacement(path, this.suffix);
   }
 
   async preview(text: string): Promise<ReloadReport> {

@@ -4,22 +4,23 @@ import { dirname } from 'node:path';
 
 /** Replaces a file in two steps, of which only the first needs disk space. After a crash the file is whole, old or new. */
 export class FileReplacement {
-  private staged: { readonly file: string; readonly text: string; readonly old: Buffer } | undefined;
+  private staged: { readonly file: string; readonly content: Buffer; readonly old: Buffer } | undefined;
 
   /** @param suffix of the temporary files; daemons that share the file need different ones */
   constructor(
     readonly path: string,
-    private readonly suffix: string,
+    protected readonly suffix: string,
   ) {}
 
-  async stage(text: string): Promise<void> {
+  async stage(given: string | Uint8Array): Promise<void> {
+    const content = Buffer.from(given);
     // A symbolic link stays one.
     const file = await realpath(this.path);
     const [old, status] = await Promise.all([readFile(file), stat(file)]);
-    if (this.staged?.text === text && this.staged.old.equals(old)) return;
-    this.staged = { file, text, old };
+    if (this.staged?.content.equals(content) && this.staged.old.equals(old)) return;
+    this.staged = { file, content, old };
     try {
-      await writeLike(status, `${file}${this.suffix}`, text);
+      await writeLike(status, `${file}${this.suffix}`, content);
       await writeLike(status, `${file}.previous${this.suffix}`, old);
     } catch (error) {
       await this.discard();
@@ -35,12 +36,12 @@ export class FileReplacement {
       await rm(`${name}${this.suffix}`, { force: true }).catch(() => undefined);
   }
 
-  async install(text: string): Promise<void> {
+  async install(content: string | Uint8Array): Promise<void> {
     try {
-      await this.stage(text);
+      await this.stage(content);
       const { staged } = this;
       // Another daemon with the same file may have been faster. Its copy of the old file must stay.
-      if (staged === undefined || staged.old.equals(Buffer.from(text))) return;
+      if (staged === undefined || staged.old.equals(staged.content)) return;
       for (const name of [`${staged.file}.previous`, staged.file])
         await rename(`${name}${this.suffix}`, name);
       const folder = await open(dirname(staged.file), 'r');
@@ -52,7 +53,7 @@ export class FileReplacement {
 }
 
 /** The file may contain the key, so nobody else can read the copy before it has the owner and mode of the original. */
-async function writeLike({ uid, gid, mode }: Stats, path: string, content: string | Buffer): Promise<void> {
+async function writeLike({ uid, gid, mode }: Stats, path: string, content: Buffer): Promise<void> {
   await rm(path, { force: true });
   const file = await open(path, 'wx', 0o600);
   try {

@@ -12,6 +12,8 @@ export interface ConfigurationEditor {
   readonly settings: AgreedSettings;
   /** The file as it is on the disk now. */
   read(): string;
+  /** The key file that it names. Undefined: the ring has no key, or the key stands in corosync.conf. */
+  keyFile?(): KeyFileEditor | undefined;
   /** Reports what a reload would do if the file had this text. Without a key, changes of commands, paths and users are errors. */
   preview(text: string): Promise<ReloadReport>;
   /** Writes the text and a copy of the file beside the file, so that `install` needs no more disk space. */
@@ -26,6 +28,15 @@ export interface ConfigurationEditor {
   onChange(listener: () => void): () => void;
 }
 export const ConfigurationEditor = token<ConfigurationEditor>('ConfigurationEditor');
+
+/** Replaces the key file in the steps of {@link ConfigurationEditor}. The key in use changes only with a reload. */
+export interface KeyFileEditor {
+  readonly path: string;
+  read(): Uint8Array;
+  stage(key: Uint8Array): Promise<void>;
+  discard(): Promise<void>;
+  install(key: Uint8Array): Promise<void>;
+}
 
 /**
  * The database has this key while a plugin may still fetch a newer configuration from the other members. Until it is

@@ -4,6 +4,7 @@ import { struct } from '../codec/struct.js';
 import { decoded, extended } from './decoding.js';
 import { DIGEST, digestOf, encoded } from './entry-messages.js';
 import { EpochConfig, EpochId } from './epoch.js';
+import { Flag } from './report.js';
 
 const FORMAT = 1;
 const Content = extended(struct({ format: u32, flags: u32, config: EpochConfig }), 'stored', EpochId);
@@ -22,4 +23,10 @@ export function hardStateOf(file: Uint8Array): HardState | undefined {
   if (Buffer.compare(digestOf(content), file.subarray(0, DIGEST)) !== 0) return undefined;
   const state = decoded(Content, content);
   return state?.format === FORMAT ? state : undefined;
+}
+
+/** False: this file says that the state was never written to, so another history replaces it without a conflict. */
+export function mayHaveWrites(file: Uint8Array): boolean {
+  const state = hardStateOf(file);
+  return state === undefined || (state.flags & (Flag.used | Flag.durable)) !== 0;
 }
