@@ -1,7 +1,8 @@
-import { CsError, empty, rest, struct, u32, type Infer, type NodeId } from '@coterie/sdk';
+import { CoterieError, CsError, empty, rest, struct, u32, type Infer, type NodeId } from '@coterie/sdk';
 import { Channel, Connections, ServiceError, type DaemonOptions } from '@coterie/sdk/client';
 import * as lib from './client-wire.js';
 import { CfgEvent, CfgRequest, Reply, Shutdown } from './client-wire.js';
+import './errors.js';
 import { readLinks, type NodeLink } from './link-wire.js';
 import type { ReloadResult } from './reload-wire.js';
 
@@ -98,6 +99,18 @@ export class CfgClient implements AsyncDisposable {
     await using reload = await this.connections.connect({ service: RELOAD, requests: ReloadRequest });
     const { result } = await reload.call(ReloadRequest.reload, empty, undefined, ReloadAnswer);
     return result;
+  }
+
+  /**
+   * Gives all nodes a new key file, and resolves when they refuse the old key. Only for root and the user of the daemon. Throws
+   * ServiceError with TRY_AGAIN if another rotation is in progress.
+   * @throws CoterieError COTERIE_E_KEY_ROTATION
+   */
+  async rotateKey(): Promise<void> {
+    const { ReloadRequest, RotationAnswer } = await import('./reload-wire.js');
+    await using reload = await this.connections.connect({ service: RELOAD, requests: ReloadRequest });
+    const failures = await reload.call(ReloadRequest.rotateKey, empty, undefined, RotationAnswer);
+    if (failures.length > 0) throw new CoterieError('COTERIE_E_KEY_ROTATION', failures.join('\n'));
   }
 
   /** Makes the local daemon open its log files again by name. */

@@ -2,11 +2,11 @@ import { safeU64, struct, u32, type ReloadReport } from '@coterie/sdk';
 import { json } from '@coterie/sdk/json';
 
 /** The requests of the service `reload`. */
-export const ReloadRequest = { reload: 0 } as const;
-export const ReloadResponse = { reload: 0 } as const;
+export const ReloadRequest = { reload: 0, rotateKey: 1 } as const;
+export const ReloadResponse = { reload: 0, rotateKey: 1 } as const;
 
 /** The messages between members. */
-export const ReloadMessage = { present: 0, check: 1, verdict: 2 } as const;
+export const ReloadMessage = { present: 0, check: 1, verdict: 2, keyStep: 3, keyAnswer: 4 } as const;
 
 const validators = new URL('validators.cjs', import.meta.url);
 const lines = { type: 'array', items: { type: 'string' } };
@@ -71,3 +71,38 @@ export const ReloadAnswer = struct({
     validators,
   ),
 });
+
+/** A step of a key rotation, from the node that a program has asked. `round` is its number of this rotation. */
+export interface KeyStep {
+  readonly round: number;
+  readonly step: 'offer' | 'stage' | 'install' | 'cancel';
+  /** Of the sender, with `offer`. */
+  readonly publicKey?: string;
+  /** With `stage`: by node id, the new key that only this node can open. */
+  readonly sealed?: Readonly<Record<string, string>>;
+}
+
+export interface KeyAnswer extends Omit<KeyStep, 'sealed'> {
+  readonly asker: number;
+  readonly error?: string;
+}
+
+const step = {
+  round: { type: 'integer' },
+  step: { type: 'string', enum: ['offer', 'stage', 'install', 'cancel'] },
+  publicKey: text,
+};
+export const KeyStep = json<KeyStep>(
+  { type: 'object', properties: { ...step, sealed: settings }, required: ['round', 'step'] },
+  validators,
+);
+export const KeyAnswer = json<KeyAnswer>(
+  {
+    type: 'object',
+    properties: { ...step, asker: { type: 'integer' }, error: text },
+    required: ['round', 'step', 'asker'],
+  },
+  validators,
+);
+/** Why a rotation has failed, a line each. */
+export const RotationAnswer = json<readonly string[]>(lines, validators);

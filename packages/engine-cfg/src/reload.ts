@@ -1,10 +1,12 @@
 import {
   Cluster,
+  ConfigurationEditor,
   CsError,
   Delivery,
   Outbox,
   Request,
   ServiceEngine,
+  Timers,
   empty,
   formatRing,
   inject,
@@ -16,29 +18,47 @@ import {
   type SyncView,
   type Synchroniser,
 } from '@coterie/sdk';
+import { isAdministrator } from '@coterie/sdk/internal';
 import { Reload, type ClusterReload } from './cluster-reload.js';
+import { KeyReceiver } from './key-receiver.js';
+import { KeyRotation } from './key-rotation.js';
 import {
   Check,
+  KeyAnswer,
+  KeyStep,
   Present,
   ReloadAnswer,
   ReloadMessage,
   ReloadRequest,
   ReloadResponse,
+  RotationAnswer,
   Verdict,
 } from './reload-wire.js';
 
-/** The first phase of a reload, which only Coterie nodes have. Programs that ask here get the full result. */
+/** The first phase of a reload, and the rotation of the key, which only Coterie nodes have. */
 @ServiceEngine({ name: 'reload', service: 72 })
 export class ReloadEngine implements Engine {
   readonly sync: Synchroniser;
   private readonly present: Presence;
+  private readonly rotation: KeyRotation;
+  private readonly receiver: KeyReceiver;
+  private readonly outbox: Outbox;
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
     @inject(Reload) private readonly reload: ClusterReload,
-    @inject(Outbox) { duringSync: outbox }: Outbox,
+    @inject(Outbox) ordered: Outbox,
+    @inject(Timers) timers: Timers,
+    @inject(ConfigurationEditor, { optional: true }) editor?: ConfigurationEditor,
   ) {
-    this.sync = this.present = new Presence(cluster, reload);
+    const { duringSync: outbox } = (this.outbox = ordered);
+    const send = (step: KeyStep): void => ordered.send(ReloadMessage.keyStep, KeyStep, step);
+    this.rotation = new KeyRotation(cluster, reload, send, timers);
+    this.receiver = new KeyReceiver(cluster.nodeId, editor);
+    this.sync = this.present = new Presence(cluster, reload, () => {
+      this.rotation.ringChanged();
+      this.receiver.ringChanged();
+    });
     reload.connectChecks({
       check: (round) => outbox.send(ReloadMessage.check, Check, { round }),
       verdict: (asker, round, report) =>
@@ -60,6 +80,29 @@ export class ReloadEngine implements Engine {
       };
       client.respond(ReloadResponse.reload, CsError.OK, ReloadAnswer, { result });
     });
+  }
+
+  @Request(ReloadRequest.rotateKey, empty, { flowControl: true })
+  onRotateKey(_: undefined, client: Client): void {
+    if (!isAdministrator(client)) return client.respond(ReloadResponse.rotateKey, CsError.ACCESS);
+    const begun = this.rotation.begin((failures) =>
+      client.respond(ReloadResponse.rotateKey, CsError.OK, RotationAnswer, failures),
+    );
+    if (!begun) client.respond(ReloadResponse.rotateKey, CsError.TRY_AGAIN);
+  }
+
+  @Delivery(ReloadMessage.keyStep, KeyStep)
+  onKeyStep(message: KeyStep, asker: NodeId): void {
+    const { round, step } = message;
+    void this.receiver.take(message, asker).then((outcome) => {
+      if (step !== 'cancel')
+        this.outbox.send(ReloadMessage.keyAnswer, KeyAnswer, { ...outcome, asker, round, step });
+    });
+  }
+
+  @Delivery(ReloadMessage.keyAnswer, KeyAnswer)
+  onKeyAnswer(answer: KeyAnswer, from: NodeId): void {
+    if (answer.asker === this.cluster.nodeId) this.rotation.answered(from, answer);
   }
 
   @Delivery(ReloadMessage.present, Present)
@@ -88,6 +131,7 @@ class Presence implements Synchroniser {
   constructor(
     private readonly cluster: Cluster,
     private readonly reload: ClusterReload,
+    private readonly ringChanged: () => void,
   ) {}
 
   init(view: SyncView): void {
@@ -95,6 +139,7 @@ class Presence implements Synchroniser {
     this.said = false;
     this.nodes = [];
     this.reload.ringChanged();
+    this.ringChanged();
   }
 
   process(): 'done' | 'again' {

@@ -127,6 +127,7 @@ describe('a reload of the cluster', () => {
         { nodeId, view } as unknown as Cluster,
         reload,
         new FakeOutbox({} as Cluster),
+        { timer: nothing } as unknown as Timers,
       );
       engine.onCheck({ round: 1 }, 2);
       engine.onCheck({ round: 2 }, 2);
@@ -192,7 +193,7 @@ describe('a reload of the cluster', () => {
     const ring = { multicast: (fn: number) => room && sent.push(fn) > 0 } as unknown as Cluster;
     const outbox = new FakeOutbox(ring);
     const [reload] = cluster(fine).nodes;
-    new ReloadEngine(ring, reload!, outbox);
+    new ReloadEngine(ring, reload!, outbox, { timer: nothing } as unknown as Timers);
     void begin(reload!);
     assert.equal(sent.length, 0);
     room = true;
