@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import type { AddressInfo } from 'node:net';
+import { createServer as createTcpServer, type AddressInfo, type Socket } from 'node:net';
 import { createServer } from 'node:tls';
-import { Conversation, TLS } from '../dist/cli/cluster/conversation.js';
+import { Conversation } from '../dist/cli/cluster/conversation.js';
 import { Invitations } from '../dist/cli/cluster/invitations.js';
 import { fingerprintOf, formatToken, newToken, parseToken, type Token } from '../dist/cli/cluster/token.js';
+import { TLS } from '../dist/psk.js';
 
 const PATIENCE = 30_000;
 const key = randomBytes(256);
@@ -45,8 +46,30 @@ describe('invitations', function () {
   it('have tokens that are read back, also with IPv6, and refused when cut short', () => {
     const token = newToken('2001:db8::1', 5405, fingerprintOf(key));
     assert.deepEqual(parseToken(formatToken(token)), token);
-    for (const text of ['', 'hello', formatToken(token).slice(0, 40)])
-      assert.throws(() => parseToken(text), REFUSED);
+    const text = formatToken(token);
+    for (let length = 0; length < text.length; length++)
+      assert.throws(() => parseToken(text.slice(0, length)), REFUSED);
+  });
+
+  it('take the token of an earlier release, which has no checksum', () => {
+    const token = {
+      ...newToken('192.0.2.1', 5405, fingerprintOf(key)),
+      id: '01020304',
+      secret: Buffer.alloc(24),
+    };
+    assert.deepEqual(parseToken(formatToken(token)), token);
+  });
+
+  it('are not blamed for a server that hangs up, or for another program on the port', async () => {
+    for (const [serve, why] of [
+      [(socket: Socket) => socket.destroy(), /before it checked the token/],
+      [(socket: Socket) => socket.resume().end('SSH-2.0-other\r\n'), /another program answers/],
+    ] as const) {
+      const server = createTcpServer(serve);
+      await once(server.listen(0, '127.0.0.1'), 'listening');
+      const token = newToken('127.0.0.1', (server.address() as AddressInfo).port, fingerprintOf(key));
+      await assert.rejects(Conversation.open(token), why).finally(() => server.close());
+    }
   });
 
   it('work once each, and close the port after the last', async () => {

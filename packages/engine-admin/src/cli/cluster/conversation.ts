@@ -1,23 +1,10 @@
 /** The TLS connection between a joining machine and the node that has invited it. docs/protocol.md has the messages. */
-import { constants } from 'node:crypto';
 import { once } from 'node:events';
-import { connect, type TLSSocket } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 import { CoterieError } from '@coterie/sdk';
+import { HANDSHAKE_TIMEOUT, connectWithPsk } from '../../psk.js';
 import { refusal } from './refusal.js';
-import type { Token } from './token.js';
-
-/**
- * One cipher suite, which has forward secrecy and no certificates. In TLS 1.3 a server may ignore the pre-shared key and
- * show a certificate, and a resumed session would skip the check of the invitation.
- */
-export const TLS = {
-  ciphers: 'ECDHE-PSK-CHACHA20-POLY1305',
-  minVersion: 'TLSv1.2',
-  maxVersion: 'TLSv1.2',
-  secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
-} as const;
-
-export const HANDSHAKE_TIMEOUT = 20_000;
+import { hasChecksum, type Token } from './token.js';
 
 /** Characters that may wait to be read. */
 const LIMIT = 4 << 20;
@@ -42,28 +29,15 @@ export class Conversation implements Disposable {
   }
 
   /** @throws CoterieError COTERIE_E_INVITATION */
-  static async open({ address, port, id, secret }: Token): Promise<Conversation> {
-    const socket = connect({
-      ...TLS,
-      host: address,
-      port,
-      pskCallback: () => ({ identity: id, psk: secret }),
-      // There is no certificate: the handshake proves that the server has the secret.
-      checkServerIdentity: () => undefined,
-    });
+  static async open(token: Token): Promise<Conversation> {
+    const socket = connectWithPsk(token.address, token.port, token.id, token.secret);
     try {
       await once(socket, 'secureConnect', { signal: AbortSignal.timeout(HANDSHAKE_TIMEOUT) });
       return new Conversation(socket);
     } catch (cause) {
       socket.destroy();
       const { code = '' } = cause as NodeJS.ErrnoException;
-      const message =
-        code === 'ECONNREFUSED'
-          ? `${address} has no open invitation on TCP port ${port}: this one has expired, or was used or withdrawn`
-          : code.startsWith('ERR_SSL') || code === 'ECONNRESET'
-            ? `${address} refuses the invitation: it is wrong, has expired, or was used or withdrawn`
-            : `${address} does not answer on TCP port ${port} (${code === 'ABORT_ERR' ? 'timeout' : code}): check the route and the firewall`;
-      throw new CoterieError('COTERIE_E_INVITATION', message, { cause });
+      throw new CoterieError('COTERIE_E_INVITATION', whyNotOpened(token, code), { cause });
     }
   }
 
@@ -90,6 +64,22 @@ export class Conversation implements Disposable {
   [Symbol.dispose](): void {
     this.socket.destroySoon();
   }
+}
+
+/** Only an alert about the key is a verdict on the token. */
+function whyNotOpened(token: Token, code: string): string {
+  const { address, port } = token;
+  const again = 'Run "coterie cluster invite" on a member for a new one';
+  const doubt = hasChecksum(token) ? '' : ', unless the token was not copied whole';
+  if (code === 'ECONNREFUSED')
+    return `${address} has no open invitation on TCP port ${port}: this one has expired, or was used or withdrawn${doubt}. ${again}`;
+  if (/UNKNOWN_PSK_IDENTITY|BAD_RECORD_MAC|DECRYPT_ERROR/.test(code))
+    return `${address} refuses the invitation: it is wrong, has expired, or was used or withdrawn. ${again}`;
+  if (code === 'ECONNRESET' || code === 'EPIPE')
+    return `${address} has closed the connection to TCP port ${port} before it checked the token: repeat the command, and check what else connects to that port`;
+  if (code.startsWith('ERR_SSL') || code === 'EPROTO')
+    return `another program answers on TCP port ${port} of ${address} (${code}): invite again, with another --port`;
+  return `${address} does not answer on TCP port ${port} (${code === 'ABORT_ERR' ? 'timeout' : code}): check the route and the firewall`;
 }
 
 function parsed(line: string): Message {

@@ -1,9 +1,10 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
-import { createServer, type Server, type TLSSocket } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 import { CoterieError } from '@coterie/sdk';
+import { HANDSHAKE_TIMEOUT, PskServer } from '../../psk.js';
 import { applicantOf, type Applicant } from './applicant.js';
-import { Conversation, HANDSHAKE_TIMEOUT, TLS } from './conversation.js';
+import { Conversation } from './conversation.js';
 import { refusal } from './refusal.js';
 import { fingerprintOf, formatToken, newToken, type Token } from './token.js';
 
@@ -40,7 +41,7 @@ export class Invitations {
   readonly closed: Promise<unknown>;
   private readonly open = new Map<string, Invitation>();
   private readonly shown = new WeakMap<TLSSocket, Invitation>();
-  private readonly server: Server;
+  private readonly listener: PskServer;
   private expiry: NodeJS.Timeout | undefined;
   /** One join at a time: the file must not change between its delivery and the start of the new daemon. */
   private turn: Promise<void> = Promise.resolve();
@@ -51,13 +52,8 @@ export class Invitations {
       if (invitation !== undefined) this.shown.set(socket, invitation);
       return invitation?.token.secret ?? null;
     };
-    this.server = createServer(
-      { ...TLS, handshakeTimeout: HANDSHAKE_TIMEOUT, pskCallback },
-      (socket) => void this.serve(socket),
-    );
-    this.server.maxConnections = 512;
-    this.server.on('tlsClientError', (_error, socket) => socket.destroy());
-    this.closed = new Promise((resolve) => this.server.once('close', resolve));
+    this.listener = new PskServer(pskCallback, (socket) => void this.serve(socket));
+    this.closed = new Promise((resolve) => this.listener.server.once('close', resolve));
   }
 
   static async offer(
@@ -65,7 +61,8 @@ export class Invitations {
     admission: Admission,
   ): Promise<Invitations> {
     const invitations = new Invitations(admission);
-    const { server, open, tokens } = invitations;
+    const { open, tokens } = invitations;
+    const { server } = invitations.listener;
     await once(server.listen(port, address), 'listening').catch((cause: NodeJS.ErrnoException) => {
       throw refusal(
         `cannot listen on TCP port ${port} of ${address} (${cause.code}): choose another with --port`,
@@ -87,7 +84,7 @@ export class Invitations {
   withdraw(): void {
     clearTimeout(this.expiry);
     this.open.clear();
-    if (this.server.listening) this.server.close();
+    this.listener.close();
   }
 
   private async serve(socket: TLSSocket): Promise<void> {
@@ -125,7 +122,7 @@ export class Invitations {
     if (fingerprintOf(key) !== invitation.token.fingerprint)
       throw new CoterieError(
         'COTERIE_E_INVITATION',
-        'the key of the cluster has changed since the invitation',
+        'the key of the cluster has changed since the invitation: run "coterie cluster invite" again',
       );
     invitation.holder = { identity, socket: peer.socket };
     peer.send({ node, text, key: key.toString('base64') });

@@ -1,18 +1,41 @@
-import { createInterface } from 'node:readline';
+import { attempt } from '@coterie/sdk/internal';
+import { parseToken, type Token } from './token.js';
 
-/** The token of the command line, which every user of the machine can read, or else the first line of standard input. */
-export async function tokenText(argument: string | undefined): Promise<string> {
-  if (argument !== undefined) {
-    // Overwrites /proc/PID/cmdline.
-    process.title = 'coterie cluster join';
-    return argument;
-  }
-  if (process.stdin.isTTY) process.stderr.write('Token: ');
-  const lines = createInterface({ input: process.stdin, terminal: false });
-  try {
-    for await (const line of lines) return line.trim();
-    return '';
-  } finally {
-    process.stdin.destroy();
-  }
+/** Milliseconds in which a terminal delivers the next line of one paste. */
+const PASTE = 300;
+const MOST_CHARACTERS = 1 << 16;
+
+/**
+ * The token of the command line, which every user of the machine can read, or else that of standard input.
+ * @throws CoterieError COTERIE_E_INVITATION
+ */
+export async function readToken(words: readonly string[]): Promise<Token> {
+  if (words.length === 0) return parseToken(await pasted());
+  // Overwrites /proc/PID/cmdline.
+  process.title = 'coterie cluster join';
+  return parseToken(words.join(' '));
+}
+
+/** Reads until a line completes a token, because the writer may keep the pipe open. */
+function pasted(): Promise<string> {
+  const { stdin } = process;
+  if (stdin.isTTY) process.stderr.write('Token: ');
+  return new Promise((resolve) => {
+    let text = '';
+    let pause: NodeJS.Timeout | undefined;
+    const finish = (): void => {
+      clearTimeout(pause);
+      stdin.destroy();
+      resolve(text);
+    };
+    stdin.on('end', finish).on('error', finish);
+    stdin.on('data', (chunk: Buffer) => {
+      // A token is ASCII, so this also reads UTF-16.
+      text += chunk.toString('latin1').replaceAll('\0', '');
+      const lines = text.slice(0, text.lastIndexOf('\n') + 1);
+      if (text.length > MOST_CHARACTERS || attempt(() => parseToken(lines)) !== undefined) return finish();
+      clearTimeout(pause);
+      if (stdin.isTTY && text.trim() !== '') pause = setTimeout(finish, PASTE);
+    });
+  });
 }

@@ -18,6 +18,9 @@ export interface Token {
 const PREFIX = 'cot1_';
 /** Offsets of the fields. The id is first. */
 const [SECRET, FINGERPRINT, PORT, ADDRESS] = [4, 28, 36, 38];
+const CHECKSUM = 4;
+/** Characters that a token may take, with all that wrapping adds. */
+const LONGEST = 1000;
 
 export function fingerprintOf(key: Uint8Array): string {
   return createHash('sha256')
@@ -26,14 +29,20 @@ export function fingerprintOf(key: Uint8Array): string {
     .toString('hex', 0, PORT - FINGERPRINT);
 }
 
+/**
+ * The secret ends with a checksum of the other fields, and the id is a checksum of the secret. So a token shows that it has a
+ * checksum even when its end is missing, and earlier releases, whose ids and secrets are all random, read it as one of theirs.
+ */
 export function newToken(address: string, port: number, fingerprint: string): Token {
-  return {
-    address,
-    port,
-    fingerprint,
-    id: randomBytes(SECRET).toString('hex'),
-    secret: randomBytes(FINGERPRINT - SECRET),
-  };
+  const secret = Buffer.concat([
+    randomBytes(FINGERPRINT - SECRET - CHECKSUM),
+    checksumOf(`${fingerprint} ${port} ${address}`),
+  ]);
+  return { address, port, fingerprint, id: checksumOf(secret).toString('hex'), secret };
+}
+
+export function hasChecksum({ id, secret }: Token): boolean {
+  return id === checksumOf(secret).toString('hex');
 }
 
 export function formatToken({ id, secret, fingerprint, port, address }: Token): string {
@@ -47,15 +56,25 @@ export function formatToken({ id, secret, fingerprint, port, address }: Token): 
   return PREFIX + Buffer.concat(fields).toString('base64url');
 }
 
-/** @throws CoterieError COTERIE_E_INVITATION */
-export function parseToken(text: string): Token {
-  const bytes = Buffer.from(text.slice(PREFIX.length), 'base64url');
+/**
+ * Finds a token in what was pasted: also in quotes, in its command, or wrapped over several lines.
+ * @throws CoterieError COTERIE_E_INVITATION
+ */
+export function parseToken(pasted: string): Token {
+  const start = pasted.indexOf(PREFIX);
+  if (start < 0) throw invalid(`this is not a token: copy all of it, from "${PREFIX}" on`);
+  let text = '';
+  for (const [piece] of pasted.slice(start + PREFIX.length, start + LONGEST).matchAll(/[\w-]+/g)) {
+    const token = decoded((text += piece));
+    if (token !== undefined && isIntact(token)) return token;
+  }
+  throw invalid('this is not a whole token: its end is missing, or a character has changed. Copy it again');
+}
+
+function decoded(text: string): Token | undefined {
+  const bytes = Buffer.from(text, 'base64url');
   const address = bytes.toString('latin1', ADDRESS);
-  if (!text.startsWith(PREFIX) || isIP(address) === 0)
-    throw new CoterieError(
-      'COTERIE_E_INVITATION',
-      `this is not a whole token: copy all of it, from "${PREFIX}" on`,
-    );
+  if (isIP(address) === 0) return undefined;
   return {
     id: bytes.toString('hex', 0, SECRET),
     secret: bytes.subarray(SECRET, FINGERPRINT),
@@ -63,4 +82,19 @@ export function parseToken(text: string): Token {
     port: bytes.readUInt16BE(PORT),
     address,
   };
+}
+
+function isIntact(token: Token): boolean {
+  const { secret, fingerprint, port, address } = token;
+  return (
+    !hasChecksum(token) || secret.subarray(-CHECKSUM).equals(checksumOf(`${fingerprint} ${port} ${address}`))
+  );
+}
+
+function checksumOf(data: string | Buffer): Buffer {
+  return createHash('sha256').update(data).digest().subarray(0, CHECKSUM);
+}
+
+function invalid(message: string): CoterieError {
+  return new CoterieError('COTERIE_E_INVITATION', message);
 }

@@ -8,8 +8,8 @@ import { CONF, KEY, contentOf, inTheWay, isSample } from '../../cluster/node-fil
 import { nodeView } from '../../cluster/node-view.js';
 import { refusal } from '../../cluster/refusal.js';
 import { Service } from '../../cluster/service.js';
-import { tokenText } from '../../cluster/token-input.js';
-import { fingerprintOf, parseToken } from '../../cluster/token.js';
+import { readToken } from '../../cluster/token-input.js';
+import { fingerprintOf } from '../../cluster/token.js';
 
 /** Milliseconds for an answer of the inviting node, which admits one machine at a time. */
 const TIMEOUT = 600_000;
@@ -19,6 +19,8 @@ export default class Join extends Command {
   static override description =
     'Gets the configuration and the key over TLS, and starts the daemon. If the command is interrupted, repeat it.';
   static override enableJsonFlag = true;
+  /** A token that was wrapped comes as several words. */
+  static override strict = false;
   static override args = {
     token: Args.string({
       description:
@@ -35,8 +37,8 @@ export default class Join extends Command {
   };
 
   async run(): Promise<{ node: number; file: string; service: string }> {
-    const { args, flags } = await this.parse(Join);
-    const token = parseToken(await tokenText(args.token));
+    const { argv, flags } = await this.parse(Join);
+    const token = await readToken(argv as string[]);
     const service = await Service.find(this.config.root, (line) => this.log(line));
     const result = (node: number) => ({ node, file: CONF, service: service.kind });
     const isForeign = (keyfile: string): boolean | undefined => {
