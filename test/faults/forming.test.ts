@@ -13,12 +13,12 @@ import {
   killedJoin,
   listeners,
   refused,
+  stopped,
   tokensIn,
 } from './forming/steps.js';
 import { CONF as COROSYNC_CONF, type Node } from './node.js';
 import { releasedProject } from './replicas/released.js';
 import { describeScenarios } from './scenario.js';
-import type { Site } from './site.js';
 
 async function mustHaveSameFiles([first, ...others]: readonly Node[]): Promise<void> {
   for (const node of others) {
@@ -32,12 +32,6 @@ async function mustHaveSameFiles([first, ...others]: readonly Node[]): Promise<v
 async function runSample(node: Node): Promise<void> {
   node.machine.write(CONF, SAMPLE);
   await node.machine.must(...node.daemon, '-c', CONF);
-}
-
-function stopped(site: Site, { machine }: Node): Promise<void> {
-  return site.until('the end of the daemon', async () =>
-    (await machine.run('test', '-e', '/run/coterie/coteried.pid')).code === 0 ? 'it runs' : undefined,
-  );
 }
 
 describeScenarios('Forming a cluster', [

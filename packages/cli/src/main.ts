@@ -1,9 +1,12 @@
+import { readFileSync } from 'node:fs';
 import { paint } from '@coterie/cli-kit';
 import { errorCode, outputWritten, runningCluster } from '@coterie/cli-kit/internal';
 import { CoterieError, CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
+import { attempt, removalIn } from '@coterie/sdk/internal';
 import { run, settings, type Errors } from '@oclif/core';
 import { discovery } from './discovery.js';
+import { configurationOf } from './doctor/configuration-file.js';
 
 /** Runs the command line; the exit code is 0, 1 for an error, or that of the command (2: not quorate). */
 export async function main(given: string[]): Promise<void> {
@@ -44,6 +47,10 @@ function hintFor(error: Error): string | undefined {
 
 /** A user who tries Coterie may have no cluster yet, or one that is still starting. */
 function hintForNoDaemon(): string {
+  const { file, node } = configurationOf(process.cwd());
+  // The nodes of a development cluster share their file.
+  const removal = node === undefined ? attempt(() => removalIn(readFileSync(file, 'utf8'))) : undefined;
+  if (removal !== undefined) return `${file}: ${removal.message}`;
   return runningCluster(process.cwd()) === undefined
     ? 'To try Coterie, run a cluster on this machine with "coterie dev".'
     : 'A development cluster is running for this folder. A node that has just started or exited needs a few seconds: try again.';

@@ -1,8 +1,10 @@
 import type { AgreedSettings, Cluster, NodeId, Outbox, Timer, Timers, Votes } from '@coterie/sdk';
 import { listedNodes } from '@coterie/sdk/internal';
+import { normalised } from './conf-text.js';
 import type { Peers } from './peers.js';
-import { quorumRisk } from './quorum-risk.js';
+import { quorumRisk, voterRisk } from './quorum-risk.js';
 import type { Replica, Verdict } from './replica.js';
+import { restartRisks, truncationRisk } from './restart-risk.js';
 import { stamped, versionOf } from './stamp.js';
 import {
   AdminMessage,
@@ -22,6 +24,8 @@ const UNCHANGED = 'Nothing has changed.';
 type Done = (answer: ApplyAnswer | undefined) => void;
 
 interface Round {
+  /** As it was given, without the new version and stamp. */
+  readonly file: string;
   readonly proposal: Proposal;
   readonly options: ApplyOptions;
   readonly done: Done;
@@ -53,7 +57,8 @@ export class Coordinator {
     this.timer = ports.timers.timer(() => this.timedOut());
   }
 
-  async begin(file: string, options: ApplyOptions, done: Done): Promise<void> {
+  async begin(given: string, options: ApplyOptions, done: Done): Promise<void> {
+    const file = normalised(given);
     const { cluster, peers, replica, outbox } = this.ports;
     if (this.round !== undefined || cluster.synchronising || replica.installing) return done(undefined);
     const [own, next] = [versionOf(file), peers.highestVersion + 1n];
@@ -61,6 +66,7 @@ export class Coordinator {
     const proposal = { round: ++this.rounds, text, overrideOwner: options.overrideOwner ?? false };
     const waiting = new Set(cluster.view.members);
     const round: Round = {
+      file,
       proposal,
       options,
       done,
@@ -97,7 +103,7 @@ export class Coordinator {
       for (const [node, verdict] of round.verdicts) round.verdicts.set(node, { ...verdict, changed: [] });
       return this.end([], versionOf(this.ports.replica.text));
     }
-    const risks = round.options.force ? [] : this.risks(settings, round.absent);
+    const risks = round.options.force ? [] : this.risks(round, settings);
     if (risks.length > 0) return this.end(risks.map((risk) => `${risk} (--force overrides this)`));
     if (round.options.dryRun) return this.end([]);
     round.phase = 'committed';
@@ -157,11 +163,21 @@ export class Coordinator {
     );
   }
 
-  private risks(settings: AgreedSettings, absent: readonly NodeId[]): string[] {
+  private risks({ file, absent }: Round, settings: AgreedSettings): string[] {
     const { cluster, votes, replica } = this.ports;
+    const cut = truncationRisk(replica.text, file);
+    if (cut !== undefined) return [cut];
+    const later = restartRisks(
+      { text: replica.text, settings: replica.state.inForce },
+      { text: file, settings },
+    );
+    if (later.length > 0) return later;
     if (!cluster.quorate) return ['this ring has no quorum, so other nodes may be changing the file too'];
     const risk = quorumRisk(settings, cluster.view.members, votes?.count()?.device ?? 0);
     if (risk !== undefined) return [risk];
+    const handOver = voterRisk(replica.state.inForce, settings, cluster.view.members);
+    if (handOver !== undefined) return [handOver];
+    if (replica.acceptsOffers) return [];
     const known = listedNodes(replica.state.inForce);
     const down = absent.filter((node) => known.includes(node));
     if (down.length === 0 || listedNodes(settings).every((node) => known.includes(node))) return [];

@@ -21,8 +21,10 @@ import {
   type Synchroniser,
   type Timer,
 } from '@coterie/sdk';
+import { isAdministrator } from '@coterie/sdk/internal';
 import { Coordinator } from './coordinator.js';
 import './errors.js';
+import { Offers } from './offers.js';
 import { Peers } from './peers.js';
 import { Replica, refused } from './replica.js';
 import { stampOf } from './stamp.js';
@@ -44,6 +46,8 @@ import {
 const DEBOUNCE = 100;
 /** Milliseconds that an outdated node waits for the newer file. */
 const CATCH_UP_TIMEOUT = 30_000;
+/** In place of the coordinator of a file that has not come over the ring. */
+const OUTSIDE = 0;
 
 /** Installs corosync.conf on all members, hands it to those that have missed it, and compares their settings. */
 @ServiceEngine({ name: 'admin', service: SERVICE })
@@ -54,6 +58,7 @@ export class AdminEngine implements Engine {
   private readonly replica: Replica;
   private readonly peers: Peers;
   private readonly coordinator: Coordinator;
+  private readonly offers: Offers;
   private readonly debounce: Timer;
   private readonly patience: Timer;
   /** The apply for which this node has staged a file. */
@@ -72,21 +77,25 @@ export class AdminEngine implements Engine {
     @inject(Votes, { optional: true }) votes?: Votes,
   ) {
     this.active = editor !== undefined;
-    const replica = (this.replica = new Replica(editor as ConfigurationEditor, log));
+    const replica = (this.replica = new Replica(cluster.nodeId, editor as ConfigurationEditor, log));
     const peers = (this.peers = new Peers(cluster, database));
     this.coordinator = new Coordinator({ cluster, outbox, timers, votes, peers, replica });
+    const received = (text: string): void => this.offered(text);
+    this.offers = new Offers({ cluster, database, timers, log, peers, replica, received });
     this.debounce = timers.timer(() => void replica.refresh().then(() => this.announce()));
     this.patience = timers.timer(() => this.stopCatchingUp());
     this.sync = this.synchroniser();
   }
 
   start(): void {
+    if (this.editor?.keyFile !== undefined) this.offers.start();
     this.unwatch = this.editor?.onChange(() => {
       this.debounce.start(DEBOUNCE);
     });
   }
 
   stop(): void {
+    this.offers.stop();
     this.unwatch?.();
   }
 
@@ -166,20 +175,31 @@ export class AdminEngine implements Engine {
 
   @Delivery(AdminMessage.stop, Stop)
   onStop({ node }: Infer<typeof Stop>, from: NodeId): void {
-    if (node === this.cluster.nodeId)
-      this.cluster.shutdown(`removed from the cluster by node ${from}`, 'asked');
+    if (node === this.cluster.nodeId) void this.replica.markRemoved().then(() => this.leave(from));
+  }
+
+  private leave(remover: NodeId): void {
+    const by = remover === OUTSIDE ? ' while it was absent' : ` by node ${remover}`;
+    this.cluster.shutdown(`removed from the cluster${by}`, 'asked');
+  }
+
+  private offered(text: string): void {
+    const stamp = stampOf(text);
+    if (stamp === undefined || this.prepared !== undefined || !this.replica.lacks(stamp)) return;
+    void this.install({ round: 0, text, overrideOwner: false }, OUTSIDE);
   }
 
   private async install(proposal: Proposal, coordinator: NodeId): Promise<void> {
     const { round } = proposal;
     const { nodeId } = this.cluster;
-    this.log.info(`node ${coordinator} has ${round === 0 ? 'a newer' : 'applied a new'} configuration`);
+    const source = coordinator === OUTSIDE ? 'the ring with quorum' : `node ${coordinator}`;
+    this.log.info(`${source} has ${round === 0 ? 'a newer' : 'applied a new'} configuration`);
     const verdict = { ...(await this.replica.install(proposal)), coordinator, round };
     const removed = verdict.unlisted === true;
     this.announce();
     if (removed) this.coordinator.installed(nodeId, verdict);
     else if (round !== 0) this.outbox.send(AdminMessage.installed, Vote, verdict);
-    if (removed) this.onStop({ node: nodeId }, coordinator);
+    if (removed) this.leave(coordinator);
     else if (!this.replica.installing && !this.cluster.synchronising) this.stopCatchingUp();
   }
 
@@ -241,12 +261,4 @@ export class AdminEngine implements Engine {
     if (this.prepared !== undefined) this.replica.discard();
     this.prepared = undefined;
   }
-}
-
-/**
- * The file may contain the key, admits users, and names commands that the daemon runs, so `uidgid` is not enough.
- * -1: the mode of the socket has admitted the client.
- */
-function isAdministrator({ uid }: Client): boolean {
-  return uid === 0 || uid === -1 || uid === process.getuid?.();
 }

@@ -24,3 +24,20 @@ export function quorumRisk(
   if (present >= needed) return undefined;
   return `the change would cost quorum: the running nodes would have ${present} of ${expected} votes, and need ${needed}`;
 }
+
+/**
+ * Why the replicated state would wait for the members that the settings unlist; undefined if it would not. Its voters change
+ * only with a majority of the old ones.
+ */
+export function voterRisk(
+  old: AgreedSettings,
+  next: AgreedSettings,
+  members: readonly NodeId[],
+): string | undefined {
+  if (old['quorum.provider'] !== 'corosync_votequorum') return undefined;
+  const voters = listedNodes(old).filter((node) => old[`quorum_votes of node ${node}`] !== '0');
+  const present = voters.filter((node) => members.includes(node));
+  const leaving = present.filter((node) => !listedNodes(next).includes(node));
+  if (leaving.length === 0 || 2 * (present.length - leaving.length) > voters.length) return undefined;
+  return `the replicated state would lose its majority: "coterie cluster remove ${leaving.join(' ')}" hands it over first`;
+}

@@ -1,7 +1,15 @@
-import type { AgreedSettings, ConfigurationEditor, Logger, ReloadReport } from '@coterie/sdk';
-import { settingDifferences } from '@coterie/sdk/internal';
+import { basename, dirname } from 'node:path';
+import type {
+  AgreedSettings,
+  ConfigurationEditor,
+  KeyFileEditor,
+  Logger,
+  NodeId,
+  ReloadReport,
+} from '@coterie/sdk';
+import { attempt, settingDifferences, withRemovalMark } from '@coterie/sdk/internal';
 import { ownerOf } from './owner.js';
-import { stampOf, stamped, supersedes, versionOf, type Stamp } from './stamp.js';
+import { hasStampLine, stampOf, stamped, supersedes, versionOf, type Stamp } from './stamp.js';
 import type { LocalFile, NodeState, Proposal, Vote } from './wire.js';
 
 export type Verdict = Omit<Vote, 'coordinator' | 'round'>;
@@ -20,6 +28,7 @@ export class Replica {
   private last: Promise<unknown> = Promise.resolve();
 
   constructor(
+    private readonly nodeId: NodeId,
     private readonly editor: ConfigurationEditor,
     private readonly log: Logger,
   ) {}
@@ -36,6 +45,17 @@ export class Replica {
   get file(): LocalFile {
     const [{ path }, text] = [this.editor, this.read()];
     return { path, text, owner: ownerOf(path, text) };
+  }
+
+  get keyFile(): KeyFileEditor | undefined {
+    return attempt(() => this.editor.keyFile?.());
+  }
+
+  /** Whether this node takes a newer file from outside its ring. A cluster whose files Coterie has never written opens no port. */
+  get acceptsOffers(): boolean {
+    const { path, text, owner } = this.file;
+    const isManaged = hasStampLine(text) || basename(dirname(path)) === 'coterie';
+    return isManaged && owner === undefined && this.keyFile !== undefined;
   }
 
   /** It counts a file that is being installed, so that a node that joins meanwhile gets that one. */
@@ -93,7 +113,7 @@ export class Replica {
       // A node that catches up has not voted.
       const examined = await this.examine(proposal);
       if (examined.errors.length > 0) return examined;
-      await this.editor.install(text);
+      await this.editor.install(examined.unlisted ? withRemovalMark(text, this.nodeId) : text);
       this.log.info(`installed version ${versionOf(text)} of ${this.editor.path}`);
       this.onDisk = undefined;
       return examined.unlisted ? examined : this.editor.reload();
@@ -101,6 +121,18 @@ export class Replica {
     this.pending.shift();
     for (const error of verdict.errors) this.log.error(`cannot install version ${versionOf(text)}: ${error}`);
     return verdict;
+  }
+
+  /** Keeps this node stopped after a removal, which takes its vote first and stops it before it is unlisted. */
+  async markRemoved(): Promise<void> {
+    const { errors } = await this.queue(async () => {
+      const { text, owner } = this.file;
+      const hasVote = this.editor.settings[`quorum_votes of node ${this.nodeId}`] !== '0';
+      if (!hasVote && owner === undefined && text !== '')
+        await this.editor.install(withRemovalMark(text, this.nodeId));
+      return refused();
+    });
+    for (const error of errors) this.log.error(`cannot record the removal, so disable the service: ${error}`);
   }
 
   private get runningVersion(): bigint {
@@ -120,7 +152,7 @@ export class Replica {
       };
     if (report.changed.some((key) => KEYS.test(key)))
       return refused(
-        'the key, cipher or hash would change: copy the files to all nodes, and run "coterie reload"',
+        'the key, cipher or hash would change: copy the files to all nodes, and run "coterie reload". For a new key alone, run "coterie rotate-key"',
       );
     const stamp = stampOf(text);
     if (report.errors.length === 0 && report.settings?.['totem.config_version'] !== stamp?.version)

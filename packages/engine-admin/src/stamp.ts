@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { normalised } from './conf-text.js';
 
 /** Identifies a file that `config apply` has installed, and that nobody has edited since. */
 export interface Stamp {
@@ -10,7 +11,7 @@ export interface Stamp {
 
 const STAMP = /^# coterie config apply: version (\d{1,20}), ring (\d{1,16}), checksum ([0-9a-f]{16})\r?\n?/gm;
 const VERSION = /^([ \t]*config_version[ \t]*:[ \t]*)(\d{1,20})(?=[ \t]*\r?$)/gm;
-const TOTEM = /^[ \t]*totem[ \t]*\{[ \t]*(\r?\n)(?=([ \t]*))/m;
+const TOTEM = /^[ \t]*totem[ \t:]*\{[ \t]*(\r?\n)(?=([ \t]*))/m;
 
 /** The stamp is the last line of the file, so that both are replaced atomically and line numbers stay. */
 export function stamped(text: string, { version, ring }: Stamp): string {
@@ -28,6 +29,11 @@ export function stamped(text: string, { version, ring }: Stamp): string {
 
 export function unstamped(text: string): string {
   return text.replace(STAMP, '');
+}
+
+/** Also true if the file was edited since. */
+export function hasStampLine(text: string): boolean {
+  return text.search(STAMP) >= 0;
 }
 
 export function stampOf(text: string): Stamp | undefined {
@@ -51,7 +57,7 @@ function checksum(text: string): string {
 
 /** The text as a diff may show it: without the stamp, the version that apply sets, and a key that stands in the file. */
 export function comparable(text: string): string {
-  return unstamped(text)
+  return unstamped(normalised(text))
     .replace(VERSION, '$1(automatic)')
     .replace(/^([ \t]*key[ \t]*:).*$/gm, '$1 (hidden)');
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { applicantOf, entryFor, keyfileToShare, mustFollowNodelist } from '../dist/cli/cluster/applicant.js';
-import { firstFile, nodesOf, withNode, withVotes, withoutNode } from '../dist/cli/cluster/conf-text.js';
+import { firstFile, nodesOf, withNode, withVotes, withoutNode } from '../dist/conf-text.js';
 import { isSample } from '../dist/cli/cluster/node-files.js';
 
 const a = { id: 1, name: 'a', addresses: ['192.0.2.1'], votes: 1 };

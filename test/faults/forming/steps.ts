@@ -9,7 +9,7 @@ import type { Site } from '../site.js';
 
 export const CONF = '/etc/coterie/corosync.conf';
 export const KEY = '/etc/coterie/authkey';
-export const CLI = join(project, 'packages/cli/bin/coterie.js');
+export const CLI = join(process.env['SCENARIO_PROJECT'] ?? project, 'packages/cli/bin/coterie.js');
 export const SAMPLE = readFileSync(join(project, 'packaging/coterie/files', CONF), 'utf8');
 
 /** Runs `coterie cluster`, which must succeed. */
@@ -93,4 +93,52 @@ export async function captured(site: Site, id: number, action: () => Promise<unk
   tcpdump.kill('SIGINT');
   await once(tcpdump, 'exit');
   return readFileSync(file);
+}
+
+/** Forms a cluster of these machines, with one command on each. */
+export async function form([first, ...others]: readonly Node[]): Promise<void> {
+  const tokens = tokensIn(await cluster(first!, 'create', '--nodes', `${others.length + 1}`));
+  for (const [at, node] of others.entries()) await cluster(node, 'join', tokens[at]!);
+}
+
+/** Starts the daemon of a formed cluster, as a reboot does where systemd has the unit. */
+export function startDaemon({ machine, daemon }: Node): Promise<Outcome> {
+  return machine.run(...daemon, '-c', CONF);
+}
+
+export function stopped(site: Site, { machine }: Node): Promise<void> {
+  return site.until('the end of the daemon', async () =>
+    (await machine.run('test', '-e', '/run/coterie/coteried.pid')).code === 0 ? 'it runs' : undefined,
+  );
+}
+
+/** Waits until `coterie status` on a node matches. */
+export function shows(site: Site, node: Node, pattern: RegExp): Promise<void> {
+  return site.until(`${pattern} in the status of node ${node.id}`, async () => {
+    const { output } = await node.coterie('status');
+    return pattern.test(output) ? undefined : output;
+  });
+}
+
+/** Kills the daemon of a formed cluster, whose companion says goodbye. */
+export async function killDaemon({ machine }: Node): Promise<void> {
+  await machine.must(
+    'sh',
+    '-c',
+    'kill -KILL $(cat /run/coterie/coteried.pid) && rm /run/coterie/coteried.pid',
+  );
+}
+
+/** Runs a command, then the commands that its output names after "run: ", and so on. Returns all that it has run. */
+export async function followAdvice(node: Node, command: string): Promise<string[]> {
+  const done: string[] = [];
+  for (let next: string[] = [command]; next.length > 0;) {
+    const line = next.shift()!;
+    const { code, output } = await node.coterie(...line.split(' ').slice(1));
+    const advice = /run: (coterie .*)$/m.exec(output)?.[1]?.split(' && ') ?? [];
+    assert.ok(done.push(line) < 10, `the advice goes in circles: ${done.join('; ')}`);
+    assert.ok(code === 0 || advice.length > 0, `a dead end after ${done.join('; ')}:\n${output}`);
+    next = [...advice, ...next];
+  }
+  return done;
 }

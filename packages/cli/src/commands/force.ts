@@ -26,17 +26,16 @@ export default class Force extends DaemonCommand {
   async run(): Promise<void> {
     const { flags } = await this.parse(Force);
     const runDir = this.runDir(flags);
-    const { quorate, votes } = await readRing(runDir);
-    if (!quorate) {
-      const lower = votes ? `, or run: coterie quorum expected ${votes.total}` : '';
-      return this.refuse(
-        `This ring has no quorum. Remove the lost nodes from the nodelist and restart${lower}`,
-      );
-    }
+    const { quorate, votes, members } = await readRing(runDir);
     await using database = await ConfdbClient.connect({ runDir });
+    const absent = (await listedNodes(database)).filter((node) => !members.includes(node));
+    if (!quorate) return this.refuse(`This ring has no quorum. ${howToGetQuorum(absent, votes?.total ?? 0)}`);
     const read = async (key: string): Promise<string> => String((await database.get(key))?.value ?? '');
     const [before, effect, code] = [await read(WAITING), await read(EFFECT), await read(CODE)];
-    if (before === '') return this.log('No replicated state is blocked on this node: nothing was changed.');
+    if (before === '') {
+      this.log('No replicated state is blocked on this node: nothing was changed.');
+      return this.adviseRemoval(absent);
+    }
     if (code === '')
       return this.refuse(`A force does not help here, so nothing was changed: ${printable(before)}.`);
     // A daemon of an earlier release does not tell the effect.
@@ -53,14 +52,36 @@ export default class Force extends DaemonCommand {
     }
     if (code === 'conflict')
       this.log('This node has the state of the others. "coterie status" names the backup of its own.');
-    else if (code === 'lostFiles') this.log('The ring accepts writes again.');
-    else this.log('The ring accepts writes again. Replace the lost nodes, or remove them from the nodelist.');
+    else {
+      this.log('The ring accepts writes again.');
+      this.adviseRemoval(absent);
+    }
+  }
+
+  /** Lowered expected votes last only until the next reload or restart. */
+  private adviseRemoval(absent: readonly number[]): void {
+    if (absent.length > 0)
+      this.log(`If the absent nodes are lost for good, run: coterie cluster remove ${absent.join(' ')}`);
   }
 
   private refuse(why: string): void {
     this.logToStderr(why);
     process.exitCode = NOT_QUORATE;
   }
+}
+
+async function listedNodes(database: ConfdbClient): Promise<number[]> {
+  const nodes: number[] = [];
+  for await (const entry of database.iterate('nodelist.node.'))
+    if (entry.key.endsWith('.nodeid')) nodes.push(Number(entry.value.value));
+  return nodes;
+}
+
+/** @param votes those of the ring */
+function howToGetQuorum(absent: readonly number[], votes: number): string {
+  if (votes === 0) return 'It has no votes either: start a node that has one.';
+  const check = absent.length > 0 ? `make sure that node ${absent.join(', ')} stays down, and ` : '';
+  return `To go on with its members alone, ${check}run: coterie quorum expected ${votes} && coterie force`;
 }
 
 /** Scripts are not asked. */

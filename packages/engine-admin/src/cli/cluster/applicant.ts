@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
 import { isAbsolute } from 'node:path';
-import { nextNodeId, nodesOf, settingsOf, keyfileOf, type ListedNode } from './conf-text.js';
+import { nextNodeId, nodesOf, settingsOf, keyfileOf, type ListedNode } from '../../conf-text.js';
 import { refusal } from './refusal.js';
 
 /** A machine that wants to be a node. */

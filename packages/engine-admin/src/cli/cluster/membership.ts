@@ -1,7 +1,7 @@
 import type { ApplyOptions } from '../../client.js';
 import { connectAdmin } from './admin.js';
 import { entryFor, keyfileToShare, mustFollowNodelist, type Applicant } from './applicant.js';
-import { nodesOf, withNode, withVotes, withoutNode, type ListedNode } from './conf-text.js';
+import { nodesOf, withNode, withVotes, withoutNode, type ListedNode } from '../../conf-text.js';
 import type { Admission } from './invitations.js';
 import { contentOf } from './node-files.js';
 import { nodeView, type NodeView } from './node-view.js';
@@ -24,7 +24,9 @@ export class Membership implements Admission {
     const text = await this.read();
     const key = keyOf(text);
     await this.apply(text, text, { dryRun: true });
-    const { node } = await nodeView(this.runDir);
+    const { node, members } = await this.ready();
+    const advice = adviceOnAbsent(text, members);
+    if (advice !== undefined) throw refusal(`a join would cost quorum. ${advice}`);
     const address = nodesOf(text).find(({ id }) => id === node)?.addresses[0];
     if (address === undefined)
       throw refusal(`the configuration of this machine has no address for node ${node}`);
@@ -37,14 +39,10 @@ export class Membership implements Admission {
     const entry = entryFor(text, applicant);
     if (!nodesOf(text).some(({ id }) => id === entry.id)) {
       const { members } = await this.ready();
+      // Nodes without a vote are interrupted joins, which get the new file when they are repeated.
       const absent = nodesOf(text).filter(({ id }) => !members.includes(id));
-      const down = absent.find(({ votes }) => votes > 0);
-      if (down !== undefined)
-        throw refusal(
-          `node ${down.id} is down, and could not catch up with a ring that has new nodes: start or remove it first`,
-        );
-      // The others are interrupted joins, which get the new file when they are repeated.
-      await this.apply(text, withNode(text, entry), { force: absent.length > 0 });
+      const force = absent.length > 0 && absent.every(({ votes }) => votes === 0);
+      await this.apply(text, withNode(text, entry), { force });
     }
     return { node: entry.id, text: await this.read(), key };
   }
@@ -59,36 +57,50 @@ export class Membership implements Admission {
     await this.votersFollow(node, true);
   }
 
-  /** @param which the id or the name of a node */
-  async remove(which: string): Promise<{ node: ListedNode; stopped: boolean }> {
-    const text = await this.read();
-    const nodes = nodesOf(text);
-    const node =
-      nodes.find(({ id }) => `${id}` === which) ?? nodes.find(({ name }) => name !== '' && name === which);
-    if (node === undefined)
-      throw refusal(
-        `the nodelist has no node "${which}", only: ${nodes.map(({ id, name }) => `${id} ${name}`.trim()).join(', ')}`,
-      );
+  /** @param which ids or names. Returns the nodes in that order */
+  async remove(which: readonly string[]): Promise<{ node: ListedNode; stopped: boolean }[]> {
+    const text = await this.readOwn();
+    const ids = new Set(which.map((each) => nodeNamed(text, each).id));
+    const nodes = [...ids].map((id) => nodeNamed(text, `${id}`));
     const view = await this.ready();
-    if (node.id === view.node) throw refusal(`this is node ${node.id}: run the command on a node that stays`);
-    await this.apply(text, withoutNode(text, node.id), { dryRun: true });
+    if (ids.has(view.node)) throw refusal(`this is node ${view.node}: run the command on a node that stays`);
+    const running = nodes.filter(({ id }) => view.members.includes(id));
+    // For absent nodes alone, the apply checks quorum under any rules.
+    if (running.length > 0) mustFollowNodelist(text);
+    const absent = [...ids].filter((id) => !view.members.includes(id));
+    // For quorum, a node without a vote is as good as unlisted.
+    const result = running.reduce((each, { id }) => withVotes(each, id, 0), absent.reduce(withoutNode, text));
+    await this.apply(text, result, { dryRun: true }).catch((cause: Error) => {
+      const advice = adviceOnAbsent(result, view.members, [...ids]);
+      throw advice === undefined ? cause : refusal(`${cause.message}\n${advice}`, cause);
+    });
 
-    const running = view.members.includes(node.id);
-    if (running) {
-      if (node.votes > 0) await this.apply(text, withVotes(text, node.id, 0));
-      await this.votersFollow(node.id, false);
-      await using admin = await connectAdmin(this.runDir);
-      await admin.stop(node.id);
-      await waitFor(TIMEOUT, async () =>
-        (await this.inRing(node.id))
-          ? `node ${node.id} has not stopped`
-          : (await nodeView(this.runDir)).waiting,
-      );
+    // In one step: with only some of them unlisted, the others may still be a majority.
+    await this.unlist(absent);
+    for (const node of running) {
+      await this.retire(node);
+      await this.unlist([node.id]);
     }
-    const latest = await this.read();
-    await this.apply(latest, withoutNode(latest, node.id));
-    await this.votersFollow(node.id, false);
-    return { node, stopped: running };
+    return nodes.map((node) => ({ node, stopped: running.includes(node) }));
+  }
+
+  /** Takes the vote of a running node, and stops it. */
+  private async retire({ id, votes }: ListedNode): Promise<void> {
+    const text = await this.readOwn();
+    if (votes > 0) await this.apply(text, withVotes(text, id, 0));
+    await this.votersFollow(id, false);
+    await using admin = await connectAdmin(this.runDir);
+    await admin.stop(id);
+    await waitFor(TIMEOUT, async () =>
+      (await this.inRing(id)) ? `node ${id} has not stopped` : (await nodeView(this.runDir)).waiting,
+    );
+  }
+
+  private async unlist(ids: readonly number[]): Promise<void> {
+    if (ids.length === 0) return;
+    const text = await this.readOwn();
+    await this.apply(text, ids.reduce(withoutNode, text));
+    for (const id of ids) await this.votersFollow(id, false);
   }
 
   /** The voters of replicated state follow the nodelist by joint consensus, for which the node may still be needed. */
@@ -109,7 +121,10 @@ export class Membership implements Admission {
   private async ready(): Promise<NodeView> {
     await waitFor(READY_TIMEOUT, async () => {
       const { node, waiting } = await nodeView(this.runDir);
-      return waiting && `node ${node} is not ready, so nothing was changed: ${waiting}`;
+      return (
+        waiting &&
+        `node ${node} is not ready, so nothing was changed: ${waiting}. If nodes are lost for good, run: coterie force`
+      );
     });
     return nodeView(this.runDir);
   }
@@ -119,10 +134,15 @@ export class Membership implements Admission {
   }
 
   private async read(): Promise<string> {
+    const text = await this.readOwn();
+    mustFollowNodelist(text);
+    return text;
+  }
+
+  private async readOwn(): Promise<string> {
     await using admin = await connectAdmin(this.runDir);
     const { path, text, owner } = await admin.read();
     if (owner !== undefined) throw refusal(`${path} belongs to ${owner}: add and remove nodes there`);
-    mustFollowNodelist(text);
     return text;
   }
 
@@ -133,6 +153,32 @@ export class Membership implements Admission {
       throw refusal(cause.message.replaceAll(' (--force overrides this)', ''), cause);
     });
   }
+}
+
+function nodeNamed(text: string, which: string): ListedNode {
+  const nodes = nodesOf(text);
+  const node =
+    nodes.find(({ id }) => `${id}` === which) ?? nodes.find(({ name }) => name !== '' && name === which);
+  if (node !== undefined) return node;
+  const known = nodes.map(({ id, name }) => `${id} ${name}`.trim()).join(', ');
+  throw refusal(`the nodelist has no node "${which}", only: ${known}`);
+}
+
+/**
+ * What to do if the members lack a majority of this nodelist; undefined if they have it.
+ * @param removing the nodes that the operator has named already
+ */
+function adviceOnAbsent(
+  text: string,
+  members: readonly number[],
+  removing: readonly number[] = [],
+): string | undefined {
+  const nodes = nodesOf(text);
+  const absent = nodes.filter(({ id }) => !members.includes(id));
+  const sum = (list: readonly ListedNode[]): number => list.reduce((all, { votes }) => all + votes, 0);
+  if (absent.length === 0 || 2 * sum(absent) < sum(nodes)) return undefined;
+  const ids = absent.map(({ id }) => id);
+  return `Start node ${ids.join(', ')}. If that is not possible, run: coterie cluster remove ${[...removing, ...ids].join(' ')}`;
 }
 
 function keyOf(text: string): Buffer {

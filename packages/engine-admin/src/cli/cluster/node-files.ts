@@ -10,8 +10,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { makeFolderSync } from '@coterie/sdk/internal';
-import { nodesOf, settingsOf } from './conf-text.js';
+import { defaultStateDir, makeFolderSync } from '@coterie/sdk/internal';
+import { nodesOf, settingsOf } from '../../conf-text.js';
 import { refusal } from './refusal.js';
 
 /** Where `coterie.service` looks. It is never corosync's file. */
@@ -50,6 +50,10 @@ export function contentOf(path: string): Buffer | undefined {
   }
 }
 
+export function stateDirOf(text: string): string {
+  return settingsOf(text).get('system.state_dir') ?? defaultStateDir();
+}
+
 export function inTheWay(path: string): Error {
   return refusal(
     `${path} exists, and nothing was changed on this machine: --force replaces it, and keeps a copy`,
@@ -80,10 +84,14 @@ export function install(path: string, content: Buffer, mode: number, say: (line:
  * Moves the state of an earlier cluster into a subfolder. When two states meet, the older one wins, so even that of the
  * packages' sample could replace the state of the whole cluster. Ring numbers stay: they must never repeat.
  */
-export function setStateAside(folder: string, say: (line: string) => void): void {
+export function setStateAside(
+  folder: string,
+  say: (line: string) => void,
+  isAffected: (name: string) => boolean = (name) => !/^(ringid_|before-|lost\+found$)/.test(name),
+): void {
   const aside = join(folder, stamp());
   try {
-    const names = readdirSync(folder).filter((name) => !/^(ringid_|before-|lost\+found$)/.test(name));
+    const names = readdirSync(folder).filter(isAffected);
     if (names.length === 0) return;
     makeFolderSync(aside, 0o700);
     for (const name of names) renameSync(join(folder, name), join(aside, name));
@@ -109,7 +117,7 @@ function writeWhole(path: string, content: Buffer, mode: number): void {
   }
 }
 
-function sync(folder: string): void {
+export function sync(folder: string): void {
   const descriptor = openSync(folder, 'r');
   try {
     fsyncSync(descriptor);

@@ -5,6 +5,8 @@ export interface NodeView {
   readonly node: number;
   readonly votes: number;
   readonly members: readonly number[];
+  /** The engines that run on the node. */
+  readonly engines: readonly string[];
   /** Why the node cannot write replicated state. Undefined: it is quorate and has the state. */
   readonly waiting: string | undefined;
   /** For each engine with replicated state, the nodes whose majority decides about it. */
@@ -24,6 +26,7 @@ export async function nodeView(runDir: string): Promise<NodeView> {
       const id = /^runtime\.members\.(\d+)\.status$/.exec(key)?.[1];
       return id !== undefined && status === 'joined' ? [Number(id)] : [];
     }),
+    engines: [...keys.keys()].flatMap((key) => /^runtime\.services\.(.+)\.service_id$/.exec(key)?.[1] ?? []),
     waiting:
       keys.get('runtime.state.ready') === '1'
         ? undefined

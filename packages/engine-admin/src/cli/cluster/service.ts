@@ -4,11 +4,10 @@ import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { SOCKET_NAME, defaultRunDir } from '@coterie/sdk/client';
-import { defaultStateDir } from '@coterie/sdk/internal';
 import { ownerOf } from '../../owner.js';
 import { connectAdmin } from './admin.js';
-import { keyfileOf, settingsOf } from './conf-text.js';
-import { CONF, contentOf, install, mustBeWritable, setStateAside } from './node-files.js';
+import { keyfileOf } from '../../conf-text.js';
+import { CONF, contentOf, install, mustBeWritable, setStateAside, stateDirOf } from './node-files.js';
 import { nodeView } from './node-view.js';
 import { refusal, waitFor } from './refusal.js';
 
@@ -36,9 +35,11 @@ export class Service {
     if (owner !== undefined)
       throw refusal(`${COROSYNC_CONF} belongs to ${owner}, which manages the cluster of this machine`);
     const systemd = existsSync('/run/systemd/system');
-    // The units conflict, so the start of ours would stop it.
-    if (systemd && (await property('corosync.service', 'ActiveState')) === 'active')
-      throw refusal('corosync.service runs on this machine: stop and disable it first');
+    // Both daemons want the same ports. The unit that stands in for corosync.service has no process.
+    if (systemd && Number(await property('corosync.service', 'MainPID')) > 0)
+      throw refusal(
+        'corosync.service runs on this machine. If it has no cluster to serve, run: systemctl disable --now corosync',
+      );
     const unit = systemd && (await property(UNIT, 'LoadState')) === 'loaded';
     const service = new Service(unit ? 'systemd' : 'detached', cli, say);
     mustBeWritable();
@@ -52,17 +53,31 @@ export class Service {
     const keyfile = keyfileOf(text);
     if (!contentOf(CONF)?.equals(conf) || !contentOf(keyfile)?.equals(key)) {
       await this.stop();
-      if (!keepState) setStateAside(settingsOf(text).get('system.state_dir') ?? defaultStateDir(), this.say);
+      if (!keepState) setStateAside(stateDirOf(text), this.say);
       install(keyfile, key, 0o400, this.say);
       install(CONF, conf, 0o644, this.say);
     }
     await this.start();
+    await this.ready('Check that UDP port 5405 is open between all nodes, and repeat the command');
+  }
+
+  /** Stops the daemon for `change`, and waits until it is ready again. */
+  async restart(change: () => void): Promise<void> {
+    const dependents = this.kind === 'systemd' ? await runningDependents() : [];
+    await this.stop();
+    try {
+      change();
+    } finally {
+      await this.start();
+      if (dependents.length > 0) await run('systemctl', 'start', '--no-block', ...dependents);
+    }
+    await this.ready('"coterie status" says what to do');
+  }
+
+  private async ready(advice: string): Promise<void> {
     await waitFor(TIMEOUT, async () => {
       const { waiting } = await nodeView(this.runDir).catch((error: Error) => ({ waiting: error.message }));
-      return (
-        waiting &&
-        `the daemon is not ready: ${waiting}. Check that UDP port 5405 is open between all nodes, and repeat the command`
-      );
+      return waiting && `the daemon is not ready: ${waiting}. ${advice}`;
     });
   }
 
@@ -132,6 +147,14 @@ function isDaemon(pid: number): boolean {
   } catch {
     return false;
   }
+}
+
+/** The units that systemd stops with the daemon, such as corosync-qdevice.service. */
+async function runningDependents(): Promise<string[]> {
+  const running: string[] = [];
+  for (const unit of (await property('corosync.service', 'RequiredBy')).split(' '))
+    if (unit !== '' && (await property(unit, 'ActiveState')) === 'active') running.push(unit);
+  return running;
 }
 
 async function property(unit: string, name: string): Promise<string> {

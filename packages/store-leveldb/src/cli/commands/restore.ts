@@ -8,7 +8,7 @@ import { restore, type Restored, type RestoreOptions } from '../../index.js';
 export default class Restore extends Command {
   static override summary = 'Restore a backup into the empty state folder of a stopped node';
   static override description =
-    'Stop all nodes, move their state folders aside, restore the same files on each of them, and start them. Several files must have different engines.';
+    'For a new cluster that runs, use "coterie cluster restore". Otherwise stop all nodes, move their state folders aside, restore the same files on each of them, and start them. Several files must have different engines.';
   static override usage = 'restore FILES... FOLDER [--owner USER] [--json]';
   static override enableJsonFlag = true;
   static override strict = false;
@@ -24,7 +24,6 @@ export default class Restore extends Command {
     }),
     folder: Args.string({
       description: 'The state folder, empty or missing',
-      required: true,
       ignoreStdin: true,
     }),
   };
@@ -39,6 +38,10 @@ export default class Restore extends Command {
   async run(): Promise<{ folder: string; records: Restored }> {
     const { argv, flags } = await this.parse(Restore);
     const paths = argv as string[];
+    if (paths.length < 2) {
+      const message = `name the state folder of a stopped node. For a new cluster that runs, run: coterie cluster restore ${paths[0]}`;
+      throw new CoterieError('COTERIE_E_USAGE', message);
+    }
     const folder = resolve(paths.at(-1)!);
     const records = await restore(paths.slice(0, -1), folder, { owner: ownerOf(flags.owner) });
     this.log(`${printable(folder)} has the state of: ${Object.keys(records).join(', ')}.`);

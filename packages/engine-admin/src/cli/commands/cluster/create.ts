@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { Command, Flags } from '@coterie/cli-kit';
 import { defaultRunDir } from '@coterie/sdk/client';
 import { NAME, thisMachine } from '../../cluster/applicant.js';
-import { firstFile } from '../../cluster/conf-text.js';
+import { firstFile } from '../../../conf-text.js';
 import { invitationFlags, invite, withdraw } from '../../cluster/inviter.js';
 import { CONF, KEY, contentOf, inTheWay, isSample } from '../../cluster/node-files.js';
 import { refusal } from '../../cluster/refusal.js';

@@ -1,7 +1,7 @@
 import { Args, Command, Flags } from '@coterie/cli-kit';
 import { defaultRunDir } from '@coterie/sdk/client';
 import { thisMachine } from '../../cluster/applicant.js';
-import { keyfileOf, nodesOf } from '../../cluster/conf-text.js';
+import { keyfileOf, nodesOf } from '../../../conf-text.js';
 import { Conversation } from '../../cluster/conversation.js';
 import { withdraw } from '../../cluster/inviter.js';
 import { CONF, KEY, contentOf, inTheWay, isSample } from '../../cluster/node-files.js';

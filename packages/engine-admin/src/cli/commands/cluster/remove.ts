@@ -1,24 +1,33 @@
 import { Args, DaemonCommand, printable } from '@coterie/cli-kit';
 import { Membership } from '../../cluster/membership.js';
 
+interface Removed {
+  readonly node: number;
+  readonly stopped: boolean;
+}
+
 export default class Remove extends DaemonCommand {
-  static override summary = 'Stop another node, and remove it from the configuration of all nodes';
+  static override summary = 'Stop other nodes, and remove them from the configuration of all nodes';
   static override description =
-    'The node first loses its vote, so the others keep quorum and the replicated state. If the command is interrupted, repeat it.';
+    'A node first loses its vote, so the others keep quorum and the replicated state. If the command is interrupted, repeat it.';
   static override enableJsonFlag = true;
+  static override strict = false;
   static override args = {
-    member: Args.string({ description: 'Name or id of the node', required: true }),
+    member: Args.string({ description: 'Names or ids of the nodes', required: true }),
   };
 
-  async run(): Promise<{ node: number; stopped: boolean }> {
-    const { args, flags } = await this.parse(Remove);
-    const { node, stopped } = await new Membership(this.runDir(flags)).remove(args.member);
-    this.log(
-      `Node ${node.id}${node.name && ` (${printable(node.name)})`} is removed. ${stopped ? 'Its daemon has stopped.' : 'It was not in the ring.'}`,
-    );
-    this.log(
-      'On that machine, disable the service and delete the key. If you no longer trust it, change the key of the cluster.',
-    );
-    return { node: node.id, stopped };
+  /** The first node is also at the top of the result. */
+  async run(): Promise<Removed & { nodes: readonly Removed[] }> {
+    const { argv, flags } = await this.parse(Remove);
+    const removed = await new Membership(this.runDir(flags)).remove(argv as string[]);
+    for (const { node, stopped } of removed) {
+      const outcome = stopped
+        ? 'Its daemon has stopped, and does not start again.'
+        : 'It was not in the ring: make sure that it stays down.';
+      this.log(`Node ${node.id}${node.name && ` (${printable(node.name)})`} is removed. ${outcome}`);
+    }
+    this.log('A removed machine still has the key. If you no longer trust it, run "coterie rotate-key".');
+    const nodes = removed.map(({ node, stopped }) => ({ node: node.id, stopped }));
+    return { ...nodes[0]!, nodes };
   }
 }

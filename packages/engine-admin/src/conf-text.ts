@@ -1,5 +1,6 @@
 /** Reads and edits the text of corosync.conf line by line, so that its comments and its layout survive. */
-import { refusal } from './refusal.js';
+import { CoterieError } from '@coterie/sdk';
+import './errors.js';
 
 export interface ListedNode {
   readonly id: number;
@@ -7,6 +8,13 @@ export interface ListedNode {
   /** By link. */
   readonly addresses: readonly string[];
   readonly votes: number;
+}
+
+/** Where the first link of a node ends. */
+export interface Endpoint {
+  readonly id: number;
+  readonly host: string;
+  readonly port: number;
 }
 
 interface Section {
@@ -17,7 +25,19 @@ interface Section {
   readonly settings: Map<string, { readonly value: string; readonly line: number }>;
 }
 
-const REMOVED = /^[ \t]*# nodeid (\d+) was removed/gm;
+const REMOVED = /^[ \t]*# nodeid (\d+) was removed(?:.* It had (\S+) port (\d+)\.)?/gm;
+const DEFAULT_PORT = 5405;
+
+/** Undoes what editors and web pages do to a file, and what the daemon tolerates but the edits here would trip over. */
+export function normalised(text: string): string {
+  const lines = text.includes('\n') ? text : text.replaceAll('\r', '\n');
+  return lines
+    .replace(/^\ufeff/, '')
+    .replaceAll('\r\n', '\n')
+    .replace(/^(?:[^\n:{#]*:)?[ \t\u00a0]*(?:[\w.]*[ \t\u00a0]*\{)?|[ \t\u00a0]+$/gm, (blanks) =>
+      blanks.replaceAll('\u00a0', ' '),
+    );
+}
 
 export function firstFile(cluster: string, keyfile: string, node: ListedNode): string {
   return [
@@ -66,6 +86,36 @@ export function nodesOf(text: string): readonly ListedNode[] {
   }));
 }
 
+/** Of the first link. */
+export function mcastportOf(text: string): number {
+  const link = sectionsOf(text).findLast(
+    ({ path, settings }) =>
+      path === 'totem.interface' && Number(settings.get('linknumber')?.value ?? 0) === 0,
+  );
+  return Number(link?.settings.get('mcastport')?.value ?? DEFAULT_PORT);
+}
+
+export function endpointsOf(text: string): readonly Endpoint[] {
+  const usual = mcastportOf(text);
+  return nodeSections(text).flatMap(({ settings }) => {
+    const [id, host] = [Number(settings.get('nodeid')?.value), settings.get('ring0_addr')?.value];
+    return host === undefined ? [] : { id, host, port: Number(settings.get('ring0_port')?.value ?? usual) };
+  });
+}
+
+/** Where removed nodes were, unless a listed node is there now. */
+export function formerEndpointsOf(text: string): readonly Endpoint[] {
+  const listed = endpointsOf(text);
+  return [...text.matchAll(REMOVED)]
+    .flatMap(([, id, host, port]) => (host === undefined ? [] : { id: Number(id), host, port: Number(port) }))
+    .filter(({ host, port }) => !listed.some((node) => node.host === host && node.port === port));
+}
+
+/** The names of the sections at the top, in the order of the file. */
+export function outlineOf(text: string): readonly string[] {
+  return sectionsOf(text).flatMap(({ path }) => (path.includes('.') ? [] : path));
+}
+
 /** Never the id of a removed node: that machine may start again, with its old file and state. */
 export function nextNodeId(text: string): number {
   const removed = Array.from(text.matchAll(REMOVED), ([, id]) => Number(id));
@@ -74,13 +124,16 @@ export function nextNodeId(text: string): number {
 
 export function withNode(text: string, node: ListedNode): string {
   const last = nodeSections(text).at(-1);
-  if (last === undefined) throw refusal('the configuration has no nodelist');
+  if (last === undefined) throw new CoterieError('COTERIE_E_CLUSTER', 'the configuration has no nodelist');
   return spliced(text, last.last + 1, 0, nodeLines(node));
 }
 
 export function withoutNode(text: string, id: number): string {
   const { first, last } = sectionOf(text, id);
-  return spliced(text, first, last - first + 1, [`  # nodeid ${id} was removed, and is not used again.`]);
+  const end = endpointsOf(text).find((node) => node.id === id);
+  const place = end === undefined ? '' : ` It had ${end.host} port ${end.port}.`;
+  const comment = `  # nodeid ${id} was removed, and is not used again.${place}`;
+  return spliced(text, first, last - first + 1, [comment]);
 }
 
 export function withVotes(text: string, id: number, votes: 0 | 1): string {
@@ -109,7 +162,7 @@ function spliced(text: string, at: number, count: number, lines: readonly string
 
 function sectionOf(text: string, id: number): Section {
   const section = nodeSections(text).find(({ settings }) => Number(settings.get('nodeid')?.value) === id);
-  if (section === undefined) throw refusal(`node ${id} is not in the nodelist`);
+  if (section === undefined) throw new CoterieError('COTERIE_E_CLUSTER', `node ${id} is not in the nodelist`);
   return section;
 }
 
@@ -125,7 +178,7 @@ function sectionsOf(text: string): readonly Section[] {
     const inside = open.at(-1);
     if (content.startsWith('#')) continue;
     if (content.endsWith('{')) {
-      const name = content.slice(0, -1).trim();
+      const name = content.replace(/[\s:]*\{$/, '');
       const section = {
         path: inside ? `${inside.path}.${name}` : name,
         first: line,

@@ -1,0 +1,56 @@
+import { Args, Command } from '@coterie/cli-kit';
+import { defaultRunDir } from '@coterie/sdk/client';
+import { nodesOf } from '../../../conf-text.js';
+import { CONF, contentOf, stateDirOf } from '../../cluster/node-files.js';
+import { nodeView, type NodeView } from '../../cluster/node-view.js';
+import { refusal } from '../../cluster/refusal.js';
+import { Restoration } from '../../cluster/restoration.js';
+import { Service } from '../../cluster/service.js';
+
+export default class Restore extends Command {
+  static override summary = 'Restore a backup into a new, empty cluster';
+  static override description =
+    'Run it on one node, while all nodes are in the ring. It restarts the daemon of this node, and the others take over its state.';
+  static override enableJsonFlag = true;
+  static override strict = false;
+  static override examples = ['<%= config.bin %> cluster restore monday.backup'];
+  static override args = {
+    file: Args.string({
+      description: 'Files of "coterie backup" with different engines, or - for the standard input',
+      required: true,
+      ignoreStdin: true,
+    }),
+  };
+
+  async run(): Promise<{ records: Readonly<Record<string, number>> }> {
+    const { argv } = await this.parse(Restore);
+    const say = (line: string): void => this.log(line);
+    const service = await Service.find(this.config.root, say);
+    const text = contentOf(CONF)?.toString() ?? '';
+    using restoration = new Restoration(stateDirOf(text), (await wholeCluster(text)).node);
+    await restoration.unpack(argv as string[], this.config.root);
+    const { engines } = await wholeCluster(text);
+    restoration.mustFit(engines);
+    await service.restart(() => {
+      // A program may have written until the daemon stopped.
+      restoration.mustFit(engines);
+      restoration.commit(say);
+    });
+    const { records } = restoration;
+    say(`The cluster has the state of: ${Object.keys(records).join(', ')}.`);
+    return { records };
+  }
+}
+
+/** A restored state begins only on a ring of all nodes. */
+async function wholeCluster(text: string): Promise<NodeView> {
+  const view = await nodeView(defaultRunDir());
+  const absent = nodesOf(text).flatMap(({ id }) => (view.members.includes(id) ? [] : id));
+  if (absent.length > 0)
+    throw refusal(
+      `a restore needs all nodes. Start node ${absent.join(', ')}. If that is not possible, run: coterie cluster remove ${absent.join(' ')}`,
+    );
+  if (view.waiting !== undefined)
+    throw refusal(`this node is not ready: ${view.waiting}. "coterie status" says what to do`);
+  return view;
+}

@@ -1,0 +1,274 @@
+import assert from 'node:assert/strict';
+import {
+  CLI,
+  CONF,
+  KEY,
+  Ledger,
+  bytesOf,
+  cluster,
+  followAdvice,
+  form,
+  invitation,
+  killDaemon,
+  listeners,
+  refused,
+  shows,
+  startDaemon,
+  stopped,
+} from './forming/steps.js';
+import type { Node } from './node.js';
+import { describeScenarios } from './scenario.js';
+
+type Three = [Node, Node, Node];
+
+const REMOVED = /this machine was node \d, and was removed from its cluster/;
+
+/** Holds `$2` connections to the invitations at `$1` open without a word, while the rest of the line runs. */
+const BESIDE_IDLE_CONNECTIONS = `
+  const [host, count, ...command] = process.argv.slice(1);
+  const idle = (then) => net.connect(5405, host, then).on('error', () => {});
+  let left = Number(count);
+  const run = () => process.exit(child_process.spawnSync(process.execPath, command, { stdio: 'inherit' }).status);
+  (function next() { left-- > 0 ? idle(next) : run(); })();`;
+
+describeScenarios('The life of a formed cluster', [
+  {
+    title: 'after two of three machines are lost, the printed advice leads to a healthy cluster',
+    nodes: 4,
+    corosync: 'cannot',
+    async run(site) {
+      const [one, two, three, four] = site.nodes as [...Three, Node];
+      const ledger = new Ledger();
+      await form([one, two, three]);
+      await ledger.write(one);
+      await Promise.all([2, 3].map((id) => site.hosts.powerOff(id)));
+      await shows(site, one, /Not quorate: 1 of 3/);
+      await refused(one.coterie('cluster', 'remove', 'node2'), /run: coterie force/);
+      assert.deepEqual(await followAdvice(one, 'coterie force'), [
+        'coterie force',
+        'coterie quorum expected 1',
+        'coterie force',
+        'coterie cluster remove 2 3',
+      ]);
+      await killDaemon(one);
+      await site.until('a new daemon', async () =>
+        (await startDaemon(one)).code === 0 ? undefined : 'none',
+      );
+      await cluster(four, 'join', await invitation(one));
+      await ledger.write(four);
+      await shows(site, one, /2 of 2 nodes[^]*Quorum yes: 2 of 2 votes/);
+    },
+  },
+  {
+    title: 'a removal or an invitation that would cost quorum names the removal that works',
+    corosync: 'cannot',
+    async run(site) {
+      const [one, , three] = site.nodes as Three;
+      const ledger = new Ledger();
+      await form(site.nodes);
+      await ledger.write(one);
+      await killDaemon(three);
+      await shows(site, one, /2 of 3 nodes/);
+      assert.deepEqual(await followAdvice(one, 'coterie cluster remove node2'), [
+        'coterie cluster remove node2',
+        'coterie cluster remove 2 3',
+      ]);
+      await ledger.write(one);
+
+      await cluster(three, 'join', await invitation(one));
+      await killDaemon(three);
+      await shows(site, one, /Not quorate: 1 of 2/);
+      await one.coterie('quorum', 'expected', '1');
+      await one.coterie('force');
+      assert.deepEqual(await followAdvice(one, 'coterie cluster invite'), [
+        'coterie cluster invite',
+        'coterie cluster remove 4',
+      ]);
+      await ledger.write(one);
+    },
+  },
+  {
+    title: 'a machine joins while a minority is down, which catches up by itself',
+    nodes: 4,
+    corosync: 'cannot',
+    async run(site) {
+      const [one, two, three, four] = site.nodes as [...Three, Node];
+      const ledger = new Ledger();
+      await form([one, two, three]);
+      await killDaemon(three);
+      await shows(site, one, /2 of 3 nodes/);
+      await cluster(four, 'join', await invitation(two));
+      await ledger.write(four);
+      await startDaemon(three);
+      await shows(site, three, /4 of 4 nodes[^]*Quorum yes: 4 of 4 votes/);
+      await ledger.write(three);
+      assert.equal(three.machine.read(CONF), one.machine.read(CONF));
+      await site.until('a closed port', () => listeners(three));
+    },
+  },
+  {
+    title: 'a removed node stays stopped and says why, also if it was down, and can join again',
+    nodes: 4,
+    corosync: 'cannot',
+    async run(site) {
+      const [one, two, three, four] = site.nodes as [...Three, Node];
+      const unlist = (id: number) => {
+        const entry = new RegExp(` {2}node \\{\\n +nodeid: ${id}[^}]*\\}\\n`);
+        one.machine.write('/run/new.conf', one.machine.read(CONF).replace(entry, ''));
+        return one.coterie('config', 'apply', '/run/new.conf');
+      };
+      await form(site.nodes);
+      assert.equal((await unlist(4)).code, 0);
+      await stopped(site, four);
+      await refused(startDaemon(four), REMOVED);
+
+      await killDaemon(three);
+      await shows(site, one, /2 of 3 nodes/);
+      await cluster(one, 'remove', 'node3');
+      await startDaemon(three);
+      await stopped(site, three);
+
+      await refused(unlist(2), /would lose its majority: "coterie cluster remove 2"/);
+      await cluster(one, 'remove', '2');
+      await stopped(site, two);
+      for (const node of [two, three, four]) {
+        await refused(startDaemon(node), REMOVED);
+        await refused(node.coterie('status'), REMOVED);
+      }
+      await cluster(four, 'join', await invitation(one));
+      await shows(site, four, /2 of 2 nodes/);
+    },
+  },
+  {
+    title: 'one command rotates the key under load, on all nodes or on none',
+    corosync: 'cannot',
+    async run(site) {
+      const [one, two, three] = site.nodes as Three;
+      const keys = (): Promise<unknown[]> => Promise.all(site.nodes.map((node) => bytesOf(node, KEY)));
+      await form(site.nodes);
+      const old = (await bytesOf(one, KEY))!;
+      await three.machine.must('mount', '--bind', '-o', 'ro', '/etc/coterie', '/etc/coterie');
+      await refused(one.coterie('rotate-key'), /node 3: .*EROFS.*Nothing has changed/);
+      await three.machine.must('umount', '/etc/coterie');
+      assert.deepEqual(await keys(), [old, old, old]);
+
+      for (const node of site.nodes) node.startClient();
+      await site.formed();
+      const ring = async (): Promise<string> => /^Ring \S+/m.exec((await one.coterie('status')).output)![0];
+      const before = await ring();
+      site.load();
+      await two.machine.must(process.execPath, CLI, 'rotate-key');
+      await site.delivers();
+      assert.equal(await ring(), before);
+      const key = (await bytesOf(one, KEY))!;
+      assert.notDeepEqual(key, old);
+      assert.deepEqual(await keys(), [key, key, key]);
+      assert.equal(await three.machine.must('stat', '--format=%a', KEY), '400\n');
+
+      await killDaemon(three);
+      await shows(site, one, /2 of 3 nodes/);
+      await refused(one.coterie('rotate-key'), /node 3 is not in the ring.*Nothing has changed/);
+      // It has read the new key, so the others use that too.
+      await startDaemon(three);
+      await shows(site, three, /3 of 3 nodes/);
+    },
+  },
+  {
+    title: 'one command on one node restores a backup into an empty cluster, and into no other',
+    nodes: 4,
+    corosync: 'cannot',
+    async run(site) {
+      const [one, two, three, old] = site.nodes as [...Three, Node];
+      const ledger = new Ledger();
+      const backup = `${site.folder}/monday.backup`;
+      // The new cluster is the older one, whose state would otherwise win.
+      await form([one, two, three]);
+      await form([old]);
+      await ledger.write(old);
+      await old.machine.must(process.execPath, CLI, 'backup', backup);
+      await site.hosts.powerOff(4);
+
+      await two.machine.must('sh', '-c', `head -c -1 ${backup} >/run/cut.backup`);
+      await refused(two.coterie('cluster', 'restore', '/run/cut.backup'), /cannot restore/);
+      assert.deepEqual(await followAdvice(two, `coterie restore ${backup}`), [
+        `coterie restore ${backup}`,
+        `coterie cluster restore ${backup}`,
+      ]);
+      await ledger.write(three);
+      await refused(one.coterie('cluster', 'restore', backup), /the cluster is not empty/);
+
+      for (const node of [one, two, three]) await killDaemon(node);
+      for (const node of [one, three])
+        await site.until('a daemon', async () => ((await startDaemon(node)).code === 0 ? undefined : 'none'));
+      await ledger.write(one);
+    },
+  },
+  {
+    title: 'config apply refuses a file that is cut off, or that would split the cluster at a restart',
+    nodes: 2,
+    corosync: 'cannot',
+    async run(site) {
+      const [one, two] = site.nodes as Three;
+      const apply = (content: string) => {
+        one.machine.write('/run/new.conf', content);
+        return one.coterie('config', 'apply', '/run/new.conf');
+      };
+      await form(site.nodes);
+      const text = one.machine.read(CONF);
+      await refused(apply(text.slice(0, text.indexOf('quorum {'))), /cut off: it ends before "quorum \{"/);
+      await refused(apply(text.replace(/quorum \{[^}]*\}/, '')), /quorum.provider would change/);
+      await refused(apply(text.replace('name: coterie', 'name: shop')), /cluster_name would change/);
+      assert.equal(two.machine.read(CONF), text);
+
+      for (const [at, save] of [
+        (edited: string) => `\ufeff${edited.replaceAll('\n', '\r\n')}`,
+        (edited: string) => edited.replaceAll('\n', '\r'),
+        (edited: string) => edited.replaceAll(/^ +|(?<=:) /gm, '\u00a0'),
+      ].entries()) {
+        const { code, output } = await apply(save(text.replace('timeout: 3000', `timeout: 400${at}`)));
+        assert.equal(code, 0, output);
+        assert.match(
+          (await two.coterie('db', 'get', 'totem.failure_timeout')).output,
+          new RegExp(`400${at}`),
+        );
+      }
+    },
+  },
+  {
+    title: 'a token is taken as it was pasted, or is called incomplete',
+    corosync: 'cannot',
+    async run(site) {
+      const [one, two, three] = site.nodes as Three;
+      await form([one]);
+      const token = await invitation(one);
+      const other = (char: string): string => (char === 'A' ? 'B' : 'A');
+      for (const damaged of [token.slice(0, -1), token.slice(0, 52) + other(token[52]!) + token.slice(53)])
+        await refused(two.coterie('cluster', 'join', damaged), /not a whole token/);
+      await cluster(two, 'join', `"${token.slice(0, 30)}`, `${token.slice(30)}".`);
+
+      const mail = `\ufeff\r\n> coterie cluster join ${(await invitation(one)).replace(/.{60}/, '$&\r\n> ')}\r\n> Bye`;
+      three.machine.write('/run/token.txt', Buffer.from(mail, 'utf16le'));
+      await three.machine.must('sh', '-c', '"$0" "$1" cluster join </run/token.txt', process.execPath, CLI);
+      await shows(site, one, /3 of 3 votes/);
+    },
+  },
+  {
+    title: 'idle connections do not block an invitation',
+    nodes: 2,
+    corosync: 'cannot',
+    async run(site) {
+      const [one, two] = site.nodes as Three;
+      await form([one]);
+      const join = [CLI, 'cluster', 'join', await invitation(one)];
+      await two.machine.must(
+        process.execPath,
+        '-e',
+        BESIDE_IDLE_CONNECTIONS,
+        site.hosts.address(1),
+        '600',
+        ...join,
+      );
+      await shows(site, one, /2 of 2 votes/);
+    },
+  },
+]);
