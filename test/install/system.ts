@@ -30,16 +30,17 @@ const ENVIRONMENT = [
 ];
 const BOOT_TIMEOUT = 60_000;
 
-/** A fresh Debian in a folder. While it runs, its only network is its own 127.0.0.1. */
+/** A fresh Debian in a folder. While it runs, its only network is its own 127.0.0.1, or the namespace that it is given. */
 export class System {
   readonly folder = mkdtempSync(join(tmpdir(), 'coterie-system-'));
   private container: ChildProcess | undefined;
   private leader = '';
   private output = '';
 
-  /** @param release the name that debootstrap knows, such as `trixie` */
-  constructor(release: string) {
-    execFileSync('tar', ['xf', archiveOf(release), '-C', this.folder]);
+  /** @param origin the name that debootstrap knows, such as `trixie`, or a system that has never run */
+  constructor(origin: string | System) {
+    if (origin instanceof System) execFileSync('cp', ['-a', `${origin.folder}/.`, this.folder]);
+    else execFileSync('tar', ['xf', archiveOf(origin), '-C', this.folder]);
   }
 
   /** Copies a file to /mnt of the system. Returns its path there. */
@@ -55,8 +56,10 @@ export class System {
   }
 
   /** Starts the system, and waits until its systemd has started everything. */
-  async boot(): Promise<void> {
-    const options = [...APART, '--private-network', '--console=pipe', '-D', this.folder, '--boot'];
+  async boot(namespace?: string): Promise<void> {
+    const network =
+      namespace === undefined ? '--private-network' : `--network-namespace-path=/run/netns/${namespace}`;
+    const options = [...APART, network, '--console=pipe', '-D', this.folder, '--boot'];
     const container = spawn('systemd-nspawn', options, { stdio: ['ignore', 'pipe', 'pipe'] });
     this.container = container;
     for (const stream of [container.stdout, container.stderr])

@@ -12,7 +12,7 @@ const EXPOSURE = 60;
 
 describe('The unit of the packages', () => {
   it('has the settings of the unit that "generate daemon" writes', () => {
-    const own = /^(Description|Documentation|ExecStart|ExecReload|ReadWritePaths|WorkingDirectory)=/;
+    const own = /^(Also|Description|Documentation|ExecStart|ExecReload|ReadWritePaths|WorkingDirectory)=/;
     const settings = (text: string): string[] =>
       text.split('\n').filter((line) => /^\w+=/.test(line) && !own.test(line));
     const template = readFileSync(join(ROOT, 'templates/daemon/__name__.service'), 'utf8');
