@@ -41,7 +41,7 @@ describeScenarios('The life of a formed cluster', [
       const ledger = new Ledger();
       await form([one, two, three]);
       await ledger.write(one);
-      await Promise.all([2, 3].map((id) => site.hosts.powerOff(id)));
+      for (const node of [two, three]) await killDaemon(node);
       await shows(site, one, /Not quorate: 1 of 3/);
       await refused(one.coterie('cluster', 'remove', 'node2'), /run: coterie force/);
       assert.deepEqual(await followAdvice(one, 'coterie force'), [
@@ -57,6 +57,34 @@ describeScenarios('The life of a formed cluster', [
       await cluster(four, 'join', await invitation(one));
       await ledger.write(four);
       await shows(site, one, /2 of 2 nodes[^]*Quorum yes: 2 of 2 votes/);
+
+      // By their old file, these two have quorum.
+      await Promise.all([two, three].map(startDaemon));
+      for (const node of [two, three]) await stopped(site, node);
+      await refused(startDaemon(two), REMOVED);
+    },
+  },
+  {
+    title: 'the lost half of a cluster with two_node is replaced',
+    corosync: 'cannot',
+    async run(site) {
+      const [one, two, three] = site.nodes as Three;
+      const edit = (from: string, to: string): Promise<string> => {
+        one.machine.write('/run/new.conf', one.machine.read(CONF).replace(from, to));
+        return one.machine.must(process.execPath, CLI, 'config', 'apply', '/run/new.conf');
+      };
+      await form([one, two]);
+      await edit('quorum {', 'quorum {\n  two_node: 1');
+      await killDaemon(two);
+      await shows(site, one, /1 of 2 nodes/);
+      await cluster(one, 'remove', 'node2');
+      await refused(
+        one.coterie('cluster', 'invite'),
+        /two_node.*remove it first, with "coterie config apply"/,
+      );
+      await edit('  two_node: 1\n', '');
+      await cluster(three, 'join', await invitation(one));
+      await shows(site, three, /Quorum yes: 2 of 2 votes/);
     },
   },
   {
@@ -239,7 +267,10 @@ describeScenarios('The life of a formed cluster', [
     corosync: 'cannot',
     async run(site) {
       const [one, two, three] = site.nodes as Three;
-      await form([one]);
+      // Without its last digit, this is an address too.
+      const address = `${site.hosts.address(1)}2`;
+      await one.machine.must('ip', 'address', 'add', `${address}/24`, 'dev', 'eth0');
+      await cluster(one, 'create', '--nodes', '1', '--address', address);
       const token = await invitation(one);
       const other = (char: string): string => (char === 'A' ? 'B' : 'A');
       for (const damaged of [token.slice(0, -1), token.slice(0, 52) + other(token[52]!) + token.slice(53)])

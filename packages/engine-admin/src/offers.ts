@@ -12,6 +12,8 @@ import { LONGEST } from './wire.js';
 /** Milliseconds between two offers, and for one. */
 const INTERVAL = 2000;
 const OFFER_TIMEOUT = 5000;
+/** Intervals after its start in which a node listens even with quorum, which it may have with other removed nodes. */
+const FIRST_INTERVALS = 5;
 const IDENTITY = 'coterie configuration 1';
 const STRANGERS = 'stats.transport.rx_dropped.unlisted';
 
@@ -28,14 +30,15 @@ export interface OfferPorts {
 
 /**
  * Brings the newest file to a node that cannot get it on the ring, because its nodelist lacks a member or the members no longer
- * list it. A node without quorum listens on TCP, and one member of a ring with quorum connects to the absent nodes. Invitations
- * use the same port, but only with quorum.
+ * list it. A node that may be outside listens on TCP, and one member of a ring with quorum connects to the absent nodes.
+ * Invitations use the same port, but only with quorum.
  */
 export class Offers {
   private readonly timer: Timer;
   private listener: PskServer | undefined;
   private readonly sending = new Map<number, TLSSocket>();
   private strangers: unknown;
+  private intervals = 0;
   private unwatch: (() => void) | undefined;
 
   constructor(private readonly ports: OfferPorts) {
@@ -43,7 +46,7 @@ export class Offers {
   }
 
   start(): void {
-    this.unwatch = this.ports.cluster.onQuorum((quorate) => quorate && this.stopListening());
+    this.unwatch = this.ports.cluster.onQuorum(() => this.mayBeOutside || this.stopListening());
     this.timer.start(INTERVAL);
   }
 
@@ -57,19 +60,30 @@ export class Offers {
   private tick(): void {
     const { cluster, peers } = this.ports;
     this.timer.start(INTERVAL);
+    this.intervals++;
     if (cluster.synchronising) return;
-    if (!cluster.quorate) this.listen();
-    else if (peers.newest?.node === cluster.nodeId) this.offer();
+    if (this.mayBeOutside) this.listen();
+    else this.stopListening();
+    if (cluster.quorate && peers.newest?.node === cluster.nodeId) this.offer();
+  }
+
+  private get mayBeOutside(): boolean {
+    return !this.ports.cluster.quorate || (this.intervals <= FIRST_INTERVALS && this.hasAbsentNodes);
+  }
+
+  private get hasAbsentNodes(): boolean {
+    const { nodes = [], view } = this.ports.cluster;
+    return nodes.some((node) => !view.members.includes(node));
   }
 
   private offer(): void {
     const { cluster, database, replica } = this.ports;
-    const { nodes = [], view } = cluster;
+    const { view } = cluster;
     // The address of a removed node may belong to anybody now, so it is called only while an unlisted machine sends packets.
     const dropped = database.get(STRANGERS)?.value;
     const hasStrangers = Boolean(dropped) && dropped !== this.strangers;
     this.strangers = dropped;
-    if (!hasStrangers && nodes.every((node) => view.members.includes(node))) return;
+    if (!hasStrangers && !this.hasAbsentNodes) return;
     const { text } = replica;
     const psk = pskOf(replica.keyFile);
     if (psk === undefined || stampOf(text) === undefined) return;

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Server } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
 import { CoterieError } from '@coterie/sdk';
 import { HANDSHAKE_TIMEOUT, PskServer } from '../../psk.js';
@@ -33,6 +34,8 @@ interface Invitation {
 
 /** Milliseconds in which a joining machine stops an earlier daemon, starts its own, and loads the state. */
 const START_TIMEOUT = 240_000;
+/** Milliseconds for which a daemon that has just started may need the port itself: see offers.ts. */
+const PORT_TIMEOUT = 15_000;
 
 /** Listens until all its invitations are used, expired or withdrawn. They exist only in memory. */
 export class Invitations {
@@ -63,12 +66,7 @@ export class Invitations {
     const invitations = new Invitations(admission);
     const { open, tokens } = invitations;
     const { server } = invitations.listener;
-    await once(server.listen(port, address), 'listening').catch((cause: NodeJS.ErrnoException) => {
-      throw refusal(
-        `cannot listen on TCP port ${port} of ${address} (${cause.code}): choose another with --port`,
-        cause,
-      );
-    });
+    await listen(server, address, port);
     const bound = server.address() as AddressInfo;
     while (open.size < count) {
       const token = newToken(bound.address, bound.port, fingerprint);
@@ -132,5 +130,20 @@ export class Invitations {
     this.open.delete(invitation.token.id);
     if (this.open.size === 0) this.withdraw();
     peer.send({ joined: true });
+  }
+}
+
+async function listen(server: Server, address: string, port: number): Promise<void> {
+  for (const deadline = performance.now() + PORT_TIMEOUT; ; await delay(200)) {
+    try {
+      return void (await once(server.listen(port, address), 'listening'));
+    } catch (cause) {
+      const { code } = cause as NodeJS.ErrnoException;
+      if (code === 'EADDRINUSE' && performance.now() < deadline) continue;
+      throw refusal(
+        `cannot listen on TCP port ${port} of ${address} (${code}): choose another with --port`,
+        cause,
+      );
+    }
   }
 }

@@ -1,7 +1,8 @@
 import { Args, Command } from '@coterie/cli-kit';
 import { defaultRunDir } from '@coterie/sdk/client';
 import { nodesOf } from '../../../conf-text.js';
-import { CONF, contentOf, stateDirOf } from '../../cluster/node-files.js';
+import { connectAdmin } from '../../cluster/admin.js';
+import { CONF, stateDirOf } from '../../cluster/node-files.js';
 import { nodeView, type NodeView } from '../../cluster/node-view.js';
 import { refusal } from '../../cluster/refusal.js';
 import { Restoration } from '../../cluster/restoration.js';
@@ -25,8 +26,8 @@ export default class Restore extends Command {
   async run(): Promise<{ records: Readonly<Record<string, number>> }> {
     const { argv } = await this.parse(Restore);
     const say = (line: string): void => this.log(line);
+    const text = await configuration();
     const service = await Service.find(this.config.root, say);
-    const text = contentOf(CONF)?.toString() ?? '';
     using restoration = new Restoration(stateDirOf(text), (await wholeCluster(text)).node);
     await restoration.unpack(argv as string[], this.config.root);
     const { engines } = await wholeCluster(text);
@@ -40,6 +41,16 @@ export default class Restore extends Command {
     say(`The cluster has the state of: ${Object.keys(records).join(', ')}.`);
     return { records };
   }
+}
+
+/** Refuses a daemon that this command would not know how to restart. */
+async function configuration(): Promise<string> {
+  await using admin = await connectAdmin(defaultRunDir());
+  const { path, text } = await admin.read();
+  if (path === CONF) return text;
+  throw refusal(
+    `the daemon runs with ${path}, so this command cannot restart it. Stop all nodes, move their state folders aside, and run "coterie restore FILE FOLDER" on each`,
+  );
 }
 
 /** A restored state begins only on a ring of all nodes. */
