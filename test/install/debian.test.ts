@@ -31,10 +31,14 @@ describeWith(needs, 'The Debian package', function () {
     });
     after(() => system.remove());
 
+    const corosyncUnit = (): string =>
+      system.run('systemctl', 'show', '--value', '--property=Id', 'corosync');
+
     it('is installed while no systemd runs, and starts with the system', async () => {
       system.prepare(...APT, 'install', file);
       await system.boot();
       await isReady(system);
+      assert.equal(corosyncUnit(), 'coterie-as-corosync.service\n');
     });
 
     it('is the installation that the commands are about', () => {
@@ -93,6 +97,14 @@ describeWith(needs, 'The Debian package', function () {
       await isReady(system);
       assert.notEqual(mainProcess(system), old);
       assert.match(system.run('cat', CONFIGURATION), /# changed\n$/);
+    });
+
+    it("gives corosync's unit its name back while it is removed", () => {
+      system.run(...APT, 'remove', 'coterie');
+      assert.equal(corosyncUnit(), 'corosync.service\n');
+      system.run(...APT, 'install', file);
+      assert.equal(corosyncUnit(), 'coterie-as-corosync.service\n');
+      system.run('systemctl', 'start', 'coterie');
     });
 
     it('stops the daemon when it is removed, and leaves nothing behind when it is purged', () => {
