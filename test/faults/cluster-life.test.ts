@@ -13,6 +13,7 @@ import {
   listeners,
   refused,
   shows,
+  startAgain,
   startDaemon,
   stopped,
 } from './forming/steps.js';
@@ -51,9 +52,7 @@ describeScenarios('The life of a formed cluster', [
         'coterie cluster remove 2 3',
       ]);
       await killDaemon(one);
-      await site.until('a new daemon', async () =>
-        (await startDaemon(one)).code === 0 ? undefined : 'none',
-      );
+      await startAgain(site, one);
       await cluster(four, 'join', await invitation(one));
       await ledger.write(four);
       await shows(site, one, /2 of 2 nodes[^]*Quorum yes: 2 of 2 votes/);
@@ -197,7 +196,7 @@ describeScenarios('The life of a formed cluster', [
       await shows(site, one, /2 of 3 nodes/);
       await refused(one.coterie('rotate-key'), /node 3 is not in the ring.*Nothing has changed/);
       // It has read the new key, so the others use that too.
-      await startDaemon(three);
+      await startAgain(site, three);
       await shows(site, three, /3 of 3 nodes/);
     },
   },
@@ -226,9 +225,17 @@ describeScenarios('The life of a formed cluster', [
       await refused(one.coterie('cluster', 'restore', backup), /the cluster is not empty/);
 
       for (const node of [one, two, three]) await killDaemon(node);
-      for (const node of [one, three])
-        await site.until('a daemon', async () => ((await startDaemon(node)).code === 0 ? undefined : 'none'));
+      for (const node of [one, three]) await startAgain(site, node);
       await ledger.write(one);
+
+      // As the refusal says.
+      for (const node of [one, three]) await killDaemon(node);
+      for (const node of [one, two, three])
+        await node.machine.must('mv', '/var/lib/coterie', '/var/lib/coterie.old');
+      for (const node of [one, two, three]) await startAgain(site, node);
+      await shows(site, one, /^All is well/);
+      await cluster(one, 'restore', backup);
+      await new Ledger(['write0']).write(two);
     },
   },
   {

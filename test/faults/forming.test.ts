@@ -243,7 +243,7 @@ describeScenarios('Forming a cluster', [
     },
   },
   {
-    title: 'a ring with a node of release 8205474 reloads, and refuses config apply',
+    title: 'a ring with a node of release 8205474 reloads, and refuses config apply and rotate-key',
     nodes: 2,
     corosync: 'cannot',
     async run(site) {
@@ -261,6 +261,7 @@ describeScenarios('Forming a cluster', [
         one.coterie('config', 'apply', COROSYNC_CONF),
         /node 2 runs corosync, or Coterie without/,
       );
+      await refused(one.coterie('rotate-key'), /node 2 does not answer.*upgrade it.*Nothing has changed/);
       await site.delivers();
     },
   },

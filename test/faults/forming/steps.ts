@@ -59,7 +59,7 @@ export async function listeners({ machine }: Node): Promise<string | undefined> 
 
 /** Writes to a replicated table, and checks that it has all earlier writes and no others. */
 export class Ledger {
-  private readonly keys: string[] = [];
+  constructor(private readonly keys: string[] = []) {}
 
   async write({ machine }: Node, key = `write${this.keys.length}`): Promise<void> {
     this.keys.push(key);
@@ -104,6 +104,14 @@ export async function form([first, ...others]: readonly Node[]): Promise<void> {
 /** Starts the daemon of a formed cluster, as a reboot does where systemd has the unit. */
 export function startDaemon({ machine, daemon }: Node): Promise<Outcome> {
   return machine.run(...daemon, '-c', CONF);
+}
+
+/** The companion of a killed daemon may still have its port. */
+export function startAgain(site: Site, node: Node): Promise<void> {
+  return site.until('a new daemon', async () => {
+    const { code, output } = await startDaemon(node);
+    return code === 0 ? undefined : output;
+  });
 }
 
 export function stopped(site: Site, { machine }: Node): Promise<void> {
