@@ -189,7 +189,8 @@ describe('The usage of each command', () => {
       assert.match(usage, /^ +\$ coterie /);
       assert.doesNotMatch(usage, /\|\s*\||\[\s*\]|\(\s*\)/);
       // A command that takes any number of arguments names them.
-      if (command.strict === false) assert.match(usage, /-- PROGRAM \[ARGUMENTS\]$|(FILES|VALUES)\.\.\./);
+      if (command.strict === false)
+        assert.match(usage, /-- PROGRAM \[ARGUMENTS\]$|(FILES|NODES|VALUES)\.\.\.|join \[TOKEN\] /);
     }
   });
 });

@@ -18,6 +18,7 @@ export default class Join extends Command {
   static override summary = 'Make this machine a node of the cluster that has invited it';
   static override description =
     'Gets the configuration and the key over TLS, and starts the daemon. If the command is interrupted, repeat it.';
+  static override usage = 'cluster join [TOKEN] [--address ADDRESS]... [--force] [--json]';
   static override enableJsonFlag = true;
   /** A token that was wrapped comes as several words. */
   static override strict = false;

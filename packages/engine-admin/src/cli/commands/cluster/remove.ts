@@ -10,6 +10,7 @@ export default class Remove extends DaemonCommand {
   static override summary = 'Stop other nodes, and remove them from the configuration of all nodes';
   static override description =
     'A node first loses its vote, so the others keep quorum and the replicated state. If the command is interrupted, repeat it.';
+  static override usage = 'cluster remove NODES... [--json] [--run-dir FOLDER] [--node ID]';
   static override enableJsonFlag = true;
   static override strict = false;
   static override args = {

@@ -12,6 +12,7 @@ export default class Restore extends Command {
   static override summary = 'Restore a backup into a new, empty cluster';
   static override description =
     'Run it on one node, while all nodes are in the ring. It restarts the daemon of this node, and the others take over its state.';
+  static override usage = 'cluster restore FILES... [--json]';
   static override enableJsonFlag = true;
   static override strict = false;
   static override examples = ['<%= config.bin %> cluster restore monday.backup'];
