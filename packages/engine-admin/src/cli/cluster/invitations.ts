@@ -1,9 +1,11 @@
 import { once } from 'node:events';
-import type { AddressInfo } from 'node:net';
-import { createServer, type Server, type TLSSocket } from 'node:tls';
+import type { AddressInfo, Server } from 'node:net';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { TLSSocket } from 'node:tls';
 import { CoterieError } from '@coterie/sdk';
+import { HANDSHAKE_TIMEOUT, PskServer } from '../../psk.js';
 import { applicantOf, type Applicant } from './applicant.js';
-import { Conversation, HANDSHAKE_TIMEOUT, TLS } from './conversation.js';
+import { Conversation } from './conversation.js';
 import { refusal } from './refusal.js';
 import { fingerprintOf, formatToken, newToken, type Token } from './token.js';
 
@@ -32,6 +34,8 @@ interface Invitation {
 
 /** Milliseconds in which a joining machine stops an earlier daemon, starts its own, and loads the state. */
 const START_TIMEOUT = 240_000;
+/** Milliseconds for which a daemon that has just started may need the port itself: see offers.ts. */
+const PORT_TIMEOUT = 15_000;
 
 /** Listens until all its invitations are used, expired or withdrawn. They exist only in memory. */
 export class Invitations {
@@ -40,7 +44,7 @@ export class Invitations {
   readonly closed: Promise<unknown>;
   private readonly open = new Map<string, Invitation>();
   private readonly shown = new WeakMap<TLSSocket, Invitation>();
-  private readonly server: Server;
+  private readonly listener: PskServer;
   private expiry: NodeJS.Timeout | undefined;
   /** One join at a time: the file must not change between its delivery and the start of the new daemon. */
   private turn: Promise<void> = Promise.resolve();
@@ -51,13 +55,8 @@ export class Invitations {
       if (invitation !== undefined) this.shown.set(socket, invitation);
       return invitation?.token.secret ?? null;
     };
-    this.server = createServer(
-      { ...TLS, handshakeTimeout: HANDSHAKE_TIMEOUT, pskCallback },
-      (socket) => void this.serve(socket),
-    );
-    this.server.maxConnections = 512;
-    this.server.on('tlsClientError', (_error, socket) => socket.destroy());
-    this.closed = new Promise((resolve) => this.server.once('close', resolve));
+    this.listener = new PskServer(pskCallback, (socket) => void this.serve(socket));
+    this.closed = new Promise((resolve) => this.listener.server.once('close', resolve));
   }
 
   static async offer(
@@ -65,13 +64,9 @@ export class Invitations {
     admission: Admission,
   ): Promise<Invitations> {
     const invitations = new Invitations(admission);
-    const { server, open, tokens } = invitations;
-    await once(server.listen(port, address), 'listening').catch((cause: NodeJS.ErrnoException) => {
-      throw refusal(
-        `cannot listen on TCP port ${port} of ${address} (${cause.code}): choose another with --port`,
-        cause,
-      );
-    });
+    const { open, tokens } = invitations;
+    const { server } = invitations.listener;
+    await listen(server, address, port);
     const bound = server.address() as AddressInfo;
     while (open.size < count) {
       const token = newToken(bound.address, bound.port, fingerprint);
@@ -87,7 +82,7 @@ export class Invitations {
   withdraw(): void {
     clearTimeout(this.expiry);
     this.open.clear();
-    if (this.server.listening) this.server.close();
+    this.listener.close();
   }
 
   private async serve(socket: TLSSocket): Promise<void> {
@@ -125,7 +120,7 @@ export class Invitations {
     if (fingerprintOf(key) !== invitation.token.fingerprint)
       throw new CoterieError(
         'COTERIE_E_INVITATION',
-        'the key of the cluster has changed since the invitation',
+        'the key of the cluster has changed since the invitation: run "coterie cluster invite" again',
       );
     invitation.holder = { identity, socket: peer.socket };
     peer.send({ node, text, key: key.toString('base64') });
@@ -135,5 +130,20 @@ export class Invitations {
     this.open.delete(invitation.token.id);
     if (this.open.size === 0) this.withdraw();
     peer.send({ joined: true });
+  }
+}
+
+async function listen(server: Server, address: string, port: number): Promise<void> {
+  for (const deadline = performance.now() + PORT_TIMEOUT; ; await delay(200)) {
+    try {
+      return void (await once(server.listen(port, address), 'listening'));
+    } catch (cause) {
+      const { code } = cause as NodeJS.ErrnoException;
+      if (code === 'EADDRINUSE' && performance.now() < deadline) continue;
+      throw refusal(
+        `cannot listen on TCP port ${port} of ${address} (${code}): choose another with --port`,
+        cause,
+      );
+    }
   }
 }
