@@ -7,6 +7,12 @@ export const errors = declareErrors({
     remedy:
       'Run "coterie status" on another node. Check the state of the process with ps: continue it if it is stopped, or else restart it.',
   },
+  COTERIE_E_IPC_DESCRIPTORS: {
+    meaning:
+      'The daemon has no free file descriptors, so programs cannot connect and files cannot be opened.',
+    remedy:
+      'Raise its limit with "prlimit --pid PID --nofile=NUMBER", and for later starts with LimitNOFILE in its unit. /proc/PID/fd shows what it has open.',
+  },
 });
 
 type Codes = typeof errors;

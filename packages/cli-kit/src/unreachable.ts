@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
 import { SOCKET_NAME } from '@coterie/sdk/client';
 import { attempt } from '@coterie/sdk/internal';
+import './errors.js';
 import { isAlive } from './running-cluster.js';
 
 const UNREACHED: readonly string[] = [

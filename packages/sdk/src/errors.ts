@@ -272,12 +272,6 @@ export const errors = {
     meaning: 'Another daemon uses the client socket in this run folder.',
     remedy: 'Stop the other daemon, or start this one with --run-dir and another folder.',
   },
-  COTERIE_E_IPC_DESCRIPTORS: {
-    meaning:
-      'The daemon has no free file descriptors, so programs cannot connect and files cannot be opened.',
-    remedy:
-      'Raise its limit with "prlimit --pid PID --nofile=NUMBER", and for later starts with LimitNOFILE in its unit. /proc/PID/fd shows what it has open.',
-  },
   COTERIE_E_IPC_SOCKET: {
     meaning: 'The daemon could not open its client socket, or the socket was deleted.',
     remedy: 'Check that the run folder in the message exists and belongs to the user of the daemon.',

@@ -106,7 +106,7 @@ function howToBecomeQuorate(now: Snapshot, absent: readonly NodeStatus[]): strin
   if (nodesWithOtherKey(now).length > 0) return 'Give all nodes the same key first.';
   if (votes?.flags.includes('waitForAll') && votes.total >= votes.needed)
     return `With wait_for_all, it first needs all nodes at the same time: start ${names(absent)}.`;
-  return `Start ${names(absent)}, or check the network between them and this node.`;
+  return `Start ${names(absent)}, or check the network between them and this node. If they are lost for good, run: coterie force`;
 }
 
 function names(nodes: readonly NodeStatus[]): string {
