@@ -72,9 +72,19 @@ class ComposedTotem implements Totem {
     this.groups.contributed();
   }
 
-  synchronised(again = false): void {
+  synchronised(again = false, extended = false): void {
+    const { context } = this.protocol;
+    context.extended = extended && context.state === 'operational';
     this.groups.synchronised(again);
     this.protocol.messageQueued();
+  }
+
+  acknowledge(sender: NodeId): void {
+    this.protocol.context.acks.acknowledge(sender);
+  }
+
+  reportStored(service: number, position: number): boolean {
+    return this.protocol.reportStored(service, position);
   }
 
   gather(reason: GatherRequest): void {

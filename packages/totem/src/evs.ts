@@ -18,6 +18,8 @@ export interface TotemUpcalls {
   configuration(configuration: Configuration): void;
   /** Every member of the installed ring has all messages up to this number: see {@link Totem.delivered}. */
   stable?(seq: number): void;
+  /** Another member of the installed ring has called {@link Totem.reportStored}. */
+  stored?(from: NodeId, service: number, position: number): void;
   /**
    * The token has arrived, and this node is about to send. True: the next member needs the messages of this visit before it acts
    * on the token, so none of them leaves behind it.

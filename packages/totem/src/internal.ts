@@ -10,6 +10,7 @@ export * from './packets/group-layer.js';
 export * from './packets/packet-queue.js';
 export * from './packets/sort-queue.js';
 export * from './wire/commit-token.js';
+export * from './wire/direct-ack.js';
 export * from './wire/drop-reason.js';
 export * from './wire/gap-report.js';
 export * from './wire/header.js';

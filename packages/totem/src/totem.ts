@@ -121,8 +121,13 @@ export interface Totem {
    * The layer above has finished synchronising the last regular configuration (totempg_trans_ack).
    * @param again members that have joined cannot read a message whose beginning they have missed. True, on all members or on
    *   none: in `complete` groups nobody gets such a message, and its sender sends it again, ahead of its later ones.
+   * @param extended true: all members know direct acknowledgements and the early hold of the token
    */
-  synchronised(again?: boolean): void;
+  synchronised(again?: boolean, extended?: boolean): void;
+  /** While a message is delivered: tells its sender so, who then need not wait for the token to know that it is stable. */
+  acknowledge(sender: NodeId): void;
+  /** Causes the upcall `stored` on the other members, unless the packet is lost. False: the ring is not `extended`. */
+  reportStored(service: number, position: number): boolean;
   /** Says goodbye with one LEAVE. The ring sends and delivers nothing afterwards. */
   leave(): void;
   /** Begins a membership round. */

@@ -1,5 +1,5 @@
 import { describeBug } from '@coterie/observe';
-import { value, type ConfigurationFault, type Logger, type ViewChange } from '@coterie/sdk';
+import { value, type ConfigurationFault, type Logger, type NodeId, type ViewChange } from '@coterie/sdk';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
 import { within } from '../plugins/load.js';
@@ -35,6 +35,15 @@ export class EngineSet {
         guard.runReplicated('onView', () => engine.onView?.(view), undefined);
       });
     }
+  }
+
+  /** A member has reported the position of its disk outside the ring's order. */
+  stored(from: NodeId, service: number, position: number): void {
+    const running = this.all.find(({ identity }) => identity.service === service);
+    if (running === undefined || running.participation.suspended !== undefined) return;
+    const { ring } = this.offer.state.view;
+    const report = () => running.participation.keeper?.reported?.(ring, from, position);
+    running.guard.runReplicated('storing the state', report, undefined);
   }
 
   /** The engines of all members agree. */

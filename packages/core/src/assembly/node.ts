@@ -217,6 +217,7 @@ export class NodeParts {
       {
         configuration: (change) => this.ringChanged(change),
         stable: (seq) => this.stable.reached(seq),
+        stored: (from, service, position) => this.engines.stored(from, service, position),
         tokenArrived: () => runTokenHooks(this.tokenHooks),
         tokenForwarded: () => {
           observations.tokenForwarded();

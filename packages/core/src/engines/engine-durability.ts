@@ -1,8 +1,10 @@
 import {
   DurableStores,
+  sameRing,
   type AgreedTime,
   type DurableStore,
   type Logger,
+  type RingId,
   type Stability,
   type Timer,
 } from '@coterie/sdk';
@@ -46,6 +48,12 @@ export class EngineDurability implements Durability, RingFollower {
 
   reached(listener: (acknowledged: boolean) => void): void {
     this.stability.reached(listener);
+  }
+
+  report(ring: RingId, position: number): boolean {
+    const { state, participation, identity, totem } = this.instance;
+    if (!sameRing(ring, state.view.ring) || participation.suspended !== undefined) return false;
+    return totem.reportStored(identity.service, position);
   }
 
   file(suffix: string): string {

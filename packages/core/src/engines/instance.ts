@@ -29,7 +29,7 @@ export interface Instance extends ExecutivePorts {
   readonly tokenHooks: Set<() => void>;
   readonly containers: Pick<PluginContainers, 'provided'>;
   readonly stable: Pick<StableMessages, 'wait'>;
-  readonly totem: Pick<Totem, 'deliversSafe' | 'requestToken'>;
+  readonly totem: Pick<Totem, 'deliversSafe' | 'requestToken' | 'reportStored'>;
   readonly engineRouter: { deliverKept(message: KeptMessage): void };
   readonly clientRouter: { resume(): void };
   /** The engine gets its state later than the others, or has it now. */

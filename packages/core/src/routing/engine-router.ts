@@ -52,7 +52,7 @@ export class EngineRouter implements MessageSender, EngineTraffic {
   readonly dropped = { short: 0, size: 0, service: 0, function: 0, held: 0, malformed: 0 };
 
   constructor(
-    private readonly totem: Pick<Totem, 'join' | 'multicast' | 'room'>,
+    private readonly totem: Pick<Totem, 'join' | 'multicast' | 'room' | 'acknowledge'>,
     private readonly log: Logger,
     private readonly watch: HandlerWatch,
     private readonly counters: Pick<CounterRegistry, 'at'>,
@@ -91,6 +91,7 @@ export class EngineRouter implements MessageSender, EngineTraffic {
       const handle = guard.enclose(where, method(engine, name), true);
       const delivered: Route['deliver'] = (message, from, stable) => {
         sync?.delivered?.();
+        this.totem.acknowledge(from);
         return handle(message, from, stable);
       };
       const safe = when === 'safe';

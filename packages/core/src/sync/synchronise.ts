@@ -32,10 +32,12 @@ const FOREIGN_GATE = 63;
 
 /**
  * Stands for the executive among the versions that a node offers: no engine has this number. Version 1 sends messages again that
- * a change of the ring has cut ({@link Totem.synchronised}). Nodes without an offer do not know that.
+ * a change of the ring has cut ({@link Totem.synchronised}). Nodes without an offer do not know that. Version 2 has direct
+ * acknowledgements and the early hold of the token.
  */
 const EXECUTIVE = 0;
-const OWN_OFFER: WireOffer = { min: 1, max: 1, active: false };
+const EXTENDED = 2;
+const OWN_OFFER: WireOffer = { min: 1, max: EXTENDED, active: false };
 
 /** The part of a node in the synchronisation of a service that it does not have. */
 const ABSENT: Participant = { process: () => 'done', activate: () => undefined };
@@ -403,7 +405,8 @@ export class Synchronisation {
     this.log.debug(`synchronisation of ring ${formatRing(round.ring)} complete`);
     this.round = undefined;
     this.complete = this.offersExecutive(round);
-    this.totem.synchronised(this.complete);
+    const extended = round.members.every((node) => (round.offers.get(node)?.get(EXECUTIVE)?.max ?? 0) >= EXTENDED);
+    this.totem.synchronised(this.complete, extended);
     this.events.synchronised();
   }
 

@@ -34,13 +34,14 @@ class Setup {
   room = true;
 
   constructor() {
-    const totem: Pick<Totem, 'join' | 'multicast' | 'room'> = {
+    const totem: Pick<Totem, 'join' | 'multicast' | 'room' | 'acknowledge'> = {
       join: (group, deliver) => void this.groups.set(group, deliver),
       multicast: (group, header, tail) => {
         if (this.room) this.sent.push({ group, header: Buffer.from(header), tail });
         return this.room;
       },
       room: () => this.room,
+      acknowledge: () => undefined,
     };
     const watch = new HandlerWatch(new ManualTime(), () => Infinity);
     this.router = new EngineRouter(totem, this.log, watch, this.counters, this.stable);

@@ -1,3 +1,4 @@
+import type { NodeId, RingId } from '../ring.js';
 import type { CustodialAgreement } from './custody.js';
 import type { CurrentRecords, DurableStore } from './durable-stores.js';
 import type { Logger, Timers } from './runtime.js';
@@ -9,6 +10,8 @@ export interface Keeper {
   /** As `Stability.reached`, about the disks. */
   stored(listener: (stored: boolean) => void): void;
   readonly current: CurrentRecords;
+  /** Another member has called {@link Durability.report}. Undefined in the SDK of an earlier release. */
+  reported?(ring: RingId, from: NodeId, position: number): void;
 }
 
 /** What durable state needs of the executive. Engines do not use it. */
@@ -22,6 +25,8 @@ export interface Durability extends Timers {
   run(step: () => void): void;
   /** The engine's `Stability.reached`. This and the rest are undefined in the executive of an earlier release. */
   reached?(listener: (acknowledged: boolean) => void): void;
+  /** Tells the other members how far this node's disk is, at once and unreliably. False: that is not possible on this ring. */
+  report?(ring: RingId, position: number): boolean;
   /** The name of the engine's file with this suffix. */
   file?(suffix: string): string;
   /** Shows why durable writes fail on this node. Undefined: they work. @param serves true: the disks of other members suffice */

@@ -3,6 +3,8 @@ import type { NodeId } from '../ring.js';
 
 /** A write fails if the disks do not have it within one to two times this time. */
 const ACK_TIMEOUT_MS = 10_000;
+/** Without progress for so long, a report may have been lost. */
+const NACK_INTERVAL_MS = 200;
 
 interface Waiter {
   position: number;
@@ -19,14 +21,23 @@ export class DurableAcks {
   /** Enough disks have the changes up to here. -1: not even the state with which the ring began. */
   private stored = -1;
   private readonly timer: Timer;
+  private readonly nackTimer: Timer;
 
-  /** @param suffice would a change survive a power loss if these members had it on their disks? */
+  /**
+   * @param suffice would a change survive a power loss if these members had it on their disks?
+   * @param nack asks the members for their positions
+   */
   constructor(
     timers: Timers,
     private readonly members: () => readonly NodeId[],
     private readonly suffice: (nodes: ReadonlySet<NodeId>) => boolean,
+    nack: () => void,
   ) {
     this.timer = timers.timer(() => this.expire());
+    this.nackTimer = timers.timer(() => {
+      this.nackTimer.start(NACK_INTERVAL_MS);
+      nack();
+    });
   }
 
   /** False: too many members cannot write. */
@@ -35,11 +46,16 @@ export class DurableAcks {
     return failing.size === 0 || this.suffice(new Set(this.members().filter((node) => !failing.has(node))));
   }
 
+  isFailing(node: NodeId): boolean {
+    return this.failing.has(node);
+  }
+
   wait(position: number, tell: Waiter['tell']): void {
     if (position <= this.stored) return tell(true);
     if (!this.possible) return tell(false);
     this.waiting.push({ position, overdue: false, tell });
     if (!this.timer.running) this.timer.start(ACK_TIMEOUT_MS);
+    if (!this.nackTimer.running) this.nackTimer.start(NACK_INTERVAL_MS);
   }
 
   /** A ring is synchronised. Its first commit has all changes that are waited for. */
@@ -58,6 +74,8 @@ export class DurableAcks {
       return;
     }
     this.failing.delete(from);
+    // Direct reports overtake those in the ring's order.
+    if (position < (this.positions.get(from) ?? 0)) return;
     this.positions.set(from, position);
     if (position <= this.stored) return;
     const nodes = new Set<NodeId>();
@@ -83,7 +101,10 @@ export class DurableAcks {
   private release(isDue: (waiter: Waiter) => boolean, stored: boolean): void {
     const first = this.waiting.findIndex((waiter) => !isDue(waiter));
     const due = this.waiting.splice(0, first < 0 ? this.waiting.length : first);
-    if (this.waiting.length === 0) this.timer.stop();
+    if (this.waiting.length === 0) {
+      this.timer.stop();
+      this.nackTimer.stop();
+    } else if (due.length > 0) this.nackTimer.start(NACK_INTERVAL_MS);
     for (const { tell } of due) tell(stored);
   }
 }

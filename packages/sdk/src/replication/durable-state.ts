@@ -1,11 +1,10 @@
-import type { Codec, Infer } from '../codec/codec.js';
-import { safeU64, u32 } from '../codec/scalars.js';
-import { struct } from '../codec/struct.js';
-import type { Cluster, SyncDelivery } from '../ports/cluster.js';
+import type { Codec } from '../codec/codec.js';
+import type { Cluster } from '../ports/cluster.js';
 import type { Durability, DurableAgreement, Keeper } from '../ports/durability.js';
 import type { DurableStore, StoreRecord } from '../ports/durable-stores.js';
 import type { Timer } from '../ports/runtime.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
+import { DiskReports } from './disk-reports.js';
 import { DurableAcks } from './durable-acks.js';
 import type { Keyed } from './durable-diff.js';
 import { ENTRY, FORMAT, backupRecords, entryOf, headOf, type Head } from './durable-format.js';
@@ -13,16 +12,8 @@ import type { EpochTracker } from './epoch-tracker.js';
 import { BEFORE_EPOCHS } from './epoch.js';
 import { isAfter, type LogPoint } from './log-summary.js';
 import type { Disk } from './replacement.js';
-import { Ring } from './sides.js';
 import { StoreWriter, WRITE_RETRY_MS } from './store-writer.js';
-import { on } from './sync-delivery.js';
 
-/** A member has the changes of this ring up to `position` on its disk, or is `failing` to write them. */
-const STORED = 0xfff0;
-const Stored = struct({ ring: Ring, position: safeU64, failing: u32 });
-type Stored = Infer<typeof Stored>;
-
-const SEND_RETRY_MS = 2;
 /** How often an idle node looks whether its files are still there, and stores how far its writes are acknowledged. */
 const CHECK_INTERVAL_MS = 1000;
 /** While something waits to expire, a power loss takes back at most so much of the agreed time. */
@@ -64,13 +55,16 @@ export interface DurableData<T> {
  * has a node with it, and the highest epoch and position wins.
  */
 export class DurableState<T> implements Keeper, Disk {
-  readonly delivery: SyncDelivery = on(STORED, Stored, (message, from) => this.heard(message, from));
+  readonly reports: DiskReports = new DiskReports(
+    () => this.epochs.members,
+    (from, position, direct) => this.heard(from, position, direct),
+  );
   private cluster!: Cluster;
   private port!: Durability;
   private store: DurableStore | undefined;
   private writer: StoreWriter<T> | undefined;
   private acks!: DurableAcks;
-  private timers!: Readonly<Record<'write' | 'send' | 'check', Timer>>;
+  private timers!: Readonly<Record<'write' | 'check', Timer>>;
   private changes = new Map<string, T | undefined>();
   /** True: {@link changes} does not have all of them. */
   private replaced = true;
@@ -88,7 +82,6 @@ export class DurableState<T> implements Keeper, Disk {
   private busy = false;
   /** Why this node cannot write. */
   private failure: string | undefined;
-  private unsent: Stored | undefined;
   /** The last write whose acknowledgement this node has asked for, and the last one that its store knows as acknowledged. */
   private awaited: LogPoint | undefined;
   private storedCommit: LogPoint | undefined;
@@ -135,12 +128,14 @@ export class DurableState<T> implements Keeper, Disk {
       port,
       () => this.epochs.members,
       (nodes) => this.suffice(nodes),
+      () => this.reports.request(),
     );
+    this.reports.connect(cluster, port);
     const write = port.timer(() => {
       this.busy = false;
       this.proceed();
     });
-    this.timers = { write, send: port.timer(() => this.send()), check: port.timer(() => this.check()) };
+    this.timers = { write, check: port.timer(() => this.check()) };
     this.epochs.disk = this;
     cluster.onQuorum((quorate) => quorate || this.acks.fail());
     this.data.track?.(
@@ -179,6 +174,10 @@ export class DurableState<T> implements Keeper, Disk {
 
   stored(listener: (stored: boolean) => void): void {
     this.acks.wait(this.position, listener);
+  }
+
+  reported(ring: RingId, from: NodeId, position: number): void {
+    this.reports.receivedDirectly(ring, from, position);
   }
 
   readonly current = (): Iterable<StoreRecord> | undefined => {
@@ -231,6 +230,7 @@ export class DurableState<T> implements Keeper, Disk {
   /** The ring has ended. */
   init(): void {
     this.ring = undefined;
+    this.reports.begin(undefined);
     this.onDisk = -1;
     this.flushing = [];
     this.awaited = undefined;
@@ -243,6 +243,7 @@ export class DurableState<T> implements Keeper, Disk {
     this.position = 0;
     this.written = -1;
     this.acks.begin();
+    this.reports.begin(ring);
     this.showHealth();
     this.proceed();
   }
@@ -397,7 +398,7 @@ export class DurableState<T> implements Keeper, Disk {
     epochs.node.committed(head);
     epochs.save(hasFailed);
     if (!timers.check.running) timers.check.start(CHECK_INTERVAL_MS);
-    this.send({ ring, position: head.position, failing: 0 });
+    this.reports.send({ ring, position: head.position, failing: 0 });
     if (this.ring !== undefined && sameRing(ring, this.ring)) this.flushed(head.position);
     this.proceed();
   }
@@ -412,7 +413,7 @@ export class DurableState<T> implements Keeper, Disk {
   private setFailure(why: string | undefined): void {
     const { failure: before, ring, port } = this;
     this.failure = why;
-    if (why !== undefined && ring !== undefined) this.send({ ring, position: 0, failing: 1 });
+    if (why !== undefined && ring !== undefined) this.reports.send({ ring, position: 0, failing: 1 });
     if (why === before) return;
     if (why === undefined) port.log.info('stores its durable state again');
     else if (before === undefined)
@@ -427,17 +428,12 @@ export class DurableState<T> implements Keeper, Disk {
     this.port.unwritable?.(why, possible && this.store === undefined);
   }
 
-  private send(message = this.unsent): void {
-    if (message === undefined || this.ring === undefined || !sameRing(message.ring, this.ring)) return;
-    this.unsent = this.cluster.multicast(STORED, Stored, message) ? undefined : message;
-    if (this.unsent !== undefined) this.timers.send.start(SEND_RETRY_MS);
-  }
-
-  private heard({ ring, position, failing }: Stored, from: NodeId): void {
-    if (this.ring === undefined || !sameRing(ring, this.ring)) return;
+  private heard(from: NodeId, position: number | undefined, direct: boolean): void {
+    // A direct report may be older than the failure.
+    if (direct && this.acks.isFailing(from)) return;
     // This node's own disk may be too slow to ask at each commit.
     this.awaitAcknowledgement();
-    this.acks.heard(from, failing === 0 ? position : undefined);
+    this.acks.heard(from, position);
     this.showHealth();
   }
 }

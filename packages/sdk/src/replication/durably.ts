@@ -53,7 +53,7 @@ export function durably<T>(
     get disks() {
       return durable.health;
     },
-    deliveries: [...followed, durable.delivery],
+    deliveries: [...followed, ...durable.reports.deliveries],
     connect: (cluster) => {
       inner.connect(cluster);
       durable.connect(cluster);

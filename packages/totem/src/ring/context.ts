@@ -15,6 +15,7 @@ import { OrfToken } from '../wire/orf-token.js';
 import { seqAdd } from '../wire/sequence.js';
 import { Congestion } from './congestion.js';
 import { RingCounters } from './counters.js';
+import { DirectAcks } from './direct-acks.js';
 import { Disturbances } from './disturbances.js';
 import { Hearing } from './hearing.js';
 import { JoinPace } from './join-pace.js';
@@ -120,6 +121,10 @@ export class TokenState {
   held = false;
   /** This node has asked for the held token since its last visit. */
   wanted = false;
+  /** The layer above has asked for the token since the last visit began. */
+  requested = false;
+  /** The representative has marked the token as idle, and no member has asked for it since. */
+  offered = false;
   /** A hold cancel still has an effect. Each visit sets it and the first hold cancel resets it, so a flood does nothing. */
   holdCancelDue = false;
   /** The token sent last (ORF or commit), for retransmission, and the member that it went to. */
@@ -214,6 +219,8 @@ export class RingContext {
   oldRing: RingId;
   /** Two messages have claimed one place in the order. Set until the next membership round, which this begins. */
   contradicted = false;
+  /** The ring is operational and synchronised, and all members know direct acknowledgements and the early hold. */
+  extended = false;
 
   readonly membership: MembershipState;
   readonly joins = new JoinState();
@@ -239,6 +246,7 @@ export class RingContext {
   readonly lease: Lease;
   readonly failureTimeout: FailureTimeout;
   readonly resend = new TokenResend(this);
+  readonly acks = new DirectAcks(this);
   readonly joinPace = new JoinPace(this);
   readonly progress = new Progress(this);
   readonly withdrawal: Withdrawal;
@@ -321,6 +329,7 @@ export class RingContext {
     if (state === 'gather' && this.state !== 'gather') this.progress.ringEnded();
     if (state === 'recovery') this.progress.beginRing();
     this.state = state;
+    this.extended = false;
     this.upcalls.stateChanged(state, reason, code);
   }
 }

@@ -44,6 +44,7 @@ function startRing(r: RingContext, recovery: Recovery): void {
   while (highest !== r.startSeq && !order.queue.has(highest)) highest = (highest - 1) >>> 0;
   order.highDelivered = highest;
   order.queue.release(highest);
+  r.acks.beginRing();
   r.token.lastAru = r.startSeq;
   const refused = settleRefusals(r);
   const apart = r.disturbances.ringFormed(

@@ -5,6 +5,7 @@ import type { TotemUpcalls } from '../evs.js';
 import type { GroupLayer } from '../packets/group-layer.js';
 import type { TotemSettings } from '../settings.js';
 import type { RingTimer, TotemPorts } from '../totem.js';
+import { isDirectAck } from '../wire/direct-ack.js';
 import { checkHeader, headerNodeId, PacketType } from '../wire/header.js';
 import { decodeHoldCancel } from '../wire/hold-cancel.js';
 import { enterCommit } from './commit.js';
@@ -104,6 +105,8 @@ export class Ring {
     if (r.withdrawal.active && headerNodeId(view, offset) !== r.me) return r.counters.drop('withdrawn');
     r.ports.observer?.received?.(r.state, type);
     if (type === PacketType.mcast) return receiveMcast(r, slab, offset, length, sender);
+    if (type === PacketType.mergeDetect && isDirectAck(view, offset, length))
+      return r.acks.receive(view, offset, length);
     if (this.handlingToken) return this.defer(type, view, offset, length, sender);
     switch (type) {
       case PacketType.orfToken:
@@ -152,7 +155,15 @@ export class Ring {
 
   /** The layer above has queued a message. */
   messageQueued(): void {
-    if (this.context.token.held) this.run(cancelHold);
+    const { token } = this.context;
+    token.requested = true;
+    if (token.held) this.run(cancelHold);
+  }
+
+  reportStored(service: number, position: number): boolean {
+    if (!this.context.extended) return false;
+    this.run((r) => r.acks.broadcastStored(service, position));
+    return true;
   }
 
   leave(): void {
@@ -198,6 +209,7 @@ export class Ring {
       while (r.joins.ownDue && !r.left) hearOwnJoin(r);
       if (!r.left) this.checkInvariants();
       if (r.left) this.stop();
+      else r.acks.flush();
       r.ports.transport.flush();
     }
     this.depth--;

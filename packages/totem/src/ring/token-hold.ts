@@ -1,10 +1,17 @@
 import { encodeHoldCancel, HOLD_CANCEL_SIZE } from '../wire/hold-cancel.js';
+import type { OrfToken } from '../wire/orf-token.js';
 import type { RingContext } from './context.js';
 
 /** Between messages that come within so many milliseconds of each other, the token keeps circulating. */
 const LINGER = 10;
 /** It does so for at most so many times `seqno_unchanged_const` rotations. */
 const LINGER_FACTOR = 8;
+/** In `retrans_flg`, which only recovery uses otherwise: no member since the representative needs another visit. */
+const IDLE_MARK = 2;
+/** A token that takes longer for a rotation costs little CPU time, and asking for it would delay the next message. */
+const SLOW_ROTATION_MS = 5;
+/** Who raises `seqno_unchanged_const` above this default wants the token to circulate. */
+const DEFAULT_IDLE_ROTATIONS = 30;
 
 /** Decides at a visit whether the representative holds the token because the ring is idle. The thresholds differ by one, as in totemsrp. */
 export function decideHold(r: RingContext): void {
@@ -24,6 +31,27 @@ function lingers({ isRepresentative, membership, settings, token }: RingContext)
     token.messageGap < LINGER &&
     token.lastAt - token.messageAt < LINGER &&
     token.seqUnchanged <= LINGER_FACTOR * settings.seqnoUnchangedConst
+  );
+}
+
+/**
+ * Ends a visit. Between infrequent messages, the idle rotations would take most of a node's CPU time. So the representative marks
+ * the token, a member that needs another visit removes the mark, and a token that returns with it is held at once.
+ */
+export function decideEarlyHold(r: RingContext, token: OrfToken): void {
+  const state = r.token;
+  const idle = token.seq === r.order.queue.released && !state.requested && r.groups.sendQueue.length === 0;
+  let marked = idle && token.retransFlag === IDLE_MARK;
+  if (marked && (state.offered || !r.isRepresentative)) state.held = true;
+  if (r.isRepresentative) marked = state.offered = idle && mayHoldEarly(r);
+  token.retransFlag = marked ? IDLE_MARK : 0;
+}
+
+function mayHoldEarly({ token, resend, settings }: RingContext): boolean {
+  return (
+    (token.messageGap >= LINGER || token.lastAt - token.messageAt >= LINGER) &&
+    resend.shortest < SLOW_ROTATION_MS &&
+    settings.seqnoUnchangedConst <= DEFAULT_IDLE_ROTATIONS
   );
 }
 
@@ -59,6 +87,7 @@ function broadcastHoldCancel(r: RingContext): void {
  */
 export function releaseHeldToken(r: RingContext): void {
   r.token.seqUnchanged = 0;
+  r.token.offered = false;
   if (!r.token.holdCancelDue || r.state === 'gather') return;
   r.token.holdCancelDue = false;
   if (r.isRepresentative) {

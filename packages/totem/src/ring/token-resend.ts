@@ -13,7 +13,7 @@ const AGEING = 1.125;
  */
 export class TokenResend {
   /** Milliseconds of the shortest recent rotation in which the token was not held; 0 before the first one. */
-  private shortest = 0;
+  shortest = 0;
   private attempts = 0;
   /** The running timer has the whole `token_retransmit`. */
   slow = true;

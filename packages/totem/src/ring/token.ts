@@ -8,7 +8,7 @@ import { accountSent, sendQueueOf, transmitsAllowed, withinSortQueue } from './f
 import { union } from './node-set.js';
 import { deliver } from './operational.js';
 import { isRecovered, nextMember, recoveryFinished, recoveryIsTooLarge } from './recovery.js';
-import { decideHold, preventHold } from './token-hold.js';
+import { decideEarlyHold, decideHold, preventHold } from './token-hold.js';
 
 /** A visit of the token (Totem §7.1; totemsrp message_handler_orf_token, whose order of steps this keeps). */
 export function receiveToken(r: RingContext, view: DataView, offset: number, length: number): void {
@@ -20,6 +20,7 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
   }
   // Messages sent before this token may still wait in another socket: this node takes them first.
   r.ports.transport.drain();
+  r.token.requested = false;
   const tokenLast = r.state === 'operational' && !r.left && r.upcalls.tokenArrived?.() === true;
   if (ignoresTokens(r)) return;
 
@@ -51,6 +52,7 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
   token.tokenSeq = (token.tokenSeq + 1) >>> 0;
   const { recovery } = r;
   const finished = recovery !== undefined && recoveryFinished(recovery, token);
+  if (r.extended) decideEarlyHold(r, token);
   forward(r, token);
   if (throttled) preventHold(r);
   if (finished) r.transitions.operational(recovery);
@@ -119,8 +121,7 @@ function releaseMessages(r: RingContext, token: OrfToken): void {
   if (seqLt(order.highDelivered, upTo)) upTo = order.highDelivered;
   if (!seqLt(order.queue.released, upTo)) return;
   order.queue.release(upTo);
-  r.ports.observer?.stable?.(r.ring, upTo);
-  r.upcalls.stable?.(upTo);
+  r.acks.reached(upTo);
 }
 
 /**
