@@ -95,7 +95,7 @@ function put(session: ClientHttp2Session): Promise<unknown> {
 }
 
 /** In rpc.proto, field 4 of a status is the leader, and field 2 of its header is the member that answers. */
-async function leads(session: ClientHttp2Session): Promise<boolean> {
+export async function leads(session: ClientHttp2Session): Promise<boolean> {
   const status = fieldsOf(await call(session, '/etcdserverpb.Maintenance/Status', Buffer.alloc(0)));
   return status.get(4) === fieldsOf(status.get(1) as Buffer).get(2);
 }

@@ -405,7 +405,9 @@ export class Synchronisation {
     this.log.debug(`synchronisation of ring ${formatRing(round.ring)} complete`);
     this.round = undefined;
     this.complete = this.offersExecutive(round);
-    const extended = round.members.every((node) => (round.offers.get(node)?.get(EXECUTIVE)?.max ?? 0) >= EXTENDED);
+    const extended = round.members.every(
+      (node) => (round.offers.get(node)?.get(EXECUTIVE)?.max ?? 0) >= EXTENDED,
+    );
     this.totem.synchronised(this.complete, extended);
     this.events.synchronised();
   }

@@ -29,7 +29,8 @@ export class DirectAcks {
     const { r, ahead } = this;
     if (!seqLt(this.stable, seq)) return;
     this.stable = seq;
-    if (ahead.size > 0) for (const node of ahead.keys()) if (!seqLt(seq, ahead.get(node)!)) ahead.delete(node);
+    if (ahead.size > 0)
+      for (const node of ahead.keys()) if (!seqLt(seq, ahead.get(node)!)) ahead.delete(node);
     r.ports.observer?.stable?.(r.ring, seq);
     r.upcalls.stable?.(seq);
   }
