@@ -37,6 +37,33 @@ const arrows = {
 /** Those of the arrows whose packages are plugins. */
 const plugins = /^(\{engine,ipc,store\}-\*|transport-\*|metrics)$/;
 
+/** A plugin of ours can do only what anybody's can. */
+const noInternal = {
+  regex: '^@coterie/sdk/internal$',
+  message: 'Plugins use the public entry points of the SDK.',
+};
+/** Libraries for plugins and programs, which are held to the same rule. */
+const unprivileged = ['http', 'udp-sockets'];
+
+/** The folders of the SDK above its contract, and which of the others each may import. All other files are the contract. */
+const sdkLayers = {
+  client: [],
+  replication: [],
+  define: ['client', 'replication'],
+  history: [],
+  'transport-parts': [],
+};
+/** These gather the exports of several layers. */
+const sdkEntryPoints = 'packages/sdk/src/{index,internal}.ts';
+
+function onlyLayers(allowed) {
+  const refused = Object.keys(sdkLayers).filter((layer) => !allowed.includes(layer));
+  return {
+    regex: `^(?:\\.\\.?/)+(?:(?:${refused.join('|')})/|(?:index|internal)\\.js$)`,
+    message: `This layer of the SDK may import only ${['the contract', ...allowed].join(', ')}, and no entry point.`,
+  };
+}
+
 const outsideOwnPackage = {
   regex: '^\\.\\./.*/(src|dist|test)/',
   message: 'Import another package by its name.',
@@ -198,7 +225,17 @@ export default defineConfig({
         outsideOwnPackage,
         onlyOurs(allowed, name === 'member'),
         ...(plugins.test(name) ? [noHttp] : []),
+        ...(plugins.test(name) || unprivileged.includes(name) ? [noInternal] : []),
       ),
+    })),
+    {
+      files: ['packages/sdk/src/**/*.ts'],
+      excludeFiles: [sdkEntryPoints],
+      rules: imports(outsideOwnPackage, onlyOurs(arrows.sdk), onlyLayers([])),
+    },
+    ...Object.entries(sdkLayers).map(([layer, allowed]) => ({
+      files: [`packages/sdk/src/${layer}/**/*.ts`],
+      rules: imports(outsideOwnPackage, onlyOurs(arrows.sdk), onlyLayers([layer, ...allowed])),
     })),
     {
       // The views across engines are their clients. All other commands come with their plugins.
@@ -215,12 +252,12 @@ export default defineConfig({
     {
       // Commands and doctor checks run in the CLI, as clients: no daemon loads them.
       files: ['packages/*/src/cli/**/*.ts'],
-      rules: imports(outsideOwnPackage, onlyOurs(['sdk', 'cli-kit', 'engine-confdb'])),
+      rules: imports(outsideOwnPackage, onlyOurs(['sdk', 'cli-kit', 'engine-confdb']), noInternal),
     },
     {
       // As anybody's: examples may import what a plugin or a program of a user imports.
       files: ['examples/*/src/**/*.ts'],
-      rules: imports(outsideOwnPackage, onlyOurs(['sdk', 'member'], true)),
+      rules: imports(outsideOwnPackage, onlyOurs(['sdk', 'member'], true), noInternal),
     },
     {
       files: ['packages/totem/src/**/*.ts'],

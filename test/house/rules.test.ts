@@ -53,7 +53,30 @@ const impure: readonly (readonly [source: string, rule: string])[] = [
   ['export const start = performance.now();', 'eslint(no-restricted-globals)'],
   ['export const home = process.env;', 'eslint(no-restricted-globals)'],
 ];
+/** A folder of the SDK's sources, what it may import, and what it may not. */
+const layers: readonly (readonly [folder: string, allowed: string[], refused: string[]])[] = [
+  ['.', ['./ports/a'], ['./client/a', './replication/a', './define/a', './index']],
+  ['ports', ['../codec/a'], ['../client/a', '../replication/a', '../history/a', '../transport-parts/a']],
+  ['client', ['../ports/a'], ['../replication/a', '../define/a', '../index']],
+  ['replication', ['../ports/a'], ['../client/a', '../define/a', '../internal']],
+  ['define/tables', ['../../ports/a', '../../client/a', '../../replication/a'], ['../../history/a']],
+];
+const unprivileged = [
+  ...['engine-cfg', 'store-leveldb', 'transport-udp', 'ipc-qb', 'metrics', 'http', 'udp-sockets'].map(
+    (name) => `packages/${name}/src`,
+  ),
+  'packages/engine-admin/src/cli',
+  'examples/shop/src',
+];
 const cases: readonly Case[] = [
+  ...layers.flatMap(([folder, allowed, refused]) => [
+    ...allowed.map((file): Case => [join('packages/sdk/src', folder), `import '${file}.js';`]),
+    ...refused.map((file): Case => [join('packages/sdk/src', folder), `import '${file}.js';`, imports]),
+  ]),
+  ['packages/sdk/src/ports', "export type { A } from '../define/a.js';", imports],
+  ['packages/sdk/src/client', "import '@coterie/sdk/define';", imports],
+  ...unprivileged.map((folder): Case => [folder, "import '@coterie/sdk/internal';", imports]),
+  ['packages/core/src', "import '@coterie/sdk/internal';"],
   ...refused.map(([name, module]): Case => [`packages/${name}/src`, `import '${module}';`, imports]),
   ...allowed.map(([name, module]): Case => [`packages/${name}/src`, `import '${module}';`]),
   ...['totem', 'config', 'core'].flatMap((name) =>

@@ -1,5 +1,13 @@
-import type { AgreedSettings, Cluster, NodeId, Outbox, Timer, Timers, Votes } from '@coterie/sdk';
-import { listedNodes } from '@coterie/sdk/internal';
+import {
+  listedNodes,
+  type AgreedSettings,
+  type Cluster,
+  type NodeId,
+  type Outbox,
+  type Timer,
+  type Timers,
+  type Votes,
+} from '@coterie/sdk';
 import { normalised } from './conf-text.js';
 import type { Peers } from './peers.js';
 import { quorumRisk, voterRisk } from './quorum-risk.js';

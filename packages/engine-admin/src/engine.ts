@@ -13,6 +13,7 @@ import {
   Votes,
   empty,
   inject,
+  isAdministrator,
   value,
   type Client,
   type Engine,
@@ -21,7 +22,6 @@ import {
   type Synchroniser,
   type Timer,
 } from '@coterie/sdk';
-import { isAdministrator } from '@coterie/sdk/internal';
 import { Coordinator } from './coordinator.js';
 import './errors.js';
 import { Offers } from './offers.js';

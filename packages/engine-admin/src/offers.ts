@@ -1,7 +1,14 @@
 import { createHmac } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
-import type { Cluster, Database, KeyFileEditor, Logger, Timer, Timers } from '@coterie/sdk';
-import { attempt } from '@coterie/sdk/internal';
+import {
+  attempt,
+  type Cluster,
+  type Database,
+  type KeyFileEditor,
+  type Logger,
+  type Timer,
+  type Timers,
+} from '@coterie/sdk';
 import { endpointsOf, formerEndpointsOf, type Endpoint } from './conf-text.js';
 import type { Peers } from './peers.js';
 import { HANDSHAKE_TIMEOUT, PskServer, connectWithPsk } from './psk.js';

@@ -1,5 +1,11 @@
-import { value, type AgreedSettings, type Cluster, type Database, type NodeId } from '@coterie/sdk';
-import { settingDifferences } from '@coterie/sdk/internal';
+import {
+  settingDifferences,
+  value,
+  type AgreedSettings,
+  type Cluster,
+  type Database,
+  type NodeId,
+} from '@coterie/sdk';
 import { supersedes, type Stamp } from './stamp.js';
 import type { NodeState } from './wire.js';
 

@@ -1,5 +1,4 @@
-import type { AgreedSettings, NodeId } from '@coterie/sdk';
-import { listedNodes } from '@coterie/sdk/internal';
+import { listedNodes, type AgreedSettings, type NodeId } from '@coterie/sdk';
 
 /**
  * Why these members would have no quorum with the settings; undefined if they would have it. A tie-breaker does not count.

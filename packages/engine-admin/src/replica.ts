@@ -1,13 +1,15 @@
 import { basename, dirname } from 'node:path';
-import type {
-  AgreedSettings,
-  ConfigurationEditor,
-  KeyFileEditor,
-  Logger,
-  NodeId,
-  ReloadReport,
+import {
+  attempt,
+  settingDifferences,
+  withRemovalMark,
+  type AgreedSettings,
+  type ConfigurationEditor,
+  type KeyFileEditor,
+  type Logger,
+  type NodeId,
+  type ReloadReport,
 } from '@coterie/sdk';
-import { attempt, settingDifferences, withRemovalMark } from '@coterie/sdk/internal';
 import { ownerOf } from './owner.js';
 import { hasStampLine, stampOf, stamped, supersedes, versionOf, type Stamp } from './stamp.js';
 import type { LocalFile, NodeState, Proposal, Vote } from './wire.js';

@@ -1,5 +1,10 @@
-import type { AgreedSettings, NodeId, ReloadReport } from '@coterie/sdk';
-import { listedNodes, settingDifferences } from '@coterie/sdk/internal';
+import {
+  listedNodes,
+  settingDifferences,
+  type AgreedSettings,
+  type NodeId,
+  type ReloadReport,
+} from '@coterie/sdk';
 import type { ReloadResult } from './reload-wire.js';
 
 const MOST_DIFFERENCES = 50;

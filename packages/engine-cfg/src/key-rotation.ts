@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { CsError, type Cluster, type NodeId, type Timer, type Timers } from '@coterie/sdk';
-import { attempt } from '@coterie/sdk/internal';
+import { CsError, attempt, type Cluster, type NodeId, type Timer, type Timers } from '@coterie/sdk';
 import type { ClusterReload } from './cluster-reload.js';
 import { KeyExchange } from './key-exchange.js';
 import type { KeyAnswer, KeyStep } from './reload-wire.js';

@@ -10,6 +10,7 @@ import {
   empty,
   formatRing,
   inject,
+  isAdministrator,
   sameRing,
   type Client,
   type Engine,
@@ -18,7 +19,6 @@ import {
   type SyncView,
   type Synchroniser,
 } from '@coterie/sdk';
-import { isAdministrator } from '@coterie/sdk/internal';
 import { Reload, type ClusterReload } from './cluster-reload.js';
 import { KeyReceiver } from './key-receiver.js';
 import { KeyRotation } from './key-rotation.js';

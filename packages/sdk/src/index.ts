@@ -161,7 +161,14 @@ export { replicate, type ReplicatedState } from './replication/replicate.js';
 export { replicateEntries, type ReplicatedEntries } from './replication/replicate-entries.js';
 export { type StateCodec } from './replication/state-codec.js';
 
+// For plugins that administer a node
+export { isAdministrator } from './is-administrator.js';
+export { withRemovalMark } from './removal-mark.js';
+export { mayHaveWrites } from './replication/epoch-file.js';
+export { listedNodes, settingDifferences } from './setting-differences.js';
+
 // Words that all of these use
+export { attempt } from './attempt.js';
 export { Complaints } from './complaints.js';
 export { CoterieError } from './coterie-error.js';
 export { CsError, csErrorName } from './cs-error.js';

@@ -1,4 +1,4 @@
-/** For the other packages of this project, and for its build. These exports are not public. */
+/** For the executive, the tools and the build of this project. These exports are not public, so no plugin imports them. */
 export { attempt } from './attempt.js';
 export { isAdministrator } from './is-administrator.js';
 export { loggerOf } from './ports/runtime.js';

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import { Flags } from '@coterie/cli-kit';
 import { machineService, runningCluster } from '@coterie/cli-kit/internal';
 import { CoterieError } from '@coterie/sdk';
-import { defaultStateDir } from '@coterie/sdk/internal';
+import { defaultStateDir } from '@coterie/sdk/client';
 import { HISTORY_FOLDER, historyFiles, readHistory, type NodeHistory } from '@coterie/sdk/history';
 
 /** The largest file that is read, in bytes. A daemon begins a new one after a sixteenth of this. */

@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { defaultStateDir, makeFolderSync } from '@coterie/sdk/internal';
+import { defaultStateDir, makeFolderSync } from '@coterie/sdk/client';
 import { nodesOf, settingsOf } from '../../conf-text.js';
 import { refusal } from './refusal.js';
 

@@ -3,8 +3,7 @@ import { once } from 'node:events';
 import { renameSync, rmSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
-import { CoterieError, type ErrorCode } from '@coterie/sdk';
-import { mayHaveWrites } from '@coterie/sdk/internal';
+import { CoterieError, mayHaveWrites, type ErrorCode } from '@coterie/sdk';
 import { contentOf, setStateAside, sync } from './node-files.js';
 import { refusal } from './refusal.js';
 

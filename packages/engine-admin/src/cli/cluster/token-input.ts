@@ -1,4 +1,4 @@
-import { attempt } from '@coterie/sdk/internal';
+import { attempt } from '@coterie/sdk';
 import { parseToken, type Token } from './token.js';
 
 /** Milliseconds in which a terminal delivers the next line of one paste. */
