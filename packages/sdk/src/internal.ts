@@ -1,4 +1,6 @@
 /** For the executive, the tools and the build of this project. These exports are not public, so no plugin imports them. */
+export { AgreedClock } from './time/agreed-clock.js';
+export { Alarm } from './time/alarm.js';
 export { attempt } from './attempt.js';
 export { isAdministrator } from './is-administrator.js';
 export { loggerOf } from './ports/runtime.js';

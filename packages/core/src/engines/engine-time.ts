@@ -8,9 +8,9 @@ import {
   type NodeId,
   type Outbox,
   type SyncDelivery,
-  type Timer,
   type Timers,
 } from '@coterie/sdk';
+import { AgreedClock, Alarm } from '@coterie/sdk/internal';
 import type { Guard } from './guard.js';
 import type { RingFollower } from './ring-follower.js';
 
@@ -19,8 +19,6 @@ const TICK = 0xfffc;
 const Tick = struct({ now: f64 });
 /** In place of a time: the node has taken over a state, and does not know for how long the others have waited already. */
 const QUESTION = 0;
-/** Milliseconds between two members: the first one speaks, and the next one only if nothing was heard. */
-const TURN = 100;
 
 /**
  * The SDK's `AgreedTime` for one instance of an engine. While somebody waits, each member measures how much time has passed
@@ -33,31 +31,38 @@ export class EngineTime implements AgreedTime, RingFollower {
   now = 0;
   /** The earliest time for which somebody waits. */
   private until = Infinity;
-  /** When {@link now} began, by the clock of this node. It counts only while somebody waits. */
-  private since = 0;
   private adopted = false;
-  private readonly timer: Timer;
+  /** Runs only while somebody waits. */
+  private readonly clock: AgreedClock;
+  private readonly alarm: Alarm;
   private readonly listeners: (() => void)[] = [];
 
   constructor(
     private readonly cluster: Cluster,
     private readonly outbox: Outbox,
     private readonly guard: Guard,
-    private readonly clock: Clock,
+    clock: Clock,
     timers: Timers,
   ) {
-    this.timer = timers.timer(() => this.expired());
+    this.clock = new AgreedClock(clock, () => this.now);
+    this.alarm = new Alarm(
+      cluster,
+      timers,
+      () => this.until,
+      () => this.clock.read(),
+      () => cluster.synchronising || this.sendTick(),
+    );
   }
 
   after(milliseconds: number): number {
-    return this.now + this.passed + milliseconds;
+    return this.clock.read() + milliseconds;
   }
 
   wait(until: number): void {
-    if (this.until === Infinity) this.since = this.clock.now();
     if (until >= this.until) return;
     this.until = until;
-    this.start();
+    this.clock.advanceTo(this.now);
+    this.alarm.update();
   }
 
   onTick(listener: () => void): void {
@@ -70,8 +75,7 @@ export class EngineTime implements AgreedTime, RingFollower {
     this.now = time;
     this.adopted = true;
     // The state that is restored now says for what it waits.
-    this.until = Infinity;
-    this.timer.stop();
+    this.stopWaiting();
   }
 
   synchronised(): void {
@@ -83,34 +87,22 @@ export class EngineTime implements AgreedTime, RingFollower {
     this.outbox.send(TICK, Tick, { now: QUESTION });
   }
 
-  private get passed(): number {
-    return this.until === Infinity ? 0 : this.clock.now() - this.since;
+  private stopWaiting(): void {
+    this.until = Infinity;
+    this.clock.stop();
+    this.alarm.update();
   }
 
-  private start(): void {
-    const turn = Math.max(0, this.cluster.view.members.indexOf(this.cluster.nodeId)) * TURN;
-    // Whole milliseconds: a rest that is too small to change the sum of the clock would never pass.
-    this.timer.start(Math.ceil(Math.max(0, this.until - this.now - this.passed)) + turn);
-  }
-
-  private expired(): void {
-    const now = this.now + this.passed;
-    // A timer may run out a little early.
-    if (now < this.until) return this.start();
-    // The tick ends the waiting. If it gets lost with a ring, this node speaks again.
-    this.timer.start(10 * TURN);
-    if (!this.cluster.synchronising) this.outbox.send(TICK, Tick, { now });
+  private sendTick(): void {
+    this.outbox.send(TICK, Tick, { now: this.clock.read() });
   }
 
   private tick({ now }: Infer<typeof Tick>, from: NodeId): void {
-    if (now === QUESTION && this.passed > 0 && from !== this.cluster.nodeId)
-      this.outbox.send(TICK, Tick, { now: this.now + this.passed });
+    if (now === QUESTION && this.clock.read() > this.now && from !== this.cluster.nodeId) this.sendTick();
     // Two members may have spoken.
     if (!(now > this.now) || now === Infinity) return;
     this.now = now;
-    this.since = this.clock.now();
-    this.until = Infinity;
-    this.timer.stop();
+    this.stopWaiting();
     for (const listener of this.listeners) this.guard.runReplicated('a tick', listener, undefined);
   }
 }

@@ -5,13 +5,12 @@ import type { ServiceOptions } from './connect.js';
 import type { CallOptions, Connection } from './connection.js';
 import type { Connections } from './connections.js';
 import { mayHaveTakenEffect, withEffect } from './effect.js';
-import { isBusy, isLost, retry } from './retry.js';
+import { ReconnectPolicy } from './reconnect-policy.js';
+import { isLost, retry } from './retry.js';
 import { unlessAborted } from './unless-aborted.js';
 
 /** A request that loses so many connections is probably the cause. */
 const MOST_ATTEMPTS = 10;
-/** Milliseconds after a loss in which a broken handshake is repeated: the daemon may be about to end. */
-const ENDING = 1000;
 
 export interface ChannelOptions<S> extends ServiceOptions {
   /** Sets up each new connection, before any request uses it. Requests get what it returns. */
@@ -38,12 +37,14 @@ export class Channel<S = undefined> {
   private current: Prepared<S> | undefined;
   private opening: Promise<Prepared<S>> | undefined;
   private latest!: Connection;
-  private lostAt = 0;
+  private readonly policy: ReconnectPolicy;
 
   private constructor(
     private readonly connections: Connections,
     private readonly options: ChannelOptions<S>,
-  ) {}
+  ) {
+    this.policy = ReconnectPolicy.bounded(options.grace ?? 0, connections.patient);
+  }
 
   /** Opens the first connection. @throws CoterieError COTERIE_E_CLIENT_*, as `connect` */
   static async open<S = undefined>(
@@ -53,13 +54,7 @@ export class Channel<S = undefined> {
   ): Promise<Channel<S>> {
     const channel = new Channel(connections, options);
     const { service, requests } = options;
-    const timeout = connections.patient ? Infinity : 0;
-    await retry(() => channel.connect({ service, ...(requests && { requests }) }, signal), {
-      timeout,
-      // The process that runs a shared member may die just now. Another one takes over.
-      when: (error) => isBusy(error) || isLost(error),
-      signal,
-    });
+    await channel.retry(() => channel.connect({ service, ...(requests && { requests }) }, signal), signal);
     return channel;
   }
 
@@ -136,24 +131,20 @@ export class Channel<S = undefined> {
   }
 
   private async connectAgain(): Promise<Prepared<S>> {
-    const { service, requests, wait, grace = 0 } = this.options;
+    const { service, requests, wait } = this.options;
     const again = { service, ...(requests && { requests }), wait };
-    const when = (error: unknown): boolean => {
-      if (!isLost(error)) return false;
-      const limit = error.code === 'COTERIE_E_CLIENT_LOST' ? Math.max(grace, ENDING) : grace;
-      return performance.now() < this.lostAt + limit;
-    };
     try {
-      return await retry(() => this.connect(again), {
-        when,
-        timeout: Infinity,
-        signal: this.connections.signal,
-      });
+      return await this.retry(() => this.connect(again), this.connections.signal);
     } catch (error) {
       if (!isLost(error)) throw withEffect(error, false);
       const what = `the connection was lost, and there is no new one: ${error.message}`;
       throw withEffect(new CoterieError('COTERIE_E_CLIENT_LOST', what, { cause: error }), false);
     }
+  }
+
+  private retry(connect: () => Promise<Prepared<S>>, signal: AbortSignal | undefined): Promise<Prepared<S>> {
+    const when = (error: unknown): boolean => this.policy.retries(error, performance.now());
+    return retry(connect, { when, timeout: Infinity, signal });
   }
 
   private async connect(service: ServiceOptions, signal?: AbortSignal): Promise<Prepared<S>> {
@@ -163,7 +154,7 @@ export class Channel<S = undefined> {
       this.latest = connection;
       void connection.closed.then(() => {
         this.current = undefined;
-        this.lostAt = performance.now();
+        this.policy.lost(performance.now());
       });
       return (this.current = { connection, state });
     } catch (error) {

@@ -5,9 +5,9 @@ import { isAnswer } from './service-error.js';
 
 /** Milliseconds until the last attempt: a ring that has lost a member needs some seconds. */
 const TIMEOUT_MS = 10_000;
-/** Milliseconds between attempts, with a daemon that answers and with one that does not. */
-const BUSY_PAUSE = 20;
-const ABSENT_PAUSE = 200;
+/** Between attempts, with a daemon that answers and with one that does not. */
+const BUSY_DELAY_MS = 20;
+export const RECONNECT_DELAY_MS = 200;
 
 export interface RetryOptions {
   /** Milliseconds after which the last error is thrown. Default 10,000. */
@@ -28,7 +28,7 @@ export async function retry<T>(
     } catch (error) {
       deadline ??= performance.now() + timeout;
       if (!when(error) || performance.now() >= deadline) throw error;
-      const pause = isBusy(error) ? BUSY_PAUSE : ABSENT_PAUSE;
+      const pause = isBusy(error) ? BUSY_DELAY_MS : RECONNECT_DELAY_MS;
       await setTimeout(pause, undefined, signal && { signal }).catch(() => signal?.throwIfAborted());
     }
   }

@@ -1,6 +1,7 @@
 import { copyError } from '../client/copy-error.js';
 import { withEffect } from '../client/effect.js';
-import { isBusy, isLost } from '../client/retry.js';
+import { ReconnectPolicy, failureOf } from '../client/reconnect-policy.js';
+import { RECONNECT_DELAY_MS } from '../client/retry.js';
 import { ServiceError } from '../client/service-error.js';
 import { CoterieError } from '../coterie-error.js';
 import { CsError } from '../cs-error.js';
@@ -22,9 +23,8 @@ import {
   isIdempotencyKey,
 } from './wire.js';
 
-/** Milliseconds before a refused call is sent again, and before a lost connection is opened again. */
-const BUSY_PAUSE = 50;
-const ABSENT_PAUSE = 200;
+/** Before a refused call is sent again. */
+const RESEND_DELAY_MS = 50;
 const MOST_WAITING = 100_000;
 /** Queries that are underway at once: their answers have to fit into the daemon's queue. */
 const QUERY_WINDOW = 32;
@@ -49,6 +49,7 @@ export class Caller {
   private readonly queries = new Calls(({ signal }) => this.countSignal(signal, -1));
   private readonly signals = new Map<AbortSignal, number>();
   private readonly queryNames: ReadonlySet<string>;
+  private readonly policy = ReconnectPolicy.unbounded();
   private id: string;
   /** True: the members have known {@link id}. */
   private known = false;
@@ -292,21 +293,21 @@ export class Caller {
 
   private ended(reason: Error): void {
     if (this.phase === 'closed') return;
+    const now = this.host.now();
+    if (this.link !== undefined) this.policy.lost(now);
     this.link = undefined;
     this.subscriptions.live.connected(undefined);
     this.phase = 'idle';
-    const passes = isBusy(reason) || isLost(reason);
-    // As other clients do, it does not wait for a daemon that it has never seen.
-    const absent = !this.connected && (reason as CoterieError).code === 'COTERIE_E_CLIENT_ABSENT';
-    if (!passes || absent) {
+    const isTransient = failureOf(reason) !== undefined;
+    if (!this.policy.retries(reason, now)) {
       this.fail(reason);
       this.subscriptions.end(reason);
     }
-    if (passes) this.wait(reason.message, ABSENT_PAUSE);
-    this.host.waiting(this.commands.size + this.queries.size, passes && this.subscriptions.any);
+    if (isTransient) this.wait(reason.message, RECONNECT_DELAY_MS);
+    this.host.waiting(this.commands.size + this.queries.size, isTransient && this.subscriptions.any);
   }
 
-  private wait(obstacle: string, milliseconds = BUSY_PAUSE): void {
+  private wait(obstacle: string, milliseconds = RESEND_DELAY_MS): void {
     this.obstacle = obstacle;
     if (!this.pause.running) this.pause.start(milliseconds);
   }

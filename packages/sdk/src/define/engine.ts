@@ -6,8 +6,8 @@ import type { Cluster } from '../ports/cluster.js';
 import type { Session } from '../ports/sessions.js';
 import type { StateSynchroniser } from '../replication/durably.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
-import { AgreedClock } from './agreed-clock.js';
-import { Alarm } from './alarm.js';
+import { AgreedClock } from '../time/agreed-clock.js';
+import { Alarm } from '../time/alarm.js';
 import type { EngineDescription } from './definition.js';
 import { errorLog } from './error-log.js';
 import type { Form, StepSender } from './form.js';
@@ -78,11 +78,11 @@ export class DefinedEngine implements Engine {
     injected: (version: Version) => object,
   ) {
     this.cluster = ports.Cluster;
-    this.clock = new AgreedClock(ports.Clock);
+    this.clock = new AgreedClock(ports.Clock, () => ports.Clock.wall());
     const surroundings = { injected, threw: errorLog(ports), randomId: () => randomId(ports) };
     const sender: StepSender = {
       writable: () => this.refusal === undefined,
-      now: () => this.clock.read(this.replica.machine.now),
+      now: () => this.now(),
       send: (kind, lines, client) => this.send(kind, lines, client),
       requestToken: tokenTrigger(ports, () => this.form.atToken()),
     };
@@ -95,7 +95,7 @@ export class DefinedEngine implements Engine {
       (fromMember) => {
         this.verdict = { safe: false, waiting: undefined };
         // The time on the disk says nothing about the present.
-        if (fromMember && replica.machine.now > 0) this.clock.heard(replica.machine.now);
+        if (fromMember && replica.machine.now > 0) this.clock.advanceTo(replica.machine.now);
       },
     ));
     this.sync = replica.sync;
@@ -105,7 +105,8 @@ export class DefinedEngine implements Engine {
     const importer = this.tablesForm && new Importer(this.tablesForm.runtime, replica.peers, ports, sender);
     this.stateForm = new StateForm(versions, replica, results, importer, ports, sender);
     this.alarm = new Alarm(
-      ports,
+      ports.Cluster,
+      ports.Timers,
       () => (replica.complete ? this.form.due : Infinity),
       sender.now,
       () => sender.writable() && this.form.wake(),
@@ -258,7 +259,7 @@ export class DefinedEngine implements Engine {
     }
     const isOwn = from === cluster.nodeId;
     // After a stop of all nodes the wall clock tells how long that has lasted.
-    this.clock.heard(replica.machine.started ? this.clock.read(step.now) : step.now);
+    this.clock.advanceTo(replica.machine.started ? this.now(step.now) : step.now);
     const applied = this.isOfThisForm(step) ? this.form.apply(step) : undefined;
     if (applied?.significant !== true) this.sync.housekeeping?.();
     if (isOwn && step.kind === StepKind.tick && step.first === BARRIER.first) {
@@ -280,6 +281,11 @@ export class DefinedEngine implements Engine {
       if (isOwn && step.kind === StepKind.snapshot) this.snapshotStored?.();
     });
     this.alarm.update();
+  }
+
+  /** The time that this node puts on its steps. */
+  private now(atLeast = this.replica.machine.now): number {
+    return Math.max(atLeast, Math.floor(this.clock.read()));
   }
 
   private get form(): Form {
@@ -344,7 +350,7 @@ export class DefinedEngine implements Engine {
     this.greeted = ring;
     ports.Outbox.send(MessageId.step, Step, {
       sequence: ring.sequence,
-      now: this.clock.read(this.replica.machine.now),
+      now: this.now(),
       first,
       floor,
       representative: ring.representative,

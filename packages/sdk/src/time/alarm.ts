@@ -1,24 +1,25 @@
-import type { Timer } from '../ports/runtime.js';
-import type { Ports } from './ports.js';
+import type { Cluster } from '../ports/cluster.js';
+import type { Timer, Timers } from '../ports/runtime.js';
 
 /** Between two members: the first one acts when something is due, and the next one only if nothing was heard. */
 const STAGGER_MS = 100;
 const RETRY_MS = 1000;
 const MAX_DELAY_MS = 2 ** 30;
 
-/** Wakes a node when the engine has something to do without a call. */
+/** Wakes a node at an agreed time, so that it tells the members that the time has come. */
 export class Alarm {
   private readonly timer: Timer;
   private setFor: number | undefined;
 
   /** @param due and `now` in agreed time */
   constructor(
-    private readonly ports: Ports,
+    private readonly cluster: Cluster,
+    timers: Timers,
     private readonly due: () => number,
     private readonly now: () => number,
     act: () => void,
   ) {
-    this.timer = ports.Timers.timer(() => {
+    this.timer = timers.timer(() => {
       if (now() < due()) return this.restart();
       this.setFor = undefined;
       act();
@@ -33,8 +34,9 @@ export class Alarm {
     if (due === this.setFor) return;
     this.setFor = due;
     if (due === Infinity) return this.timer.stop();
-    const { view, nodeId } = this.ports.Cluster;
+    const { view, nodeId } = this.cluster;
     const stagger = Math.max(0, view.members.indexOf(nodeId)) * STAGGER_MS;
+    // Whole milliseconds: a rest that is too small to change the sum of the clock would never pass.
     this.timer.start(Math.min(MAX_DELAY_MS, Math.max(1, Math.ceil(due - this.now())) + stagger));
   }
 
