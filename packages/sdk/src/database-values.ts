@@ -2,7 +2,7 @@ import { CoterieError } from './coterie-error.js';
 import { ValueType, type DatabaseValue } from './ports/database.js';
 
 /** Bytes that a string or binary value may have (ICMAP_MAX_VALUE_LEN). */
-const MAX_LENGTH = 16 * 1024;
+const MAX_VALUE_BYTES = 16 * 1024;
 
 const KEY = /^[A-Za-z0-9._\-/:]{3,255}$/;
 
@@ -67,7 +67,7 @@ function invalid({ type, value }: DatabaseValue): string | undefined {
     case ValueType.string:
       if (typeof value !== 'string') return 'string needs a string';
       if (value.includes('\0')) return 'a string cannot hold a NUL character';
-      return tooLong(value.length > MAX_LENGTH / 4 ? Buffer.byteLength(value) : value.length);
+      return tooLong(value.length > MAX_VALUE_BYTES / 4 ? Buffer.byteLength(value) : value.length);
     case ValueType.binary:
       return value instanceof Uint8Array ? tooLong(value.length) : 'binary needs a Uint8Array';
     default: {
@@ -79,7 +79,7 @@ function invalid({ type, value }: DatabaseValue): string | undefined {
 }
 
 function tooLong(bytes: number): string | undefined {
-  return bytes > MAX_LENGTH ? `${bytes} bytes are more than ${MAX_LENGTH}` : undefined;
+  return bytes > MAX_VALUE_BYTES ? `${bytes} bytes are more than ${MAX_VALUE_BYTES}` : undefined;
 }
 
 export function sameValue(a: DatabaseValue, b: DatabaseValue): boolean {

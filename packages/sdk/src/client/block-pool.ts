@@ -1,6 +1,6 @@
-const SMALLEST = 64 * 1024;
+const MIN_BLOCK_BYTES = 64 * 1024;
 /** Bytes of the free blocks that a pool keeps. */
-const KEPT = 8 * 1024 * 1024;
+const MAX_FREE_BYTES = 8 * 1024 * 1024;
 
 export interface Block {
   readonly bytes: Uint8Array;
@@ -18,7 +18,7 @@ export class BlockPool {
 
   /** Returns a block of at least `size` bytes, with any content. */
   take(size: number): Block {
-    let length = SMALLEST;
+    let length = MIN_BLOCK_BYTES;
     while (length < size) length *= 2;
     const at = this.free.findLastIndex((block) => block.bytes.length === length);
     if (at < 0) return blockOf(length);
@@ -30,7 +30,7 @@ export class BlockPool {
   give(block: Block): void {
     this.free.push(block);
     this.freeBytes += block.bytes.length;
-    while (this.freeBytes > KEPT) this.freeBytes -= this.free.shift()!.bytes.length;
+    while (this.freeBytes > MAX_FREE_BYTES) this.freeBytes -= this.free.shift()!.bytes.length;
   }
 }
 

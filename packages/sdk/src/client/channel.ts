@@ -10,7 +10,7 @@ import { isLost, retry } from './retry.js';
 import { unlessAborted } from './unless-aborted.js';
 
 /** A request that loses so many connections is probably the cause. */
-const MOST_ATTEMPTS = 10;
+const MAX_ATTEMPTS = 10;
 
 export interface ChannelOptions<S> extends ServiceOptions {
   /** Sets up each new connection, before any request uses it. Requests get what it returns. */
@@ -114,7 +114,7 @@ export class Channel<S = undefined> {
       } catch (error) {
         if (!isLost(error) || error === signal?.reason) throw error;
         if (repeatable) withEffect(error, false);
-        if (mayHaveTakenEffect(error) || attempt === MOST_ATTEMPTS) throw error;
+        if (mayHaveTakenEffect(error) || attempt === MAX_ATTEMPTS) throw error;
         await connection.closed;
       }
     }

@@ -13,7 +13,7 @@ import type { StreamSocket } from './stream-socket.js';
 /** Default for a daemon that listens: milliseconds that it has to join its ring. */
 const JOIN_TIMEOUT_MS = 10_000;
 /** Milliseconds between attempts. */
-const PAUSE = 50;
+const RETRY_DELAY_MS = 50;
 
 /** Names the daemon, and says how long to wait for it. */
 export interface DaemonOptions {
@@ -68,13 +68,14 @@ export async function connect(options: ConnectOptions): Promise<Connection> {
     } catch (error) {
       // The system's daemon does not want this user, whose own daemon may be starting.
       const ownIsDue = wait !== undefined && at !== sockets[0] && isForbidden(error);
-      if (ownIsDue && performance.now() + PAUSE > deadline) throw error;
+      if (ownIsDue && performance.now() + RETRY_DELAY_MS > deadline) throw error;
       const awaited = ownIsDue ? 'daemon' : whatIsMissing(error, wait !== undefined);
       if (awaited === undefined || timeout <= 0) throw error;
-      if (performance.now() + PAUSE > deadline) throw timedOut(error as CoterieError, awaited, at, timeout);
+      if (performance.now() + RETRY_DELAY_MS > deadline)
+        throw timedOut(error as CoterieError, awaited, at, timeout);
     }
     // An aborted pause throws another error than the signal's reason.
-    await setTimeout(PAUSE, undefined, signal && { signal }).catch(() => undefined);
+    await setTimeout(RETRY_DELAY_MS, undefined, signal && { signal }).catch(() => undefined);
   }
 }
 

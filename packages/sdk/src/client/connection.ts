@@ -17,7 +17,7 @@ import type { StreamSocket } from './stream-socket.js';
 /** Milliseconds that {@link Connection.close} gives the daemon to read what was sent. */
 const CLOSE_MS = 1000;
 const EVENT_LIMIT = 8192;
-const MOST_PIPELINED = 128;
+const MAX_PIPELINED_REQUESTS = 128;
 
 export interface CallOptions {
   /** Bytes after the value. */
@@ -300,7 +300,7 @@ export class Connection implements AsyncDisposable {
   private sendCalls(): void {
     const { calls, sent } = this;
     for (let call = calls.first; call !== undefined; call = calls.first) {
-      const joins = call.pipelined && sent.first?.pipelined === true && sent.length < MOST_PIPELINED;
+      const joins = call.pipelined && sent.first?.pipelined === true && sent.length < MAX_PIPELINED_REQUESTS;
       if (sent.length > 0 && !joins && !call.over) break;
       calls.shift();
       if (call.over) continue;

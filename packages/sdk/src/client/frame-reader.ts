@@ -2,7 +2,7 @@ import { type Block, type BlockPool, blockOf } from './block-pool.js';
 import { REQUEST_HEADER, SIZE_AT } from './frames.js';
 
 /** Bytes of the largest copy that several frames share: a frame that is kept keeps all of it in memory. */
-const SHARED = 64 * 1024;
+const MAX_SHARED_BYTES = 64 * 1024;
 
 /**
  * Cuts a stream of bytes into frames. It reads a frame where it is if a chunk has all of it. It copies a frame that
@@ -120,7 +120,7 @@ export class FrameReader {
 
   /** Copies the next frame, which has `first` bytes, and whole ones that follow it. */
   private copyFrames(first: number): void {
-    const limit = Math.min(this.chunk.length, this.at + SHARED);
+    const limit = Math.min(this.chunk.length, this.at + MAX_SHARED_BYTES);
     let end = this.at + first;
     while (limit - end >= REQUEST_HEADER) {
       const size = this.chunkView.getInt32(end + SIZE_AT, true);

@@ -15,10 +15,10 @@ import type { StreamSocket } from './stream-socket.js';
  */
 const WELCOME_FRAME = RESPONSE_HEADER + Welcome.least;
 /** No daemon needs longer frames. */
-const LARGEST_FRAME = 64 * 1024 * 1024;
+const MAX_FRAME_BYTES = 64 * 1024 * 1024;
 
 /** Bytes of the longest frame with a reason for a refusal. */
-const LONGEST_REASON = 8192;
+const MAX_REFUSAL_BYTES = 8192;
 
 /** The daemon has refused a connection, perhaps with a reason. */
 export class Refusal extends ServiceError {
@@ -123,7 +123,7 @@ function readWelcome(reader: FrameReader, path: string, service: number): Infer<
   if (!welcome.ok) throw nonsense(welcome.reason);
   const { version, maxMessageSize } = welcome.value;
   if (version !== STREAM_VERSION) throw nonsense(`it accepts, yet with version ${version} of the stream`);
-  if (maxMessageSize < WELCOME_FRAME || maxMessageSize > LARGEST_FRAME) {
+  if (maxMessageSize < WELCOME_FRAME || maxMessageSize > MAX_FRAME_BYTES) {
     throw nonsense(`it wants frames of up to ${maxMessageSize} bytes`);
   }
   return welcome.value;
@@ -132,7 +132,7 @@ function readWelcome(reader: FrameReader, path: string, service: number): Infer<
 /** The frame behind a refusal. The daemon writes both at once; earlier releases send none. */
 function readReason(reader: FrameReader): string | undefined {
   reader.smallest = RESPONSE_HEADER;
-  reader.largest = LONGEST_REASON;
+  reader.largest = MAX_REFUSAL_BYTES;
   if (!reader.next()) return undefined;
   const { view, offset, length } = reader;
   const at = view.byteOffset + offset + RESPONSE_HEADER;

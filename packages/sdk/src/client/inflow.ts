@@ -2,8 +2,8 @@ import type { OnReadOpts } from 'node:net';
 import type { StreamSocket } from './stream-socket.js';
 
 /** Bytes of a read. Only a peer that fills the small buffer gets a large one, which takes all that its socket can hold. */
-const SMALL = 16 * 1024;
-const LARGE = 256 * 1024;
+const SMALL_READ_BYTES = 16 * 1024;
+const LARGE_READ_BYTES = 256 * 1024;
 
 /** The reading side of a stream. */
 export interface Inflow {
@@ -35,7 +35,7 @@ export class SocketInflow implements Inflow {
   data: (chunk: Uint8Array) => void = () => undefined;
 
   private flowing = true;
-  private room: Uint8Array = Buffer.allocUnsafeSlow(SMALL);
+  private room: Uint8Array = Buffer.allocUnsafeSlow(SMALL_READ_BYTES);
   /** Has the chunk that the reader may still need. */
   private spare: Uint8Array | undefined;
   /** Without flow, the socket still reads until a chunk arrives, and so notices if the peer closes it. */
@@ -55,9 +55,10 @@ export class SocketInflow implements Inflow {
     const { room } = this;
     if (this.flowing) this.data(room.subarray(0, length));
     else this.held = room.subarray(0, length);
-    if (length === SMALL && room.length === SMALL) this.room = Buffer.allocUnsafeSlow(LARGE);
+    if (length === SMALL_READ_BYTES && room.length === SMALL_READ_BYTES)
+      this.room = Buffer.allocUnsafeSlow(LARGE_READ_BYTES);
     else if (!this.flowing) {
-      this.room = this.spare ?? Buffer.allocUnsafeSlow(SMALL);
+      this.room = this.spare ?? Buffer.allocUnsafeSlow(SMALL_READ_BYTES);
       this.spare = room;
     }
     return this.held === undefined;

@@ -8,9 +8,9 @@ import type { StreamSocket } from './stream-socket.js';
 import { WriteBuffer } from './write-buffer.js';
 
 /** If the daemon has yet to read more bytes than these, senders are asked to wait. */
-const BACKED_UP = 1024 * 1024;
+const HIGH_WATER_BYTES = 1024 * 1024;
 /** If it has yet to read more than these, further requests are refused. */
-const FULL = 64 * 1024 * 1024;
+const MAX_QUEUED_BYTES = 64 * 1024 * 1024;
 /** After so many milliseconds with unread requests, the daemon is probably holding them back. */
 const STUCK_TIMEOUT_MS = 100;
 
@@ -85,7 +85,7 @@ export class Outbox {
   }
 
   get backedUp(): boolean {
-    return this.waiting > BACKED_UP;
+    return this.waiting > HIGH_WATER_BYTES;
   }
 
   /** @throws CoterieError COTERIE_E_CLIENT_TOO_BIG, COTERIE_E_CLIENT_OVERFLOW */
@@ -115,7 +115,7 @@ export class Outbox {
         `${requestName(id, this.names)} takes ${size} bytes; the daemon accepts ${this.largest}`,
       );
     }
-    if (this.waiting > FULL) {
+    if (this.waiting > MAX_QUEUED_BYTES) {
       throw new CoterieError(
         'COTERIE_E_CLIENT_OVERFLOW',
         `${requestName(id, this.names)}: ${this.waiting} bytes sent before wait for the daemon to read them`,

@@ -13,9 +13,9 @@ import {
 } from '../ports/processes.js';
 
 /** Milliseconds between checks of a process that this daemon did not start: the system does not report its end. */
-const LOOK = 200;
+const POLL_INTERVAL_MS = 200;
 /** Milliseconds in which lines may still arrive through the channel after the process has ended. */
-const LAST_WORDS = 100;
+const DRAIN_TIMEOUT_MS = 100;
 
 export interface SystemProcessesOptions {
   /** The standard input of the programs: empty, or that of this process. */
@@ -64,7 +64,7 @@ export class SystemProcesses implements Processes {
       if (birthOf(pid) === birth) return;
       clearInterval(look);
       listener.ended({ kind: 'unknown' });
-    }, LOOK);
+    }, POLL_INTERVAL_MS);
     look.unref();
     return new SystemGroup(pid, birth, undefined);
   }
@@ -130,7 +130,7 @@ class Channel {
   /** Does not wait for ever: a descendant of the program may keep the other end open. */
   afterLastWords(run: () => void): void {
     if (this.socket.destroyed || this.socket.readableEnded) return run();
-    const late = setTimeout(() => this.socket.destroy(), LAST_WORDS);
+    const late = setTimeout(() => this.socket.destroy(), DRAIN_TIMEOUT_MS);
     this.socket.once('close', () => {
       clearTimeout(late);
       run();

@@ -2,7 +2,7 @@ import { type Block, type BlockPool, blockOf } from './block-pool.js';
 import { Fifo } from './fifo.js';
 
 /** A full block costs a system call and wakes the peer. So it has room for this many frames, within this many bytes. */
-const BATCH = 8;
+const BATCH_FRAMES = 8;
 const BATCH_BYTES = 512 * 1024;
 
 const NO_BLOCK = blockOf(0);
@@ -51,7 +51,7 @@ export class WriteBuffer {
     if (this.lastWrite !== undefined) this.lastWrite.frees = this.block;
     else if (this.block !== NO_BLOCK) this.pool.give(this.block);
     this.lastWrite = undefined;
-    this.block = this.pool.take(Math.max(size, Math.min(BATCH * size, BATCH_BYTES)));
+    this.block = this.pool.take(Math.max(size, Math.min(BATCH_FRAMES * size, BATCH_BYTES)));
     this.flushed = this.filled = 0;
   }
 

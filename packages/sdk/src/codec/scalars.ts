@@ -158,7 +158,7 @@ export function slot<T>(inner: Field<T>): Field<T> {
 }
 
 /** More bytes of padding are not written by statements of their own. */
-const MOST_INLINE = 64;
+const MAX_INLINE_BYTES = 64;
 
 /** Bytes without a meaning. Encoding writes zeros, decoding skips them, and the value does not show them. */
 export interface Padding extends Field<undefined> {
@@ -175,7 +175,7 @@ export function padding(n: number): Padding {
     read: () => undefined,
   });
   const made = { ...skipped, padding: true } as const;
-  if (n <= MOST_INLINE) inlined(made, { read: () => 'undefined', write: (at) => zeros(at, n) });
+  if (n <= MAX_INLINE_BYTES) inlined(made, { read: () => 'undefined', write: (at) => zeros(at, n) });
   return made;
 }
 

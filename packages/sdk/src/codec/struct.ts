@@ -42,7 +42,7 @@ export function packed<F extends Fields>(fields: F): Field<StructValue<F>> {
 }
 
 /** How often a struct is encoded and decoded before it is worth functions of its own. */
-const OFTEN = 500;
+const COMPILE_AFTER_USES = 500;
 
 class Struct<T> implements Field<T> {
   readonly align: number;
@@ -146,7 +146,7 @@ class Struct<T> implements Field<T> {
   }
 
   private used(): Compiled<T> | undefined {
-    if (++this.uses === OFTEN) this.compiled = compile<T>(this.layout);
+    if (++this.uses === COMPILE_AFTER_USES) this.compiled = compile<T>(this.layout);
     return this.compiled;
   }
 }

@@ -25,13 +25,13 @@ import {
 
 /** Before a refused call is sent again. */
 const RESEND_DELAY_MS = 50;
-const MOST_WAITING = 100_000;
+const MAX_PENDING_CALLS = 100_000;
 /** Queries that are underway at once: their answers have to fit into the daemon's queue. */
 const QUERY_WINDOW = 32;
 /** Of the commands that are underway at once: a refusal makes the client send them all again. */
 const MAX_SENT_CHARS = 2 * 1024 * 1024;
 /** An invalid call in place of one that nobody waits for any more: numbers must have no gaps. */
-const GIVEN_UP = 'j[]';
+const NO_OP_CALL = 'j[]';
 
 const NO_QUORUM = 'the node has no quorum, or its ring changes';
 const REFUSALS: Readonly<Record<number, string>> = {
@@ -58,7 +58,7 @@ export class Caller {
   private connected = false;
   private flushing = false;
   /** What the calls wait for. */
-  private obstacle: string | undefined;
+  private waitReason: string | undefined;
   private readonly pause: Timer;
   private readonly expiry: Timer;
   private expiresAt = Infinity;
@@ -94,7 +94,7 @@ export class Caller {
         signal,
         site,
         after: commands.last,
-        doubts: 0,
+        unresolvedSends: 0,
         resolve,
         reject,
       };
@@ -143,11 +143,11 @@ export class Caller {
     try {
       if (this.phase === 'closed') throw this.closed();
       if (options.signal?.aborted === true) throw this.aborted(name, options.signal);
-      if (this.commands.size + this.queries.size < MOST_WAITING)
+      if (this.commands.size + this.queries.size < MAX_PENDING_CALLS)
         return this.prefix(name, options) + writeValue([name, ...args]);
       throw new CoterieError(
         'COTERIE_E_CLIENT_OVERFLOW',
-        `${this.engine.name}: ${MOST_WAITING} calls wait already`,
+        `${this.engine.name}: ${MAX_PENDING_CALLS} calls wait already`,
       );
     } catch (cause) {
       if (cause instanceof CoterieError) throw withEffect(cause, false);
@@ -205,9 +205,9 @@ export class Caller {
     const lines: string[] = [];
     while (commands.unsent < end && commands.sentChars < MAX_SENT_CHARS) {
       const call = commands.get(commands.unsent++);
-      lines.push(call?.line ?? GIVEN_UP);
+      lines.push(call?.line ?? NO_OP_CALL);
       if (call === undefined) continue;
-      call.doubts++;
+      call.unresolvedSends++;
       commands.sentChars += call.line.length;
     }
     inBatches(lines, (text, from) => link.send(RequestId.calls, Lines, { first: first + from, floor, text }));
@@ -220,9 +220,9 @@ export class Caller {
       this.phase = error === CsError.OK ? 'attached' : 'open';
       if (error === CsError.OK) {
         this.known = true;
-        this.obstacle = undefined;
+        this.waitReason = undefined;
         this.commands.rewind();
-      } else if (error === CsError.NOT_EXIST) this.forgotten();
+      } else if (error === CsError.NOT_EXIST) this.sessionExpired();
       else if (error === CsError.TRY_AGAIN || error === CsError.NO_SPACE)
         this.wait(REFUSALS[error] ?? NO_QUORUM);
       else {
@@ -234,14 +234,14 @@ export class Caller {
   }
 
   /** Nobody can tell any more which calls have run, so none of those that were sent is repeated. */
-  private forgotten(): void {
+  private sessionExpired(): void {
     const { commands } = this;
-    let doubtful = 0;
+    let lastInDoubt = 0;
     for (let number = commands.floor; number <= commands.last; number++)
-      if ((commands.get(number)?.doubts ?? 0) > 0) doubtful = number;
+      if ((commands.get(number)?.unresolvedSends ?? 0) > 0) lastInDoubt = number;
     const message = 'the cluster has forgotten this caller, and whether the command has run';
     commands.fail(({ name }, number) =>
-      number > doubtful
+      number > lastInDoubt
         ? undefined
         : new CoterieError('COTERIE_E_CALL_UNANSWERED', `${this.engine.name}.${name}: ${message}`),
     );
@@ -260,7 +260,7 @@ export class Caller {
     this.link = link;
     this.phase = 'open';
     this.connected = true;
-    this.obstacle = undefined;
+    this.waitReason = undefined;
     link.on(EventId.answers, Lines, ({ first, text }) => {
       text.split('\n').forEach((line, at) => commands.answer(first + at, line));
       this.flushSoon();
@@ -268,7 +268,7 @@ export class Caller {
     link.on(EventId.again, Lines, ({ first, floor, text }) => {
       for (let number = first; number < Math.min(floor, first + WINDOW); number++) {
         const call = commands.get(number);
-        if (call !== undefined) call.doubts--;
+        if (call !== undefined) call.unresolvedSends--;
       }
       if (this.phase !== 'attached') return;
       this.phase = 'open';
@@ -282,7 +282,7 @@ export class Caller {
       }
       this.flushSoon();
     });
-    link.on(EventId.emitted, Lines, ({ text }) => subscriptions.heard(text));
+    link.on(EventId.emitted, Lines, ({ text }) => subscriptions.receive(text));
     link.on(EventId.missed, Lines, () => subscriptions.resync());
     subscriptions.live.connected(link);
     queries.rewind();
@@ -307,15 +307,15 @@ export class Caller {
     this.host.waiting(this.commands.size + this.queries.size, isTransient && this.subscriptions.any);
   }
 
-  private wait(obstacle: string, milliseconds = RESEND_DELAY_MS): void {
-    this.obstacle = obstacle;
+  private wait(waitReason: string, milliseconds = RESEND_DELAY_MS): void {
+    this.waitReason = waitReason;
     if (!this.pause.running) this.pause.start(milliseconds);
   }
 
   private expire(): void {
     const { commands, queries, engine } = this;
     const now = this.host.now();
-    const why = this.obstacle === undefined ? '' : `: ${this.obstacle}`;
+    const why = this.waitReason === undefined ? '' : `: ${this.waitReason}`;
     this.expiresAt = Infinity;
     for (const calls of [commands, queries])
       calls.fail(({ name, deadline, timeout }) => {

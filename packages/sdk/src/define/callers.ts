@@ -3,15 +3,15 @@ import type { Session } from '../ports/sessions.js';
 import { StepKind, VALUE, WINDOW, failure, type Step } from './wire.js';
 
 /** Milliseconds for which the members remember a caller that has lost its connection, and how many such callers at most. */
-const REMEMBERED_FOR = 10 * 60_000;
-const MOST_ABSENT = 10_000;
+const SESSION_RETENTION_MS = 10 * 60_000;
+const MAX_ABSENT_CALLERS = 10_000;
 /** Characters of the answers that are kept for one caller, and for all absent ones together. */
-const MOST_KEPT = 4 * 1024 * 1024;
-const MOST_KEPT_ABSENT = 64 * 1024 * 1024;
+const MAX_CACHED_CHARS = 4 * 1024 * 1024;
+const MAX_ABSENT_CACHED_CHARS = 64 * 1024 * 1024;
 /** With more than this unread, a caller's next call waits: its answer could displace one that has not arrived. */
 export const MAX_UNREAD_CHARS = 3_000_000;
 
-const NOBODY: readonly string[] = [];
+const NO_CALLERS: readonly string[] = [];
 const DROPPED = failure({ kind: 'UNANSWERED', message: 'it has taken effect, but its answer was not kept' });
 
 /** What all members know of a client. */
@@ -102,9 +102,9 @@ export class Callers {
     const answers: string[] = [];
     for (let at = 0; at < count; at++) {
       const isRepeated = first + at <= record.last;
-      const line = isRepeated ? kept(record, first + at) : answer(at, record);
+      const line = isRepeated ? cachedAnswer(record, first + at) : answer(at, record);
       if (line === undefined) break;
-      if (!isRepeated) keep(record, line);
+      if (!isRepeated) cacheAnswer(record, line);
       answers.push(line);
     }
     return answers;
@@ -143,7 +143,7 @@ export class Callers {
   /** Returns the callers for which `gone` runs now. Their absence counts from here, because a session ends without a time. */
   takeGone(now: number): readonly string[] {
     const { absent } = this;
-    if (absent.size === 0 && this.gone.length === 0) return NOBODY;
+    if (absent.size === 0 && this.gone.length === 0) return NO_CALLERS;
     const gone = this.gone.splice(0);
     for (const id of gone) {
       const record = absent.get(id);
@@ -153,8 +153,8 @@ export class Callers {
     }
 
     for (const { id, left } of absent.values()) {
-      const crowded = absent.size > MOST_ABSENT || this.absentSize > MOST_KEPT_ABSENT;
-      if (!crowded && now < left + REMEMBERED_FOR) break;
+      const isOverLimit = absent.size > MAX_ABSENT_CALLERS || this.absentSize > MAX_ABSENT_CACHED_CHARS;
+      if (!isOverLimit && now < left + SESSION_RETENTION_MS) break;
       this.forget(id);
     }
     return gone;
@@ -187,15 +187,15 @@ function acknowledge(record: CallerRecord, floor: number): void {
 }
 
 /** Notes the answer to the caller's next call. */
-function keep(record: CallerRecord, answer: string): void {
+function cacheAnswer(record: CallerRecord, answer: string): void {
   record.last++;
   record.answers.push(answer);
   record.size += answer.length;
-  while (record.answers.length > WINDOW || record.size > MOST_KEPT) drop(record, 1);
+  while (record.answers.length > WINDOW || record.size > MAX_CACHED_CHARS) drop(record, 1);
 }
 
 /** The answer to a call that has run. */
-function kept({ answers, last }: CallerRecord, number: number): string {
+function cachedAnswer({ answers, last }: CallerRecord, number: number): string {
   return answers[answers.length - 1 - (last - number)] ?? DROPPED;
 }
 

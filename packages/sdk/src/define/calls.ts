@@ -33,7 +33,7 @@ export interface Call {
   /** For a query: the number of the last command before it. */
   readonly after: number;
   /** How often it was sent and not refused. Above 0, a command may have taken effect. */
-  doubts: number;
+  unresolvedSends: number;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: Error) => void;
 }
@@ -115,5 +115,5 @@ export function errorOf({ kind, message, name, code, data = '' }: Failure): Cote
 function reject(call: Call, error: Error, mayHaveRun = true): void {
   if (error instanceof CoterieError)
     error.stack = `${error.name}: ${error.message}${String(call.site.stack).replace(/^.*/, '')}`;
-  call.reject(withEffect(error, mayHaveRun && call.doubts > 0));
+  call.reject(withEffect(error, mayHaveRun && call.unresolvedSends > 0));
 }

@@ -6,7 +6,7 @@ import { Subscriptions } from './subscriptions.js';
 
 export type { CallOptions };
 
-const TIMEOUT = 30_000;
+const DEFAULT_TIMEOUT_MS = 30_000;
 const CALL_OPTIONS = ['timeout', 'signal', 'idempotencyKey', 'idempotencyExpires', 'linearizable'];
 
 export interface UseOptions {
@@ -41,7 +41,7 @@ export type EngineClient<D extends EngineDescription = EngineDescription> =
 export function clientOn<D extends EngineDescription>(
   engine: D,
   host: ClientHost,
-  { timeout = TIMEOUT }: UseOptions = {},
+  { timeout = DEFAULT_TIMEOUT_MS }: UseOptions = {},
 ): EngineClient<D> {
   if (!(timeout > 0)) throw new RangeError(`${engine.name}: a timeout of ${timeout} ms`);
   const subscriptions = new Subscriptions();

@@ -39,14 +39,14 @@ import {
 } from './wire.js';
 
 /** Milliseconds that a node which leaves waits for the snapshot to reach the disks. */
-const LAST_SNAPSHOT = 5000;
+const FINAL_SNAPSHOT_TIMEOUT_MS = 5000;
 /** A tick for which linearizable queries wait. */
 const BARRIER: Lines = { ...NO_LINES, first: 1 };
 const MAX_EVENT_NAMES = 1000;
-const LONGEST_ID = 64;
+const MAX_CALLER_ID_CHARS = 64;
 
 /** Whether the state after a step is safe. Undefined: not known yet. */
-interface Verdict {
+interface StepStability {
   safe: boolean | undefined;
   waiting: ((safe: boolean) => void)[] | undefined;
 }
@@ -64,9 +64,9 @@ export class DefinedEngine implements Engine {
   private readonly watches: Watches;
   private readonly alarm: Alarm;
   /** About the last step. */
-  private verdict: Verdict = { safe: true, waiting: undefined };
+  private stability: StepStability = { safe: true, waiting: undefined };
   /** The last ring to which this node has sent a step. */
-  private greeted: RingId | undefined;
+  private announcedTo: RingId | undefined;
   /** This node's settings, until the members have them. `sent`: they are on their way on this ring. */
   private proposal: { readonly text: string; sent?: RingId } | undefined;
   private snapshotStored: (() => void) | undefined;
@@ -93,7 +93,7 @@ export class DefinedEngine implements Engine {
       surroundings,
       [results.delivery],
       (fromMember) => {
-        this.verdict = { safe: false, waiting: undefined };
+        this.stability = { safe: false, waiting: undefined };
         // The time on the disk says nothing about the present.
         if (fromMember && replica.machine.now > 0) this.clock.advanceTo(replica.machine.now);
       },
@@ -114,7 +114,7 @@ export class DefinedEngine implements Engine {
     this.queries = new Queries(ports, {
       evaluate: (queries) => this.evaluate(queries),
       whenSafe: (listener) =>
-        this.verdict.safe === undefined ? (this.verdict.waiting ??= []).push(listener) : listener(true),
+        this.stability.safe === undefined ? (this.stability.waiting ??= []).push(listener) : listener(true),
       sendBarrier: () => sender.writable() && (this.send(StepKind.tick, BARRIER), true),
     });
     // Negative, so that the time limit tells each run from all others.
@@ -126,14 +126,14 @@ export class DefinedEngine implements Engine {
     });
     ports.Sessions.onEnd((ended, only) => this.ended(ended, only));
     ports.Cluster.onQuorum((quorate) =>
-      quorate ? this.greet() : this.tablesForm?.runner.abort('its node has lost quorum'),
+      quorate ? this.announce() : this.tablesForm?.runner.abort('its node has lost quorum'),
     );
     if (versions.every(({ spec }) => spec.settings === undefined)) return;
     this.proposal = { text: JSON.stringify(ports.Config.section) };
     ports.Config.onReload((section) => {
       this.proposal = { text: JSON.stringify(section) };
-      this.greeted = undefined;
-      this.greet();
+      this.announcedTo = undefined;
+      this.announce();
     });
   }
 
@@ -153,7 +153,7 @@ export class DefinedEngine implements Engine {
     this.tablesForm?.checkShapes();
     if (this.replica.tables.started) this.tablesForm?.gauges.changed();
     this.watches.changed();
-    this.greet();
+    this.announce();
   }
 
   onConnect(client: Client): void {
@@ -174,7 +174,7 @@ export class DefinedEngine implements Engine {
     this.send(StepKind.snapshot);
     return new Promise((resolve) => {
       this.snapshotStored = resolve;
-      this.ports.Timers.timer(resolve).start(LAST_SNAPSHOT);
+      this.ports.Timers.timer(resolve).start(FINAL_SNAPSHOT_TIMEOUT_MS);
     });
   }
 
@@ -194,7 +194,7 @@ export class DefinedEngine implements Engine {
   @Request(RequestId.attach, Lines, { flowControl: true })
   attach(lines: Lines, client: Client): void {
     const refusal =
-      lines.text === '' || lines.text.length > LONGEST_ID ? CsError.INVALID_PARAM : this.refusal;
+      lines.text === '' || lines.text.length > MAX_CALLER_ID_CHARS ? CsError.INVALID_PARAM : this.refusal;
     if (refusal === undefined) this.send(StepKind.attach, lines, client);
     else client.respond(RequestId.attach, refusal);
   }
@@ -269,15 +269,15 @@ export class DefinedEngine implements Engine {
     if (isOwn && step.kind === StepKind.settings && step.text === this.proposal?.text)
       this.proposal = applied === undefined ? { text: step.text } : undefined;
     if (applied === undefined) return client && refuseStep(client, step);
-    const verdict: Verdict = (this.verdict = { safe: undefined, waiting: undefined });
+    const stability: StepStability = (this.stability = { safe: undefined, waiting: undefined });
     if (applied.significant === true || step.kind === StepKind.settings) this.watches.changed(applied.writes);
     this.ports.Stability.reached((safe) => {
-      verdict.safe = safe;
+      stability.safe = safe;
       if (applied.events.length > 0) this.listeners.tell(applied.events, safe);
       applied.reply?.(safe);
       if (step.kind === StepKind.attach)
         client?.respond(RequestId.attach, this.attached(step, applied.unknownCaller === true, safe));
-      if (verdict.waiting !== undefined) for (const tell of verdict.waiting.splice(0)) tell(safe);
+      if (stability.waiting !== undefined) for (const tell of stability.waiting.splice(0)) tell(safe);
       if (isOwn && step.kind === StepKind.snapshot) this.snapshotStored?.();
     });
     this.alarm.update();
@@ -308,7 +308,7 @@ export class DefinedEngine implements Engine {
 
   private evaluate(queries: readonly Query[]): string[] | undefined {
     if (!this.isCurrent) return undefined;
-    if (this.verdict.safe !== false || !this.replica.machine.started) return this.form.evaluate(queries);
+    if (this.stability.safe !== false || !this.replica.machine.started) return this.form.evaluate(queries);
     if (this.refusal === undefined) this.send(StepKind.tick);
     return undefined;
   }
@@ -333,10 +333,10 @@ export class DefinedEngine implements Engine {
   }
 
   /** A new ring has to hear the time, the version and the settings. An engine that nobody has used stays silent, unless it has cron jobs. */
-  private greet(): void {
+  private announce(): void {
     if (this.refusal !== undefined) return;
-    const isGreeted = this.greeted !== undefined && sameRing(this.greeted, this.cluster.view.ring);
-    if (this.replica.machine.started && !isGreeted) this.send(StepKind.tick);
+    const isAnnounced = this.announcedTo !== undefined && sameRing(this.announcedTo, this.cluster.view.ring);
+    if (this.replica.machine.started && !isAnnounced) this.send(StepKind.tick);
     this.alarm.restart();
   }
 
@@ -347,7 +347,7 @@ export class DefinedEngine implements Engine {
       proposal.sent = ring;
       this.send(StepKind.settings, { ...NO_LINES, text: proposal.text });
     }
-    this.greeted = ring;
+    this.announcedTo = ring;
     ports.Outbox.send(MessageId.step, Step, {
       sequence: ring.sequence,
       now: this.now(),

@@ -160,13 +160,13 @@ export function describe(error: unknown): Pick<Failure, 'message' | 'name' | 'co
 function dataOf(error: unknown): string | undefined {
   if (typeof error !== 'object' || error === null) return undefined;
   const data: Record<string, unknown> = {};
-  let room = MAX_ERROR_DATA_CHARS;
+  let charsLeft = MAX_ERROR_DATA_CHARS;
   for (const key in error) {
     const value: unknown = Reflect.get(error, key);
     const size = attempt(() => writeValue({ [key]: value }).length) ?? Infinity;
-    if (size > room || key === 'stack') continue;
-    room -= size;
+    if (size > charsLeft || key === 'stack') continue;
+    charsLeft -= size;
     data[key] = value;
   }
-  return room < MAX_ERROR_DATA_CHARS ? writeValue(data) : undefined;
+  return charsLeft < MAX_ERROR_DATA_CHARS ? writeValue(data) : undefined;
 }

@@ -19,9 +19,9 @@ export interface CodeSummary {
 export class Peers {
   readonly delivery: SyncDelivery = on(MessageId.hello, Hello, (hello, from) => {
     if (this.ring !== undefined && sameRing(hello, this.ring))
-      this.heard.set(from, JSON.parse(hello.text) as CodeSummary);
+      this.summaryByNode.set(from, JSON.parse(hello.text) as CodeSummary);
   });
-  private readonly heard = new Map<NodeId, CodeSummary>();
+  private readonly summaryByNode = new Map<NodeId, CodeSummary>();
   private readonly text: string;
   private ring: RingId | undefined;
   private announced = false;
@@ -43,28 +43,28 @@ export class Peers {
   }
 
   get codes(): CodeSummary[] {
-    return [...this.heard.values()];
+    return [...this.summaryByNode.values()];
   }
 
   /** True: no member runs the engine with an SDK from before tables. */
   get allAnnounced(): boolean {
     const { agreement, view } = this.cluster;
     const speakers = (agreement as CustodialAgreement).custody?.speakers ?? view.members;
-    return speakers.every((node) => this.heard.has(node));
+    return speakers.every((node) => this.summaryByNode.has(node));
   }
 
   /** The nodes of the cluster that are absent, or whose code fails the test. */
   lacking(test: (code: CodeSummary) => boolean): NodeId[] {
     const { nodes = [], view } = this.cluster;
     return [...new Set([...nodes, ...view.members])].filter(
-      (node) => !this.heard.has(node) || !test(this.heard.get(node)!),
+      (node) => !this.summaryByNode.has(node) || !test(this.summaryByNode.get(node)!),
     );
   }
 
   init({ ring }: SyncView): void {
     this.ring = ring;
     this.announced = false;
-    this.heard.clear();
+    this.summaryByNode.clear();
   }
 
   /** False: the send queue is full. */

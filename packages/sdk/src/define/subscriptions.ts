@@ -3,7 +3,7 @@ import { LiveQueries } from './live/live-queries.js';
 import { readValue } from './values.js';
 
 /** Events that wait for a loop which is slow to read them. */
-const MOST_UNREAD = 8192;
+const MAX_UNREAD_EVENTS = 8192;
 
 type Listener = (payload: unknown) => void;
 
@@ -52,7 +52,7 @@ export class Subscriptions {
       this.loops.get(queue)?.();
       this.loops.delete(queue);
     };
-    const queue: EventQueue<unknown> = new EventQueue(MOST_UNREAD, { full: () => undefined, left });
+    const queue: EventQueue<unknown> = new EventQueue(MAX_UNREAD_EVENTS, { full: () => undefined, left });
     this.loops.set(
       queue,
       this.on(name, (payload) => queue.push(payload)),
@@ -60,7 +60,7 @@ export class Subscriptions {
     return queue;
   }
 
-  heard(text: string): void {
+  receive(text: string): void {
     for (const line of text.split('\n')) {
       const [name, payload] = readValue(line) as [string, unknown];
       for (const listener of this.listeners.get(name) ?? []) safely(listener, payload);

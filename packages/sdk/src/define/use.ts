@@ -12,7 +12,7 @@ import type { EngineDescription } from './definition.js';
 import type { ClientHost, Link, LinkListener } from './host.js';
 import { Lines, RequestId } from './wire.js';
 
-const LONGEST_TIMER = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * Returns the client of an engine, with a method for each of its commands and queries. It connects when it is first used, and
@@ -49,7 +49,7 @@ export async function describeEngine(
 class SystemHost implements ClientHost {
   private connected = false;
   /** The one handle that keeps the program running. */
-  private hold: NodeJS.Timeout | undefined;
+  private keepAlive: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly service: number,
@@ -87,12 +87,12 @@ class SystemHost implements ClientHost {
   }
 
   end(): void {
-    clearInterval(this.hold);
+    clearInterval(this.keepAlive);
   }
 
   waiting(calls: number, listening: boolean): void {
-    if (calls > 0 || listening) (this.hold ??= setInterval(() => undefined, LONGEST_TIMER)).ref();
-    else this.hold?.unref();
+    if (calls > 0 || listening) (this.keepAlive ??= setInterval(() => undefined, MAX_TIMER_MS)).ref();
+    else this.keepAlive?.unref();
   }
 
   timer(expire: () => void): Timer {
@@ -107,7 +107,7 @@ class SystemHost implements ClientHost {
       },
       start(milliseconds) {
         stop();
-        handle = setTimeout(() => (stop(), expire()), Math.min(milliseconds, LONGEST_TIMER)).unref();
+        handle = setTimeout(() => (stop(), expire()), Math.min(milliseconds, MAX_TIMER_MS)).unref();
       },
       stop,
     };

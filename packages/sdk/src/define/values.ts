@@ -3,7 +3,7 @@ import { parse, stringify } from 'devalue';
 /** Bytes of the arguments of a call, of an answer and of an event, when they are serialised. */
 export const MOST_BYTES = 1_000_000;
 /** Far below any stack's limit, which differs between nodes and so must not decide what a command gets. */
-const MOST_DEPTH = 100;
+const MAX_DEPTH = 100;
 
 /** devalue would send the whole pool behind a Buffer, and parse a hostile date in the time zone of each node. */
 export function writeLeaf(value: unknown): string | undefined {
@@ -27,8 +27,8 @@ export function writeState(state: unknown): string {
 }
 
 /** @throws Error if {@link writeState} has not written the text */
-export function readState(text: string, mostBytes = Infinity): unknown {
-  let left = mostBytes;
+export function readState(text: string, maxBytes = Infinity): unknown {
+  let left = maxBytes;
   const Leaf = (leaf: string): unknown => {
     // Many leaves can refer to one long string.
     if (typeof leaf !== 'string' || (left -= leaf.length) < 0) throw new RangeError('too large');
@@ -91,7 +91,7 @@ function visit(value: unknown, depth: number, walk: Walk): void {
 }
 
 function visitParts(value: object, depth: number, walk: Walk): void {
-  if (depth > MOST_DEPTH) throw new RangeError(`a value is cyclic, or more than ${MOST_DEPTH} levels deep`);
+  if (depth > MAX_DEPTH) throw new RangeError(`a value is cyclic, or more than ${MAX_DEPTH} levels deep`);
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype === Array.prototype) {
     for (const item of value as unknown[]) visit(item, depth, walk);

@@ -25,7 +25,7 @@ export const EventId = { answers: 0, again: 1, result: 2, emitted: 3, missed: 4,
 /** A caller sends no call that is so many numbers ahead of the first one for which it waits. */
 export const WINDOW = 1024;
 /** Characters from which on further lines go into another message. */
-export const BATCH = 16 * 1024;
+export const BATCH_CHARS = 16 * 1024;
 
 /** Messages come in a few blocks of pooled memory. */
 const buffers = new WeakMap<DataView, Buffer>();
@@ -173,11 +173,11 @@ export function lineCount(text: string): number {
   return text.split('\n', WINDOW).length;
 }
 
-/** Joins lines to texts of about {@link BATCH} characters. A longer line has a text of its own. */
+/** Joins lines to texts of about {@link BATCH_CHARS} characters. A longer line has a text of its own. */
 export function inBatches(lines: readonly string[], send: (text: string, from: number) => void): void {
   for (let from = 0, to = 1; from < lines.length; from = to++) {
     let text = lines[from]!;
-    while (to < lines.length && text.length + lines[to]!.length < BATCH) text += `\n${lines[to++]}`;
+    while (to < lines.length && text.length + lines[to]!.length < BATCH_CHARS) text += `\n${lines[to++]}`;
     send(text, from);
   }
 }

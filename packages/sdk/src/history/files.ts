@@ -10,14 +10,14 @@ import type { HistoryStore } from './store.js';
 /** The folder with the history, in the state folder. */
 export const HISTORY_FOLDER = 'history';
 /** The number of files, and the bytes after which a new one begins. */
-const FILES = 8;
-const SIZE = 1024 * 1024;
+const MAX_FILES = 8;
+const ROTATE_AT_BYTES = 1024 * 1024;
 /** The largest number of characters that wait for the disk. */
-const ROOM = 256 * 1024;
+const MAX_QUEUED_CHARS = 256 * 1024;
 /** Milliseconds that a daemon waits at its end for the last lines. */
-const LAST = 1000;
+const FLUSH_TIMEOUT_MS = 1000;
 /** No daemon writes a larger file, in bytes. */
-const LARGEST = 4 * SIZE;
+const MAX_FILE_BYTES = 4 * ROTATE_AT_BYTES;
 
 /**
  * Writes the history to files with rising numbers, in the background, and removes the oldest. A full or slow disk costs
@@ -26,7 +26,7 @@ const LARGEST = 4 * SIZE;
 export class HistoryFiles implements HistoryStore {
   private readonly folder: string;
   private readonly pages = new HistoryPages({
-    numbers: async () => historyFiles(await readdir(this.folder).catch(() => [])).slice(-FILES),
+    numbers: async () => historyFiles(await readdir(this.folder).catch(() => [])).slice(-MAX_FILES),
     content: (number) => this.content(number),
   });
   private lines: string[] = [];
@@ -52,7 +52,7 @@ export class HistoryFiles implements HistoryStore {
   }
 
   add(line: string): void {
-    if (this.characters + line.length > ROOM) {
+    if (this.characters + line.length > MAX_QUEUED_CHARS) {
       if (this.missing++ === 0) this.complain('the disk is too slow');
       return;
     }
@@ -67,7 +67,7 @@ export class HistoryFiles implements HistoryStore {
 
   async close(): Promise<void> {
     let timeout: NodeJS.Timeout | undefined;
-    const late = new Promise<void>((resolve) => (timeout = setTimeout(resolve, LAST)));
+    const late = new Promise<void>((resolve) => (timeout = setTimeout(resolve, FLUSH_TIMEOUT_MS)));
     await Promise.race([this.writing, late]);
     clearTimeout(timeout);
   }
@@ -92,9 +92,9 @@ export class HistoryFiles implements HistoryStore {
 
   private async append(lines: readonly string[]): Promise<void> {
     this.file ??= await this.newest();
-    if (this.file.size >= SIZE) {
+    if (this.file.size >= ROTATE_AT_BYTES) {
       this.file = { number: this.file.number + 1, size: 0 };
-      await rm(this.path(this.file.number - FILES), { force: true });
+      await rm(this.path(this.file.number - MAX_FILES), { force: true });
       lines = [this.head, ...lines];
     }
     // The last line of a daemon that was killed may have no end.
@@ -108,7 +108,7 @@ export class HistoryFiles implements HistoryStore {
     const numbers = historyFiles(await readdir(this.folder));
     const number = numbers.at(-1) ?? 1;
     // A daemon that was killed may not have got this far.
-    for (const old of numbers) if (old <= number - FILES) await rm(this.path(old), { force: true });
+    for (const old of numbers) if (old <= number - MAX_FILES) await rm(this.path(old), { force: true });
     const size = await stat(this.path(number)).then(
       (found) => found.size,
       () => 0,
@@ -119,7 +119,7 @@ export class HistoryFiles implements HistoryStore {
   private async content(number: number): Promise<Buffer | undefined> {
     const path = this.path(number);
     const found = await stat(path).catch(() => undefined);
-    return found?.isFile() && found.size <= LARGEST ? readFile(path) : undefined;
+    return found?.isFile() && found.size <= MAX_FILE_BYTES ? readFile(path) : undefined;
   }
 
   private path(number: number): string {

@@ -10,10 +10,10 @@ export interface HistoryFolder {
 }
 
 /** A position is the number of the file times this, plus the offset in the file. */
-const FILE = 2 ** 24;
+const POSITIONS_PER_FILE = 2 ** 24;
 const LATEST = Number.MAX_SAFE_INTEGER;
 /** Longer lines are damage. */
-const LONGEST = 256 * 1024;
+const MAX_LINE_BYTES = 256 * 1024;
 const LINE_END = 10;
 /** How a description of the node looks within its line. */
 const DESCRIPTION = '"kind":"node"';
@@ -32,20 +32,20 @@ export class HistoryPages implements KeptLines {
   async read(wanted: LinesWanted, bytes: number): Promise<LinePage> {
     const back = !('from' in wanted);
     const position = back ? (wanted.before ?? LATEST) : wanted.from;
-    const asked = Math.floor(position / FILE);
-    const known = (await this.folder.numbers()).filter((number) => number < LATEST / FILE - 1);
+    const asked = Math.floor(position / POSITIONS_PER_FILE);
+    const known = (await this.folder.numbers()).filter((number) => number < LATEST / POSITIONS_PER_FILE - 1);
     const numbers = back
       ? known.filter((number) => number <= asked).reverse()
       : known.filter((number) => number >= asked);
     for (const number of numbers) {
       const content = whole(await this.folder.content(number));
-      const offset = number === asked ? Math.min(position % FILE, content.length) : undefined;
+      const offset = number === asked ? Math.min(position % POSITIONS_PER_FILE, content.length) : undefined;
       const part = back
         ? linesBefore(content, offset ?? content.length, bytes)
         : linesFrom(content, offset ?? 0, bytes);
       if (part === undefined) continue;
       const { lines, begin, end } = part;
-      const first = number * FILE;
+      const first = number * POSITIONS_PER_FILE;
       return { head: headOf(content, begin), lines, begin: first + begin, end: first + end };
     }
     return { head: '', lines: [], begin: position, end: position };
@@ -54,7 +54,7 @@ export class HistoryPages implements KeptLines {
 
 /** The daemon may be writing the last line. */
 function whole(content: Buffer = Buffer.alloc(0)): Buffer {
-  return content.subarray(0, Math.min(FILE - 1, content.lastIndexOf(LINE_END) + 1));
+  return content.subarray(0, Math.min(POSITIONS_PER_FILE - 1, content.lastIndexOf(LINE_END) + 1));
 }
 
 function linesBefore(content: Buffer, offset: number, bytes: number): Part | undefined {
@@ -94,7 +94,7 @@ function startOfLine(content: Buffer, end: number): number {
 
 function linesIn(content: Buffer, begin: number, end: number): readonly string[] {
   // Only a single line can be that long.
-  if (end - begin > LONGEST) return [];
+  if (end - begin > MAX_LINE_BYTES) return [];
   return content
     .toString('utf8', begin, end)
     .split('\n')
@@ -108,7 +108,7 @@ function headOf(content: Buffer, offset: number): string {
     if (at < 0) return '';
     const begin = startOfLine(content, at + 1);
     const line = content.toString('utf8', begin, content.indexOf(LINE_END, at));
-    if (line.length <= LONGEST && parseRecord(line)?.kind === 'node') return line;
+    if (line.length <= MAX_LINE_BYTES && parseRecord(line)?.kind === 'node') return line;
     at = begin;
   }
   return '';

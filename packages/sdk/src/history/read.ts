@@ -3,7 +3,7 @@ import { withCode } from './legacy.js';
 import { parseRecord, type HistoryRecord } from './record.js';
 
 /** The smallest jump of a clock, in milliseconds, that counts as one. */
-const JUMP = 1000;
+const MIN_CLOCK_JUMP_MS = 1000;
 
 /** What a node has recorded, oldest first. */
 export interface NodeHistory {
@@ -50,7 +50,7 @@ function inOrder(records: readonly HistoryRecord[]): HistoryRecord[] {
       const setBack = record.at + passed - next.at;
       // Between two lives of the daemon, time that seems to be missing may have been a reboot.
       const sameLife = sameBoot && next.kind !== 'start' && next.kind !== 'node';
-      if (setBack > JUMP || (sameLife && setBack < -JUMP)) shift += setBack;
+      if (setBack > MIN_CLOCK_JUMP_MS || (sameLife && setBack < -MIN_CLOCK_JUMP_MS)) shift += setBack;
     }
     ordered.push(shift === 0 ? record : { ...record, at: record.at - shift });
   }

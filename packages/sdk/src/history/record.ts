@@ -7,7 +7,7 @@ import type { StallCause } from '../ports/node-events.js';
 export const FORMAT = 1;
 
 /** The longest text in a record: it may quote an error or a program. */
-const LONGEST_TEXT = 500;
+const MAX_TEXT_CHARS = 500;
 
 /** What each kind of record has. A record in a file may lack a field that a later version has added. */
 const kinds = {
@@ -106,7 +106,7 @@ export type HistoryRecord<K extends RecordKind = RecordKind> = {
 /** A line of the file, without its end. */
 export function recordLine(record: HistoryRecord): string {
   return JSON.stringify(record, (_, part: unknown) =>
-    typeof part === 'string' ? part.slice(0, LONGEST_TEXT) : part,
+    typeof part === 'string' ? part.slice(0, MAX_TEXT_CHARS) : part,
   );
 }
 
@@ -121,7 +121,7 @@ export function parseRecord(line: string): HistoryRecord | undefined {
 }
 
 const is: Readonly<Record<keyof Types, (part: unknown) => boolean>> = {
-  number: (part) => Number.isFinite(part) && Math.abs(part as number) <= LATEST,
+  number: (part) => Number.isFinite(part) && Math.abs(part as number) <= MAX_DATE_MS,
   text: (part) => typeof part === 'string',
   flag: (part) => typeof part === 'boolean',
   numbers: (part) => Array.isArray(part) && part.every(is.number),
@@ -130,7 +130,7 @@ const is: Readonly<Record<keyof Types, (part: unknown) => boolean>> = {
 };
 
 /** The last time that a Date can have. */
-const LATEST = 8.64e15;
+const MAX_DATE_MS = 8.64e15;
 
 function isObject(part: unknown): part is Record<string, unknown> {
   return typeof part === 'object' && part !== null && !Array.isArray(part);

@@ -148,7 +148,7 @@ const DELIVERIES = Symbol.for('@coterie/sdk/deliveries@1');
 /** Services below this number are corosync's. Their synchronisation cannot say that an engine has started again. */
 const FIRST_RESTARTABLE = 64;
 /** Milliseconds. The watchdog cannot measure less. */
-const SHORTEST_TIMEOUT = 500;
+const MIN_TIMEOUT_MS = 500;
 
 type Class = abstract new (...args: never[]) => unknown;
 
@@ -161,8 +161,8 @@ export function ServiceEngine(identity: EngineOptions) {
   if (identity.onFailure === 'restart' && identity.service < FIRST_RESTARTABLE) {
     throw new TypeError(`${identity.name}: a service below ${FIRST_RESTARTABLE} cannot be restarted`);
   }
-  if (!((identity.handlerTimeout ?? Infinity) >= SHORTEST_TIMEOUT)) {
-    throw new TypeError(`${identity.name}: handlerTimeout must be at least ${SHORTEST_TIMEOUT} ms`);
+  if (!((identity.handlerTimeout ?? Infinity) >= MIN_TIMEOUT_MS)) {
+    throw new TypeError(`${identity.name}: handlerTimeout must be at least ${MIN_TIMEOUT_MS} ms`);
   }
   return (target: new (...args: never[]) => object & Engine): void => {
     Reflect.defineMetadata(ENGINE, identity, target);

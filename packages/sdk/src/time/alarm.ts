@@ -22,9 +22,9 @@ export class Alarm {
     this.timer = timers.timer(() => {
       if (now() < due()) return this.restart();
       this.setFor = undefined;
-      act();
-      // In case that gets lost with its ring.
+      // In case the message gets lost with its ring.
       this.timer.start(RETRY_MS);
+      act();
     });
   }
 

@@ -2,7 +2,7 @@ import { EntryKind } from '../storage/entry.js';
 import { Step } from '../wire.js';
 
 /** Bytes of steps after which a snapshot replaces them: so many, or twice as many as the last snapshot had. */
-const LEAST_BYTES = 256 * 1024;
+const MIN_COMPACTION_BYTES = 256 * 1024;
 /** So many entries of one level become one of the next, which keeps their number logarithmic. */
 const FAN_IN = 16;
 /** To take a larger snapshot may outlast the token, and then each new ring would ask for another. So it is used again. */
@@ -11,12 +11,12 @@ const LARGE_SNAPSHOT_BYTES = 1024 * 1024;
 /** A step, with what `Machine.hasResults` takes: a replay with other code shows by another number. */
 type Written = readonly [step: Step, results: number];
 /** Bytes before each step: its size, and that number. */
-const PREFIX = 8;
+const STEP_HEADER_BYTES = 8;
 
 export function* stepsOf(entry: Buffer): Generator<Written, void> {
   const view = new DataView(entry.buffer, entry.byteOffset, entry.length);
-  for (let at = 1; at < entry.length; at += PREFIX + view.getUint32(at, true)) {
-    const step = Step.decode(view, at + PREFIX, view.getUint32(at, true));
+  for (let at = 1; at < entry.length; at += STEP_HEADER_BYTES + view.getUint32(at, true)) {
+    const step = Step.decode(view, at + STEP_HEADER_BYTES, view.getUint32(at, true));
     if (!step.ok) throw new TypeError(`the journal cannot be read: ${step.reason}`);
     yield [step.value, view.getUint32(at + 4, true)];
   }
@@ -39,7 +39,7 @@ export class Journal {
   private parts: Part[] = [];
   private unwritten: Written[] = [];
   private bytes = 0;
-  private limit = LEAST_BYTES;
+  private limit = MIN_COMPACTION_BYTES;
   private keys = 0;
   /** True: the parts come from the disk or from another member. */
   private inherited = false;
@@ -61,7 +61,7 @@ export class Journal {
   add(step: Step, results: number): void {
     if (this.parts.length === 0) return;
     this.unwritten.push([step, results]);
-    this.bytes += PREFIX + Step.size(step);
+    this.bytes += STEP_HEADER_BYTES + Step.size(step);
     if (this.bytes > this.limit) this.truncate();
   }
 
@@ -123,7 +123,7 @@ export class Journal {
   private begin(snapshot: Buffer): void {
     this.clear();
     this.parts.push({ key: '', level: Infinity, entry: snapshot });
-    this.limit = Math.max(LEAST_BYTES, 2 * snapshot.length);
+    this.limit = Math.max(MIN_COMPACTION_BYTES, 2 * snapshot.length);
   }
 
   private nextKey(): string {
@@ -134,14 +134,14 @@ export class Journal {
     const { parts } = this;
     const steps = this.unwritten.splice(0);
     let entry = Buffer.alloc(
-      steps.reduce((size, [step]) => size + PREFIX + Step.size(step), 1),
+      steps.reduce((size, [step]) => size + STEP_HEADER_BYTES + Step.size(step), 1),
       EntryKind.steps,
     );
     const view = new DataView(entry.buffer, entry.byteOffset, entry.length);
     let at = 1;
     for (const [step, results] of steps) {
-      const end = Step.encode(step, view, at + PREFIX);
-      view.setUint32(at, end - at - PREFIX, true);
+      const end = Step.encode(step, view, at + STEP_HEADER_BYTES);
+      view.setUint32(at, end - at - STEP_HEADER_BYTES, true);
       view.setUint32(at + 4, results, true);
       at = end;
     }

@@ -23,7 +23,7 @@ import { nextRandom, reseed, type PrngState } from './prng.js';
 import { drain, flatten, unflatten } from './snapshot.js';
 
 /** Timers that one step runs, so that a burst of them does not hold up the token. */
-const TIMERS_AT_ONCE = 1000;
+const MAX_TIMERS_PER_STEP = 1000;
 const FORMAT = 1;
 /** Set in every digest. Earlier journals have the number of failed commands in its place. */
 const DIGEST_FLAG = 0x8000_0000;
@@ -34,7 +34,7 @@ export interface Outcome {
   readonly events: readonly Emitted[];
 }
 
-/** All but the author's state. It is JSON, on the first line of a snapshot. */
+/** All but the author's state. It is JSON, on the first line of a snapshot, so these names belong to the stored format. */
 interface Head {
   readonly format: number;
   readonly version: number;
@@ -69,7 +69,7 @@ export class Machine {
   private timerDue = Infinity;
   private prng: PrngState = [0x243f6a88, 0x13198a2e, 0x299f31d0, 1];
   /** The version whose migration has thrown. It is not tried again, because nodes with corrected code would diverge. */
-  private stuck = 0;
+  private failedVersion = 0;
   private context!: QueryContext<object>;
   /** Undefined: no command runs. */
   private caller: string | undefined;
@@ -94,11 +94,11 @@ export class Machine {
     const state = yield* unflatten(snapshot.slice(end + 1));
     for (const [at, [id, due, line]] of head.agenda.timers.entries()) {
       putTimer(this.writes, { id, due, command: nameOf(line), line });
-      if ((at + 1) % TIMERS_AT_ONCE === 0) yield void this.commitTimers();
+      if ((at + 1) % MAX_TIMERS_PER_STEP === 0) yield void this.commitTimers();
     }
     this.writes.put(Prefix.nextTimer, `${head.agenda.next}`);
     this.commitTimers();
-    ({ stuck: this.stuck, now: this.now, dice: this.prng, settings: this.settings } = head);
+    ({ stuck: this.failedVersion, now: this.now, dice: this.prng, settings: this.settings } = head);
     this.callers.restore(head.callers);
     this.adopt(version, state);
   }
@@ -113,19 +113,19 @@ export class Machine {
 
   /** @throws Error if the state is not plain data */
   snapshot(): string {
-    const { version, stuck, now, prng: dice, settings } = this;
+    const { version, failedVersion, now, prng, settings } = this;
     const timers = Array.from(this.timers.scan(Prefix.timer), timerOf).map(
       ({ id, due, line }) => [id, due, line] as const,
     );
-    const [agenda, callers] = [{ next: nextTimerId(this.timers), timers }, this.callers.save()];
+    const [timerQueue, callers] = [{ next: nextTimerId(this.timers), timers }, this.callers.save()];
     const head: Head = {
       format: FORMAT,
       version: version!.number,
-      stuck,
+      stuck: failedVersion,
       now,
-      dice,
+      dice: prng,
       settings,
-      agenda,
+      agenda: timerQueue,
       callers,
     };
     return `${JSON.stringify(head)}\n${drain(flatten(this.state))}`;
@@ -138,7 +138,7 @@ export class Machine {
 
   /** Would a step that names this version migrate the state? */
   precedes(version: number): boolean {
-    return this.version !== undefined && this.version.number < version && version > this.stuck;
+    return this.version !== undefined && this.version.number < version && version > this.failedVersion;
   }
 
   apply(step: Step): Outcome {
@@ -243,7 +243,7 @@ export class Machine {
   private runTimers(): void {
     const { writes, now } = this;
     if (this.timerDue > now && writes.bytes === 0) return;
-    for (let left = TIMERS_AT_ONCE, later = nextTimerId(writes); left > 0; left--) {
+    for (let left = MAX_TIMERS_PER_STEP, later = nextTimerId(writes); left > 0; left--) {
       const timer = firstTimer(writes);
       if (timer === undefined || timer.due > now || timer.id >= later) return;
       deleteTimer(writes, timer.id);
@@ -276,7 +276,7 @@ export class Machine {
       }
       this.adopt(target, copyOf(state));
     } catch (error) {
-      this.stuck = target.number;
+      this.failedVersion = target.number;
       this.surroundings.threw(
         `version ${from} stays in force: the migration to ${target.number}`,
         error,

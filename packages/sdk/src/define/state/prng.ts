@@ -3,16 +3,16 @@ export type PrngState = [number, number, number, number];
 
 /** From 0 to below 1, with 53 random bits. */
 export function nextRandom(state: PrngState): number {
-  return ((word(state) >>> 5) * 2 ** 26 + (word(state) >>> 6)) / 2 ** 53;
+  return ((nextUint32(state) >>> 5) * 2 ** 26 + (nextUint32(state) >>> 6)) / 2 ** 53;
 }
 
 /** Mixes in the random number of a message's sender. */
 export function reseed(state: PrngState, seed: number): void {
   state[1] ^= seed;
-  word(state);
+  nextUint32(state);
 }
 
-function word(state: PrngState): number {
+function nextUint32(state: PrngState): number {
   const [a, b, c, counter] = state;
   const result = (a + b + counter) | 0;
   state[0] = b ^ (b >>> 9);

@@ -20,7 +20,7 @@ export interface CheckedResult {
 /** Members tell each other a digest of the results of each step. It usually arrives before the step is safe and is answered. */
 export class ResultCheck {
   readonly delivery: SyncDelivery = on(MessageId.results, Results, (message, from) =>
-    this.heard(message, from),
+    this.receive(message, from),
   );
   /** By the number of the step on this ring. */
   private readonly own = new Map<number, CheckedResult>();
@@ -67,7 +67,7 @@ export class ResultCheck {
       });
   }
 
-  private heard(message: Results, from: NodeId): void {
+  private receive(message: Results, from: NodeId): void {
     const { view, nodeId } = this.ports.Cluster;
     if (!sameRing(message, view.ring)) return;
     message.digests.forEach((digest, at) => {
