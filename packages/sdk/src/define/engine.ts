@@ -34,6 +34,7 @@ import {
   Step,
   StepKind,
   TABLES_VERSION,
+  WINDOW,
   hasCalls,
   lineCount,
 } from './wire.js';
@@ -42,6 +43,8 @@ import {
 const FINAL_SNAPSHOT_TIMEOUT_MS = 5000;
 /** A tick for which linearizable queries wait. */
 const BARRIER: Lines = { ...NO_LINES, first: 1 };
+/** Replies and steps count on from the first call of a batch, and must stay within `safeU64`. */
+const MAX_CALL_NUMBER = Number.MAX_SAFE_INTEGER - WINDOW;
 const MAX_EVENT_NAMES = 1000;
 const MAX_CALLER_ID_CHARS = 64;
 
@@ -201,7 +204,8 @@ export class DefinedEngine implements Engine {
 
   @Request(RequestId.calls, Lines, { flowControl: true, oneWay: true })
   calls(lines: Lines, client: Client): void {
-    if (this.refusal === undefined) this.form.submit(lines, client);
+    if (lines.first > MAX_CALL_NUMBER) client.close('the number of its call is out of range');
+    else if (this.refusal === undefined) this.form.submit(lines, client);
     else refuse(client, lines.first, lineCount(lines.text));
   }
 
