@@ -2,8 +2,8 @@ import type { Client } from '../ports/clients.js';
 import { EventId, Lines, NO_LINES, inBatches } from './wire.js';
 
 /** These calls have certainly changed nothing. The client sends again all that have no answer. */
-export function refuse(client: Client, first: number, count: number, obstacle = ''): void {
-  client.dispatch(EventId.again, Lines, { first, floor: first + count, text: obstacle });
+export function refuse(client: Client, first: number, count: number, waitReason = ''): void {
+  client.dispatch(EventId.again, Lines, { first, floor: first + count, text: waitReason });
 }
 
 /** @param safe false: the calls may be lost, so the client has to ask again */

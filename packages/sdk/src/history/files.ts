@@ -9,7 +9,6 @@ import type { HistoryStore } from './store.js';
 
 /** The folder with the history, in the state folder. */
 export const HISTORY_FOLDER = 'history';
-/** The number of files, and the bytes after which a new one begins. */
 const MAX_FILES = 8;
 const ROTATE_AT_BYTES = 1024 * 1024;
 /** The largest number of characters that wait for the disk. */
