@@ -13,9 +13,10 @@ describe('hostile input', () => {
   for (const target of targets) {
     const count = Math.ceil(target.inputs * SHARE);
     it(`causes no failure: ${count} ${target.about}`, async () => {
-      const { inputs, find } = await campaign(target, { count, seed: 1 });
+      const { inputs, find, outcomes } = await campaign(target, { count, seed: 1 });
       assert.ifError(find?.error);
       assert.equal(inputs, count);
+      for (const outcome of target.expected ?? []) assert.ok(outcomes.has(outcome), `never: ${outcome}`);
     }).timeout(60_000);
 
     const regressions = corpus(target.name);

@@ -12,18 +12,17 @@ export interface Target {
   readonly length: number;
   /** Whether the target forgets each input. Otherwise a failure can need all inputs before it. */
   readonly stateless: boolean;
+  /** Outcomes that even a short campaign must have. Otherwise its inputs fail at the first check. */
+  readonly expected?: readonly string[];
   /** Takes the inputs of one run. @throws Error if an input causes a failure */
   play(source: Source): void | Promise<void>;
 }
 
-export interface DecoderParts {
-  readonly name: string;
-  readonly about: string;
-  readonly inputs: number;
+export interface DecoderParts extends Pick<Target, 'name' | 'about' | 'inputs' | 'expected'> {
   /** Makes an input, which is valid until the next call. */
   generate(random: Prng): Uint8Array;
   /** Decodes an input and returns the outcome in a word. */
-  decode(input: Uint8Array): string;
+  decode(input: Uint8Array): string | Promise<string>;
 }
 
 /** Makes a target without a state. */
@@ -32,10 +31,11 @@ export function decoder({ generate, decode, ...about }: DecoderParts): Target {
     ...about,
     length: 10_000,
     stateless: true,
-    play(source) {
+    async play(source) {
       for (let input = source.next(generate); input !== undefined; input = source.next(generate)) {
         const began = performance.now();
-        const outcome = decode(input);
+        const result = decode(input);
+        const outcome = typeof result === 'string' ? result : await result;
         source.took(performance.now() - began, outcome);
       }
     },

@@ -1,7 +1,11 @@
 import type { Target } from '../target.js';
+import { adminMessages, invitationTokens, joinRequests } from './admin.js';
+import { backups } from './backups.js';
+import { callValues, engineCalls } from './calls.js';
 import { codecs } from './codecs.js';
 import { conf } from './conf.js';
 import { database } from './database.js';
+import { discovery } from './discovery.js';
 import { frames } from './frames.js';
 import { history } from './history.js';
 import { jsonPayloads } from './json.js';
@@ -20,5 +24,7 @@ export const targets: readonly Target[] = [
   ...[packets, groups, states, codecs, sync, sealed],
   ...[frames, jsonPayloads, database],
   ...[conf, manifest, ringId, history],
+  ...[discovery, adminMessages, invitationTokens, joinRequests],
+  ...[callValues, engineCalls, backups],
   ...[ring, requests, stream],
 ];

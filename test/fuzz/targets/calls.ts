@@ -1,0 +1,202 @@
+import assert from 'node:assert/strict';
+import { inspect } from 'node:util';
+import { defineEngine, event, table } from '@coterie/sdk/define';
+import { cluster, type Prng, type SimulatedClient, type SimulatedCluster } from '@coterie/testkit';
+import type * as values from '../../../packages/sdk/dist/define/values.js';
+import type * as wire from '../../../packages/sdk/dist/define/wire.js';
+import { mutateJson } from '../mutate-json.js';
+import { privateModule } from '../private-module.js';
+import { decoder, type Target } from '../target.js';
+
+const { readValue, writeValue } = await privateModule<typeof values>('sdk', 'define/values');
+const { EventId, Lines, RequestId, VALUE } = await privateModule<typeof wire>('sdk', 'define/wire');
+
+const samples = [
+  { rank: 1, tags: ['a', null] },
+  { rank: 2, at: new Date(5), bytes: Buffer.of(1, 2), big: 7n },
+  new Map<unknown, unknown>([
+    [1, new Set([NaN, undefined])],
+    ['b', Object.assign(Object.create(null), { c: 1 })],
+  ]),
+];
+/** The types of the serialiser, also those that calls must not contain. */
+const tags = [
+  'Leaf',
+  'Map',
+  'Set',
+  'BigInt',
+  'null',
+  'Object',
+  'RegExp',
+  'Date',
+  'URL',
+  'Uint8Array',
+  'ArrayBuffer',
+  'DataView',
+].map((tag) => `"${tag}"`);
+const puts = samples.map((sample) => writeValue(['put', 'key', sample]));
+
+export const callValues: Target = decoder({
+  name: 'values',
+  about: 'serialised arguments of calls',
+  inputs: 1_000_000,
+  expected: ['taken', 'refused'],
+  generate: (random) => mutateJson(random, random.pick(puts), tags),
+  decode(input) {
+    let value: unknown;
+    try {
+      value = readValue(Buffer.from(input).toString());
+    } catch {
+      return 'refused';
+    }
+    // A command may keep its arguments, so they have to survive a snapshot.
+    const line = writeValue(value);
+    assert.equal(writeValue(readValue(line)), line);
+    assert.doesNotMatch(line, /[\n\t]/);
+    assert.deepEqual(Object.keys(Object.prototype), []);
+    return 'taken';
+  },
+});
+
+const withState = defineEngine({
+  name: 'with-state',
+  state: () => ({ rows: new Map<string, unknown>() }),
+  events: { changed: event<string>() },
+  commands: {
+    put({ state, emit }, key: string, row: unknown) {
+      state.rows.set(key, row);
+      emit('changed', key);
+    },
+    later: ({ after }, ms: number, key: string) => after(ms, 'put', key, {}),
+  },
+  queries: { get: ({ state }, key: string) => state.rows.get(key) },
+});
+const withTables = defineEngine({
+  name: 'with-tables',
+  tables: { rows: table<{ rank: number }>({ indexes: ['rank'] }) },
+  events: { changed: event<string>() },
+  internal: { expire: ({ rows }, key: string) => rows.delete(key) },
+  commands: {
+    put({ rows, emit }, key: string, row: { rank: number }) {
+      rows.set(key, row);
+      emit('changed', key);
+    },
+    later: ({ after }, ms: number, key: string) => after(ms, 'expire', key),
+  },
+  queries: { get: ({ rows }, key: string) => rows.get(key) },
+});
+const engines = [withState, withTables] as const;
+
+const commands = [
+  ...puts,
+  puts.join('\n'),
+  `@"once"\t${puts[0]}`,
+  `@["until",1800000000000]\t${puts[0]}`,
+  'j["later",5,"key"]',
+  'j["migrate"]',
+  'j["$retry",1]',
+  'j["$drop",1]',
+];
+const requests: readonly (readonly [id: number, text: string])[] = [
+  ...commands.map((text) => [RequestId.calls, text] as const),
+  [RequestId.query, 'j["get","key"]'],
+  [RequestId.query, '^j["get","key"]'],
+  [RequestId.watch, 'j["get","key"]'],
+  [RequestId.listen, 'changed'],
+  [RequestId.scan, '\t"key"'],
+  [RequestId.attach, '"caller"'],
+  [RequestId.leave, ''],
+];
+/** For `first` and `floor`. Any other index stands for the number that a correct client would send. */
+const NUMBERS = [0, 1, 2, 1025, 2 ** 32, Number.MAX_SAFE_INTEGER - 1024, Number.MAX_SAFE_INTEGER];
+/** In front of the text: the engine, the request, and the indexes of `first` and `floor`. */
+const HEAD_BYTES = 4;
+/** After so many the clients connect again: a caller that has left, or has skipped all numbers, is only refused. */
+const INPUTS_PER_SESSION = 16;
+
+function generate(random: Prng): Uint8Array {
+  const [id, text] = random.pick(requests);
+  const head = Buffer.of(random.below(engines.length), id, random.below(64), random.below(64));
+  return Buffer.concat([head, mutateJson(random, text, tags)]);
+}
+
+/** The engines still serve a correct client, and a node that restarts gets the state that both had. */
+async function mustServe(pair: SimulatedCluster): Promise<void> {
+  for (const restarted of [false, true]) {
+    await pair.settled();
+    await pair.run(1500);
+    for (const engine of engines) {
+      const [writer, reader] = [pair.use(engine, 1), pair.use(engine, 2)];
+      const row = { rank: Number(restarted) };
+      await writer.call('put', 'probe', row);
+      assert.deepEqual(await reader.withOptions({ linearizable: true }).call('get', 'probe'), row);
+      await Promise.all([writer.close(), reader.close()]);
+      const [first, second] = pair.nodes.map((node) =>
+        inspect(node.engine<{ state: object }>(engine.engine).state, { depth: null, maxArrayLength: null }),
+      );
+      assert.equal(second, first);
+    }
+    for (const { log } of pair.nodes)
+      assert.deepEqual(
+        log.filter((line) => /diverged|suspended/.test(line)),
+        [],
+      );
+    for (const {
+      executive: { database },
+    } of pair.nodes)
+      for (const { name } of engines)
+        assert.equal(Number(database.get(`stats.${name}.failures`)?.value), 0, `failures of ${name}`);
+    if (!restarted) pair.restart(2);
+  }
+}
+
+export const engineCalls: Target = {
+  name: 'calls',
+  about: 'requests to engines of defineEngine, with a state and with tables',
+  inputs: 200_000,
+  length: 400,
+  stateless: false,
+  expected: engines.flatMap(({ name }) => [`${name} answered`, `${name} failed`]),
+  async play(source) {
+    const pair = cluster({ nodes: 2, plugins: engines });
+    pair.start();
+    await pair.settled();
+    let outcome = '';
+    let clients: SimulatedClient[] = [];
+    const attach = ({ name, service }: (typeof engines)[number], caller: string): SimulatedClient => {
+      const client = pair.node(1).connect(service);
+      client.onFrame = ({ kind, id, body }) => {
+        if (kind !== 'event') return;
+        const lines = Lines.decode(body, 0, body.byteLength);
+        assert.ok(lines.ok, 'an event cannot be read');
+        if (id === EventId.answers)
+          outcome = `${name} ${lines.value.text[0] === VALUE ? 'answered' : 'failed'}`;
+      };
+      client.request(RequestId.attach, Lines, { first: 0, floor: 0, text: caller });
+      return client;
+    };
+    for (let count = 0, input; (input = source.next(generate)) !== undefined; count++) {
+      if (count % INPUTS_PER_SESSION === 0) {
+        for (const client of clients) client.disconnect();
+        clients = engines.map((engine) => attach(engine, `caller ${count}`));
+        await pair.run(5);
+      }
+      const [engine = 0, id = 0, first = 0, floor = 0] = input;
+      // Leaves room for the lines of a batch.
+      const next = 1 + 4 * count;
+      const text = Buffer.from(input.subarray(HEAD_BYTES)).toString();
+      outcome = 'other';
+      // The time limit of handlers waits for a thread, so elapsed time would measure the load of the machine.
+      const began = process.cpuUsage();
+      clients[engine % clients.length]!.request(id, Lines, {
+        first: NUMBERS[first] ?? next,
+        floor: NUMBERS[floor] ?? next,
+        text,
+      });
+      await pair.run(2);
+      const { user, system } = process.cpuUsage(began);
+      source.took((user + system) / 1000, outcome);
+    }
+    await mustServe(pair);
+  },
+};
