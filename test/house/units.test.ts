@@ -4,12 +4,11 @@ import { files, text } from './sources.js';
 const SOURCES = /^packages\/sdk\/src\/(?!replication\/|transport-parts\/).*\.ts$/;
 /** Released exports. */
 const FROZEN = ['RESPONSE_HEADER', 'EVENT_QUEUE_LIMIT', 'BEHIND', 'CHANNEL_LIMIT'];
-/** Internal names that still break the rules. */
-const EXEMPT = ['MOST_BYTES'];
 
 const NUMERIC_CONSTANT = /^(?:\/\*\*((?:(?!\*\/)[^])*)\*\/\n)?(?:export )?const ([A-Z_0-9]+) = (\d.*);$/gm;
 const UNIT = /_(MS|BYTES|CHARS|ROWS|FRAMES)$/;
-const METAPHORS = /\b(Dice|Agenda|Lineage|Succession|Standing|stir|bequeath|heir|greet|doubts)\b/g;
+const METAPHORS =
+  /\b(Dice|Agenda|Lineage|Succession|Standing|stir|bequeath|heir|greet|obstacle|Surroundings|Companions|doubts)\b/g;
 
 /** The durations and sizes without a unit, and the limits that are not called MAX or MIN. */
 function misnamed(source: string): string[] {
@@ -27,7 +26,7 @@ function misnamed(source: string): string[] {
 describe('names in the SDK', () => {
   it('say the unit of a duration or a size', () => {
     const found = files(SOURCES).flatMap((path) => misnamed(text(path)));
-    assert.deepEqual(found.sort(), [...FROZEN, ...EXEMPT].sort());
+    assert.deepEqual(found.sort(), [...FROZEN].sort());
   });
 
   it('would be caught if they did not', () => {

@@ -82,7 +82,7 @@ export class DefinedEngine implements Engine {
   ) {
     this.cluster = ports.Cluster;
     this.clock = new AgreedClock(ports.Clock, () => ports.Clock.wall());
-    const surroundings = { injected, threw: errorLog(ports), randomId: () => randomId(ports) };
+    const environment = { injected, threw: errorLog(ports), randomId: () => randomId(ports) };
     const sender: StepSender = {
       writable: () => this.refusal === undefined,
       now: () => this.now(),
@@ -93,7 +93,7 @@ export class DefinedEngine implements Engine {
     const replica = (this.replica = new Replica(
       versions,
       ports,
-      surroundings,
+      environment,
       [results.delivery],
       (fromMember) => {
         this.stability = { safe: false, waiting: undefined };
@@ -104,7 +104,7 @@ export class DefinedEngine implements Engine {
     this.sync = replica.sync;
     const latest = versions.at(-1)!;
     this.tablesForm =
-      latest.tables && new TablesForm(description, latest, replica, surroundings, ports, sender);
+      latest.tables && new TablesForm(description, latest, replica, environment, ports, sender);
     const importer = this.tablesForm && new Importer(this.tablesForm.runtime, replica.peers, ports, sender);
     this.stateForm = new StateForm(versions, replica, results, importer, ports, sender);
     this.alarm = new Alarm(

@@ -1,10 +1,10 @@
-import { describe, type Surroundings } from './invocation.js';
+import { describe, type HandlerEnvironment } from './invocation.js';
 import { auditOf, type Ports } from './ports.js';
 
 const LOG_INTERVAL_MS = 1000;
 
 /** Counts and logs what handlers throw. An error that its caller gets is the engine's way to refuse, unless its type says that it is a bug. */
-export function errorLog(ports: Ports): Surroundings['threw'] {
+export function errorLog(ports: Ports): HandlerEnvironment['threw'] {
   const errors = ports.Counters.counter('errors');
   let suppressedUntil = -Infinity;
   return (where, error, answered) => {

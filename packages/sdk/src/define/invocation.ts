@@ -14,7 +14,7 @@ const MAX_ERROR_DATA_CHARS = 10_000;
 export type Emitted = readonly [name: string, line: string];
 
 /** What handlers get from their node. Nothing that it returns reaches a `state`. */
-export interface Surroundings {
+export interface HandlerEnvironment {
   injected(version: Version): object;
   /** For actions, which only an engine with tables has. */
   randomId(): string;
@@ -88,14 +88,18 @@ export interface Effects {
 }
 
 /** `after`, `cancel` and `emit` of a context. @param running throws unless a command runs */
-export function effectsContext(version: Version, surroundings: Surroundings, running: () => Effects): object {
+export function effectsContext(
+  version: Version,
+  environment: HandlerEnvironment,
+  running: () => Effects,
+): object {
   return {
     cancel: (timer: number) => cancelTimer(running().writes, timer),
     after: (milliseconds: number, ...call: [string, ...unknown[]]) => {
       const { writes, now } = running();
       if (!Number.isFinite(milliseconds))
         throw new RangeError(`after: ${String(milliseconds)} is not a delay`);
-      return schedule(version, surroundings, writes, now + Math.max(0, milliseconds), call);
+      return schedule(version, environment, writes, now + Math.max(0, milliseconds), call);
     },
     emit: (name: string, payload: unknown) => {
       const { events } = running();
@@ -109,7 +113,7 @@ export function effectsContext(version: Version, surroundings: Surroundings, run
 /** Sets a timer for a command or an action, and returns its number. */
 export function schedule(
   { commands, actions }: Version,
-  surroundings: Surroundings,
+  environment: HandlerEnvironment,
   writes: WriteSet,
   due: number,
   call: readonly [string, ...unknown[]],
@@ -118,7 +122,7 @@ export function schedule(
   if (!commands.has(name) && !actions.has(name))
     throw new TypeError(`after: there is no command ${String(name)}`);
   const timer = addTimer(writes, due, name, writeValue(call));
-  if (actions.has(name)) setActionId(writes, timer, surroundings.randomId());
+  if (actions.has(name)) setActionId(writes, timer, environment.randomId());
   return timer;
 }
 

@@ -1,7 +1,7 @@
 import type { SyncDelivery } from '../ports/cluster.js';
 import type { StateSynchroniser } from '../replication/durably.js';
 import { replicateEntries } from '../replication/replicate-entries.js';
-import { unusable, type Surroundings } from './invocation.js';
+import { unusable, type HandlerEnvironment } from './invocation.js';
 import { Peers } from './peers.js';
 import type { Ports } from './ports.js';
 import type { Machine } from './state/machine.js';
@@ -28,7 +28,7 @@ export class Replica {
   constructor(
     private readonly versions: readonly Version[],
     private readonly ports: Ports,
-    surroundings: Surroundings,
+    environment: HandlerEnvironment,
     deliveries: readonly SyncDelivery[],
     private readonly loaded: (fromMember: boolean) => void,
   ) {
@@ -39,7 +39,7 @@ export class Replica {
       versions.filter(({ tables }) => tables === undefined),
       durable,
       ports,
-      surroundings,
+      environment,
     );
     const replication = replicateEntries<Entry>(
       Entry,

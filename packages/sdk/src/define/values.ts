@@ -1,7 +1,7 @@
 import { parse, stringify } from 'devalue';
 
 /** Bytes of the arguments of a call, of an answer and of an event, when they are serialised. */
-export const MOST_BYTES = 1_000_000;
+export const MAX_VALUE_BYTES = 1_000_000;
 /** Far below any stack's limit, which differs between nodes and so must not decide what a command gets. */
 const MAX_DEPTH = 100;
 
@@ -47,7 +47,7 @@ const PLAIN = 'j';
 export function writeValue(value: unknown): string {
   if (value === undefined) return '';
   const text = inspect(value) ? PLAIN + JSON.stringify(value) : writeState(value);
-  if (text.length > MOST_BYTES / 3 && Buffer.byteLength(text) > MOST_BYTES) throw tooLarge();
+  if (text.length > MAX_VALUE_BYTES / 3 && Buffer.byteLength(text) > MAX_VALUE_BYTES) throw tooLarge();
   return text;
 }
 
@@ -61,7 +61,7 @@ export function readValue(text: string): unknown {
 
 /** For text that {@link writeValue} has written. */
 export function parseValue(text: string): unknown {
-  return text[0] === PLAIN ? JSON.parse(text.slice(1)) : readState(text, 2 * MOST_BYTES);
+  return text[0] === PLAIN ? JSON.parse(text.slice(1)) : readState(text, 2 * MAX_VALUE_BYTES);
 }
 
 interface Walk {
@@ -72,7 +72,7 @@ interface Walk {
 
 /** Checks the limits. True: JSON holds the value exactly. */
 function inspect(value: unknown): boolean {
-  const walk = { left: MOST_BYTES, isJson: true };
+  const walk = { left: MAX_VALUE_BYTES, isJson: true };
   visit(value, 0, walk);
   return walk.isJson;
 }
@@ -126,5 +126,5 @@ function notData(value: object | symbol): TypeError {
 }
 
 function tooLarge(): RangeError {
-  return new RangeError(`a value has more than ${MOST_BYTES} bytes`);
+  return new RangeError(`a value has more than ${MAX_VALUE_BYTES} bytes`);
 }

@@ -101,7 +101,7 @@ export class ActionScheduler {
       const { id: timer = 0, due = Infinity, line = '' } = firstTimerOf(writes, action.name) ?? {};
       if (due > now || held.some(([other]) => other === timer)) break;
       // In other code, the timer may have been set for a command of this name.
-      const id = actionId(writes, timer) ?? setActionId(writes, timer, batch.runtime.surroundings.randomId());
+      const id = actionId(writes, timer) ?? setActionId(writes, timer, batch.runtime.environment.randomId());
       const number = (failureOf(writes, timer)?.attempts ?? 0) + 1;
       const expires = now + action.timeout + LEASE_MARGIN_MS;
       moveTimer(writes, timer, expires);

@@ -107,7 +107,7 @@ export class Importer {
       if (!finished) throw new RangeError(`it was stopped after ${SLICE_TIMEOUT_MS} ms`);
       this.send(phase, batch.record().writes.join('\n'));
     } catch (error) {
-      this.runtime.surroundings.threw('the migration to tables', error, false);
+      this.runtime.environment.threw('the migration to tables', error, false);
       this.send(Phase.abort, `the state stays as it is: ${describe(error).message.slice(0, 1000)}`);
     }
   }

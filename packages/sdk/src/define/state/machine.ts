@@ -10,7 +10,7 @@ import {
   unusable,
   type Emitted,
   type Invocation,
-  type Surroundings,
+  type HandlerEnvironment,
 } from '../invocation.js';
 import { Prefix } from '../storage/keyspace.js';
 import { PagedStore } from '../storage/paged-store.js';
@@ -78,7 +78,7 @@ export class Machine {
   /** @param versions in rising order */
   constructor(
     private readonly versions: readonly Version[],
-    private readonly surroundings: Surroundings,
+    private readonly environment: HandlerEnvironment,
   ) {}
 
   get started(): boolean {
@@ -174,7 +174,7 @@ export class Machine {
       now,
       settings:
         this.version === undefined ? { ...version.spec.settings, ...settings } : this.context.settings,
-      ...this.surroundings.injected(code),
+      ...this.environment.injected(code),
     };
     return this.answer(resolve(line, code, 'query', 'schema'), 'query', context);
   }
@@ -206,15 +206,14 @@ export class Machine {
   private answer(call: Invocation | string, kind: 'command' | 'query', context: object): string {
     const answered = this.caller !== '';
     if (typeof call === 'string') {
-      if (!answered)
-        this.surroundings.threw('a timer', (JSON.parse(call.slice(1)) as Failure).message, false);
+      if (!answered) this.environment.threw('a timer', (JSON.parse(call.slice(1)) as Failure).message, false);
       return call;
     }
     try {
       const value = invoke(call, context);
       return answered ? VALUE + writeValue(value) : VALUE;
     } catch (error) {
-      this.surroundings.threw(`${kind} ${call.name}`, error, answered);
+      this.environment.threw(`${kind} ${call.name}`, error, answered);
       return failed(error, false);
     }
   }
@@ -234,7 +233,7 @@ export class Machine {
       try {
         this.version!.spec.gone(this.context);
       } catch (error) {
-        this.surroundings.threw('gone', error, false);
+        this.environment.threw('gone', error, false);
       }
       this.caller = undefined;
     }
@@ -277,7 +276,7 @@ export class Machine {
       this.adopt(target, copyOf(state));
     } catch (error) {
       this.failedVersion = target.number;
-      this.surroundings.threw(
+      this.environment.threw(
         `version ${from} stays in force: the migration to ${target.number}`,
         error,
         false,
@@ -302,7 +301,7 @@ export class Machine {
     };
     const now = (): number => this.now;
     this.context = Object.freeze({
-      ...this.surroundings.injected(version),
+      ...this.environment.injected(version),
       state,
       settings: Object.freeze({ ...version.spec.settings, ...this.settings }),
       get now() {
@@ -314,7 +313,7 @@ export class Machine {
       random: () => (running(), nextRandom(this.prng)),
       ...effectsContext(
         version,
-        this.surroundings,
+        this.environment,
         () => (running(), { now: this.now, writes: this.writes, events: this.events }),
       ),
     });

@@ -1,5 +1,5 @@
 import type { Timer } from '../../ports/runtime.js';
-import { describe, unusable, type Surroundings } from '../invocation.js';
+import { describe, unusable, type HandlerEnvironment } from '../invocation.js';
 import { auditOf, type Ports } from '../ports.js';
 import { EntryKind, textEntry } from '../storage/entry.js';
 import type { Version } from '../version.js';
@@ -17,7 +17,7 @@ const REPLAY_SLICE_CHARS = 32 * 1024;
 export class StateReplica {
   machine: Machine;
   private readonly journal: Journal;
-  private readonly surroundings: Surroundings;
+  private readonly environment: HandlerEnvironment;
   private replaying = false;
   /** Why the state cannot be serialised. */
   private defect: string | undefined;
@@ -30,13 +30,13 @@ export class StateReplica {
     private readonly versions: readonly Version[],
     private readonly durable: boolean,
     private readonly ports: Ports,
-    surroundings: Surroundings,
+    environment: HandlerEnvironment,
   ) {
-    this.surroundings = {
-      ...surroundings,
-      threw: (...error) => this.replaying || surroundings.threw(...error),
+    this.environment = {
+      ...environment,
+      threw: (...error) => this.replaying || environment.threw(...error),
     };
-    this.machine = new Machine(versions, this.surroundings);
+    this.machine = new Machine(versions, this.environment);
     this.journal = new Journal(() => this.snapshot(), durable);
     this.checkTimer = ports.Timers.timer(() => this.checkSlice());
   }
@@ -78,7 +78,7 @@ export class StateReplica {
   }
 
   clear(): void {
-    this.machine = new Machine(this.versions, this.surroundings);
+    this.machine = new Machine(this.versions, this.environment);
     this.journal.clear();
     this.check = undefined;
   }

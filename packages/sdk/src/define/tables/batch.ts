@@ -2,7 +2,7 @@ import type { Clock } from '../../ports/runtime.js';
 import type { Emitted } from '../invocation.js';
 import { Prefix } from '../storage/keyspace.js';
 import { WriteSet } from '../storage/write-set.js';
-import { MOST_BYTES } from '../values.js';
+import { MAX_VALUE_BYTES } from '../values.js';
 import { readCatalog, type Catalog } from './catalog.js';
 import type { TableMachine } from './machine.js';
 import type { CallGroup, CommitRecord } from './record.js';
@@ -15,7 +15,7 @@ const BATCH_BYTES = 20_000;
 /** For each kind of work in a batch. */
 const PHASE_MS = 4;
 /** The largest value with its keys. After a full batch, it still fits into a message. */
-const MAX_TRANSACTION_BYTES = MOST_BYTES + 16_000;
+const MAX_TRANSACTION_BYTES = MAX_VALUE_BYTES + 16_000;
 const GROUP_BYTES = 80;
 
 export interface Aborted {
@@ -124,7 +124,7 @@ export class Batch {
     let eventBytes = 0;
     for (const [name, line] of events) eventBytes += Buffer.byteLength(JSON.stringify(name) + line) + 2;
     if (writes.bytes + eventBytes + Buffer.byteLength(answer) > MAX_TRANSACTION_BYTES)
-      throw new RangeError(`its changes, events and answer have more than ${MOST_BYTES} bytes`);
+      throw new RangeError(`its changes, events and answer have more than ${MAX_VALUE_BYTES} bytes`);
     if (writes.growth > 0 && this.usedBytes + this.writes.growth + writes.growth > maxBytes)
       throw new TemporaryError(`the tables would have more than ${maxBytes} bytes (maxBytes)`);
     this.writes.absorb(writes);

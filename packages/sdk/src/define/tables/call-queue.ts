@@ -24,11 +24,11 @@ export interface Queued {
   sent: number;
 }
 
-/** What a batch has taken of queued calls. With an `obstacle`, their client has to send the rest again. */
+/** What a batch has taken of queued calls. With a `waitReason`, their client has to send the rest again. */
 export interface Taken {
   readonly queued: Queued;
   readonly count: number;
-  readonly obstacle: string | undefined;
+  readonly waitReason: string | undefined;
 }
 
 /** Returns the answer, or what the call has to wait for. */
@@ -92,23 +92,23 @@ export class CallQueue {
         first < floor ||
         first > Math.max(known.last + 1, floor)
       ) {
-        taken.push({ queued, count: 0, obstacle: '' });
+        taken.push({ queued, count: 0, waitReason: '' });
         continue;
       }
       progress.set(caller, known);
-      let obstacle =
+      let waitReason =
         anyGone && batch.writes.get(Prefix.gone + encodePart(caller.id)) !== undefined
           ? '"gone" has yet to run for its earlier connection'
           : undefined;
       let count = 0;
-      while (obstacle === undefined && count < lines.length && (count === 0 || batch.hasRoom)) {
+      while (waitReason === undefined && count < lines.length && (count === 0 || batch.hasRoom)) {
         if (first + count > known.last) {
           const answer =
             known.unread > MAX_UNREAD_CHARS
               ? { blocked: 'the client has yet to read earlier answers' }
               : run(lines[count]!, caller.id, first + count, queued);
           if (typeof answer !== 'string') {
-            obstacle = answer.blocked;
+            waitReason = answer.blocked;
             break;
           }
           batch.addAnswer(answer);
@@ -118,7 +118,7 @@ export class CallQueue {
         count++;
       }
       if (count > 0) batch.addGroup([session.client, session.life, first, floor, count]);
-      taken.push({ queued, count, obstacle });
+      taken.push({ queued, count, waitReason });
     }
     return taken;
   }
@@ -126,10 +126,10 @@ export class CallQueue {
   /** The record of the batch was sent. */
   sent(taken: readonly Taken[]): void {
     this.underway = taken;
-    for (const { queued, count, obstacle } of taken) {
+    for (const { queued, count, waitReason } of taken) {
       queued.sent = count;
-      if (obstacle === undefined) continue;
-      refuse(queued.client, queued.first + count, queued.lines.length - count, obstacle);
+      if (waitReason === undefined) continue;
+      refuse(queued.client, queued.first + count, queued.lines.length - count, waitReason);
       this.remove(queued, count, Infinity);
     }
   }

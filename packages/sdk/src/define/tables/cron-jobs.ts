@@ -32,7 +32,7 @@ export function startCronJobs({ writes, now, runtime }: Batch): void {
     if (row !== undefined && next(row[0]) > now) continue;
     let timer = row?.[1] ?? 0;
     if (row !== undefined && writes.get(Prefix.timerId + timer) === undefined)
-      timer = schedule(runtime.version, runtime.surroundings, writes, now, [name]);
+      timer = schedule(runtime.version, runtime.environment, writes, now, [name]);
     writes.put(Prefix.cron + encodePart(name), JSON.stringify([now, timer] satisfies CronRow));
   }
 }

@@ -38,6 +38,6 @@ export function evaluate(
     }
   });
   answers.forEach((_, at) => queries[at]!.watcher?.read(reads[at]!.intervals));
-  for (const [line, error] of errors) runtime.surroundings.threw(`query ${nameOf(line)}`, error, true);
+  for (const [line, error] of errors) runtime.environment.threw(`query ${nameOf(line)}`, error, true);
   return answers;
 }

@@ -18,7 +18,7 @@ import { Scheduled } from './scheduled.js';
 import { SchemaChanges } from './schema-changes.js';
 
 /** What runs beside the transactions on this node. */
-export interface Companions {
+export interface ExecutorDependencies {
   readonly runner: ActionRunner;
   readonly statistics: CallStatistics;
   /** True for a client that may call internal commands. */
@@ -53,9 +53,9 @@ export class Executor {
     peers: Peers,
     private readonly ports: Ports,
     private readonly sender: StepSender,
-    private readonly companions: Companions,
+    private readonly dependencies: ExecutorDependencies,
   ) {
-    this.actions = new ActionScheduler(runtime.version.actions, companions.runner, ports.Cluster);
+    this.actions = new ActionScheduler(runtime.version.actions, dependencies.runner, ports.Cluster);
     this.scheduled = new Scheduled(runtime.version, peers);
     this.schemaChanges = new SchemaChanges(runtime.schemas, peers);
     this.conflicts = ports.Counters.counter('conflicts');
@@ -103,7 +103,7 @@ export class Executor {
       this.pending = undefined;
       if (!committed && kind === StepKind.commit) this.conflicts.value++;
     }
-    if (!this.calls.isEmpty || this.turns[0] === nodeId || this.companions.runner.finished.size > 0)
+    if (!this.calls.isEmpty || this.turns[0] === nodeId || this.dependencies.runner.finished.size > 0)
       this.sender.requestToken();
     return whenSafe;
   }
@@ -111,8 +111,8 @@ export class Executor {
   private committed(): ((safe: boolean) => void) | undefined {
     if (this.pending === undefined) return undefined;
     const { errors, outcomes, leased, reported } = this.pending;
-    const { runner, statistics } = this.companions;
-    for (const error of errors) this.runtime.surroundings.threw(...error);
+    const { runner, statistics } = this.dependencies;
+    for (const error of errors) this.runtime.environment.threw(...error);
     const start = runner.committed(leased, reported);
     return (safe) => {
       for (const outcome of outcomes) statistics.add(...outcome);
@@ -137,7 +137,7 @@ export class Executor {
       taken = calls.fill(batch, (line, caller, number, { client, arrived }) =>
         line === MIGRATE_LINE
           ? schemaChanges.migrate(batch)
-          : runCall(batch, { line, caller, number, arrived, fromAction: this.companions.isAction(client) }),
+          : runCall(batch, { line, caller, number, arrived, fromAction: this.dependencies.isAction(client) }),
       );
     });
     this.maxCount = finished ? Infinity : Math.max(1, batch.count);

@@ -4,7 +4,7 @@ import { Loopback } from '../actions/loopback.js';
 import { CallStatistics } from '../call-statistics.js';
 import type { EngineDescription, SettingValues } from '../definition.js';
 import type { Applied, Form, StepSender } from '../form.js';
-import { unusable, type Surroundings } from '../invocation.js';
+import { unusable, type HandlerEnvironment } from '../invocation.js';
 import type { Ports } from '../ports.js';
 import type { Query } from '../queries.js';
 import type { Replica } from '../replica.js';
@@ -32,11 +32,11 @@ export class TablesForm implements Form {
     engine: EngineDescription,
     version: Version,
     private readonly replica: Replica,
-    surroundings: Surroundings,
+    environment: HandlerEnvironment,
     private readonly ports: Ports,
     private readonly sender: StepSender,
   ) {
-    this.runtime = new Runtime(version, surroundings, () =>
+    this.runtime = new Runtime(version, environment, () =>
       replica.tables.started ? replica.tables.settings : (ports.Config.section as SettingValues),
     );
     const loopback = (this.loopback = new Loopback(ports));
@@ -47,11 +47,11 @@ export class TablesForm implements Form {
       engine,
       loopback,
       statistics,
-      context: () => ({ ...surroundings.injected(version), settings: this.runtime.settings() }),
+      context: () => ({ ...environment.injected(version), settings: this.runtime.settings() }),
       report: () => void (report.running || report.start(0)),
     });
     this.gauges = new SizeGauges(ports, () => replica.tables);
-    const companions = {
+    const dependencies = {
       runner: this.runner,
       statistics,
       isAction: (client: Client) => loopback.owns(client),
@@ -62,7 +62,7 @@ export class TablesForm implements Form {
       replica.peers,
       ports,
       sender,
-      companions,
+      dependencies,
     );
   }
 

@@ -1,5 +1,5 @@
 import type { SettingValues } from '../definition.js';
-import { effectsContext, invoke, type Invocation, type Surroundings } from '../invocation.js';
+import { effectsContext, invoke, type Invocation, type HandlerEnvironment } from '../invocation.js';
 import { writeValue } from '../values.js';
 import type { Version } from '../version.js';
 import { VALUE } from '../wire.js';
@@ -24,7 +24,7 @@ export class Runtime {
 
   constructor(
     readonly version: Version,
-    readonly surroundings: Surroundings,
+    readonly environment: HandlerEnvironment,
     settings: () => SettingValues,
   ) {
     const { spec } = version;
@@ -42,9 +42,9 @@ export class Runtime {
       return running();
     };
     this.context = Object.freeze({
-      ...surroundings.injected(version),
+      ...environment.injected(version),
       ...Object.fromEntries(this.schemas.map((schema) => [schema.name, new TableView(schema, running)])),
-      ...effectsContext(version, surroundings, writing),
+      ...effectsContext(version, environment, writing),
       get settings() {
         return merged();
       },
