@@ -25,8 +25,8 @@ export {
 export { AgreedTime } from './ports/agreed-time.js';
 export { type ClientFile, ClientFiles } from './ports/client-files.js';
 export { type Client, Clients } from './ports/clients.js';
+export type { Agreement } from './ports/agreement.js';
 export {
-  type Agreement,
   Cluster,
   type FailureTimeouts,
   QuorumControl,

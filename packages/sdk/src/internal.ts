@@ -6,19 +6,9 @@ export { isAdministrator } from './is-administrator.js';
 export { loggerOf } from './ports/runtime.js';
 export { makeFolder, makeFolderSync } from './make-folder.js';
 export { createAjv, notPrecompiled, precompiled, schemaKey, validatorOf } from './schema-validators.js';
-export type { Durability, DurableAgreement, Keeper } from './ports/durability.js';
-export type {
-  CustodialAgreement,
-  Custodian,
-  Custody,
-  CustodyVerdict,
-  Peers,
-  Recovery,
-} from './ports/custody.js';
 export { checkValue, integerRange, isDatabaseKey, sameValue, stepped } from './database-values.js';
 export { defaultStateDir } from './state-dir.js';
 export type { ByteStream, ByteStreamEvents, StreamListener } from './ports/stream.js';
-export type { Audit, AuditedAgreement } from './ports/audit.js';
 export { LOOP, type Enclose, type Handler, type Supervised, type Supervisor } from './ports/supervisor.js';
 export { removalIn, withRemovalMark } from './removal-mark.js';
 export { listedNodes, settingDifferences } from './setting-differences.js';

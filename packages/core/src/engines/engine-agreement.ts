@@ -1,4 +1,5 @@
-import type { Audit, CustodialAgreement, Custody } from '@coterie/sdk/internal';
+import type { Agreement } from '@coterie/sdk';
+import type { Audit, Custody } from '@coterie/sdk/host';
 import { Backlog } from './backlog.js';
 import type { EngineDurability } from './engine-durability.js';
 import type { EngineTime } from './engine-time.js';
@@ -9,7 +10,7 @@ import type { RingFollower } from './ring-follower.js';
 const PAUSE = 1;
 
 /** The SDK's `Agreement` for one instance of an engine. */
-export class EngineAgreement implements CustodialAgreement {
+export class EngineAgreement implements Agreement {
   constructor(
     private readonly instance: Instance,
     private readonly followers: readonly RingFollower[],

@@ -1,6 +1,6 @@
 import { describeBug } from '@coterie/observe';
 import type { Counter, Timer } from '@coterie/sdk';
-import type { Audit } from '@coterie/sdk/internal';
+import type { Audit } from '@coterie/sdk/host';
 import { summary } from './guard.js';
 import type { Instance } from './instance.js';
 

@@ -8,7 +8,7 @@ import {
   type Stability,
   type Timer,
 } from '@coterie/sdk';
-import type { Durability, Keeper } from '@coterie/sdk/internal';
+import type { Durability, Keeper } from '@coterie/sdk/host';
 import type { Instance } from './instance.js';
 import type { RingFollower } from './ring-follower.js';
 import { FolderClaim, fileOf } from './state-folder.js';

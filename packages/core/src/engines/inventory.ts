@@ -10,7 +10,8 @@ import {
   type Nodelist,
   type Storage,
 } from '@coterie/sdk';
-import { attempt, type Peers } from '@coterie/sdk/internal';
+import type { Peers } from '@coterie/sdk/host';
+import { attempt } from '@coterie/sdk/internal';
 import type { RunningEngine } from './running-engine.js';
 import { fileOf, stemOf, storesIn } from './state-folder.js';
 

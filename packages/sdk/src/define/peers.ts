@@ -1,5 +1,4 @@
 import type { Cluster, SyncDelivery, SyncView } from '../ports/cluster.js';
-import type { CustodialAgreement } from '../ports/custody.js';
 import { on } from '../replication/sync-delivery.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
 import type { Version } from './version.js';
@@ -49,7 +48,7 @@ export class Peers {
   /** True: no member runs the engine with an SDK from before tables. */
   get allAnnounced(): boolean {
     const { agreement, view } = this.cluster;
-    const speakers = (agreement as CustodialAgreement).custody?.speakers ?? view.members;
+    const speakers = agreement?.custody?.speakers ?? view.members;
     return speakers.every((node) => this.summaryByNode.has(node));
   }
 

@@ -1,4 +1,4 @@
-import type { Audit, AuditedAgreement } from '../ports/audit.js';
+import type { Audit } from '../ports/audit.js';
 import { Cluster } from '../ports/cluster.js';
 import { Config } from '../ports/config.js';
 import { ClientRouter } from '../ports/front-end.js';
@@ -33,7 +33,7 @@ export function randomId({ Random }: Ports): string {
 }
 
 export function auditOf(ports: Ports): Audit | undefined {
-  return (ports.Cluster.agreement as AuditedAgreement | undefined)?.audit;
+  return ports.Cluster.agreement?.audit;
 }
 
 /** Returns the function that has `listener` called at the next token, or soon if the executive cannot do that. */

@@ -1,4 +1,3 @@
-import type { Agreement } from './cluster.js';
 import type { Timer } from './runtime.js';
 
 /** What the SDK needs of the executive to report the bugs of an engine. Engines do not use it. */
@@ -10,9 +9,4 @@ export interface Audit {
   skipped(why: string): void;
   /** The SDK has caught and logged an exception of the engine's code, which the status should show. */
   threw(where: string, error: unknown): void;
-}
-
-export interface AuditedAgreement extends Agreement {
-  /** Undefined: the engine is one of Coterie's own, or the executive is of an earlier release. */
-  readonly audit?: Audit | undefined;
 }

@@ -1,6 +1,7 @@
 import type { Codec } from '../codec/codec.js';
 import type { ShutdownReason } from '../reasons.js';
 import type { NodeId, View } from '../ring.js';
+import type { Agreement } from './agreement.js';
 import { token } from './token.js';
 
 /** Milliseconds. The other members give up a node that has fallen silent after the sum of both. */
@@ -62,28 +63,6 @@ export interface Cluster {
   onQuorum(listener: (quorate: boolean) => void): () => void;
 }
 export const Cluster = token<Cluster>('Cluster');
-
-/** What a synchroniser tells the executive about the state of its engine. `replicate` does so. */
-export interface Agreement {
-  /** The agreed time of this node's state. */
-  readonly time: number;
-  /**
-   * All members have the same state now: that of this node's side, or another one, which is about to be restored.
-   * @param time the agreed time of that state
-   */
-  reached(kept: boolean, time: number): void;
-  /**
-   * This node gets its state after the synchronisation. Until {@link resume} the messages to the engine wait, and until
-   * {@link complete} its programs have to.
-   */
-  postpone(): void;
-  /** The state is there, so the engine gets the messages that have waited, some at a time. Then calls `then`. */
-  resume(then: () => void): void;
-  /** This node has everything that the others have. The engine's `onSynchronised` follows. */
-  complete(): void;
-  /** Calls `step` soon, and again while it returns true. In between the daemon does its other work. */
-  work(step: () => boolean): void;
-}
 
 /** For engines that decide whether there is quorum (`provides: ["quorum-provider@1"]`). */
 export interface QuorumControl {

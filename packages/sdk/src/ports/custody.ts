@@ -1,5 +1,4 @@
 import type { NodeId } from '../ring.js';
-import type { Agreement } from './cluster.js';
 import type { Timer } from './runtime.js';
 
 /** Whether the state of an engine accepts writes on the present ring. */
@@ -54,12 +53,6 @@ export interface Recovery {
   restart(reason: string): void;
   /** This node gives up a durable state, which goes to the file `backup`. */
   setAside(reason: string, backup: string): void;
-}
-
-/** The `Agreement` that the executive offers. */
-export interface CustodialAgreement extends Agreement {
-  /** Undefined: there is no quorum provider, or the executive is of an earlier release. */
-  readonly custody?: Custody | undefined;
 }
 
 /** What `replicate` and `replicateEntries` need of the executive to decide whether a ring has the latest state. Engines do not use it. */

@@ -1,5 +1,4 @@
 import type { NodeId, RingId } from '../ring.js';
-import type { CustodialAgreement } from './custody.js';
 import type { CurrentRecords, DurableStore } from './durable-stores.js';
 import type { Logger, Timers } from './runtime.js';
 
@@ -31,9 +30,4 @@ export interface Durability extends Timers {
   file?(suffix: string): string;
   /** Shows why durable writes fail on this node. Undefined: they work. @param serves true: the disks of other members suffice */
   unwritable?(why: string | undefined, serves: boolean): void;
-}
-
-export interface DurableAgreement extends CustodialAgreement {
-  /** Undefined: the executive is of an earlier release. */
-  readonly durability?: Durability | undefined;
 }

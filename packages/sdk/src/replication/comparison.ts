@@ -1,7 +1,7 @@
 import type { Codec, Infer } from '../codec/codec.js';
 import { u32 } from '../codec/scalars.js';
 import { struct } from '../codec/struct.js';
-import type { Audit, AuditedAgreement } from '../ports/audit.js';
+import type { Audit } from '../ports/audit.js';
 import type { Cluster, SyncDelivery } from '../ports/cluster.js';
 import type { Timer } from '../ports/runtime.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
@@ -73,7 +73,7 @@ export class Comparison<T> {
   connect(cluster: Cluster): void {
     this.cluster = cluster;
     if (this.compare === false) return;
-    this.audit = (cluster.agreement as AuditedAgreement | undefined)?.audit;
+    this.audit = cluster.agreement?.audit;
     this.timer = this.audit?.timer(() => this.begin());
   }
 

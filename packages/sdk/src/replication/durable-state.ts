@@ -1,6 +1,7 @@
 import type { Codec } from '../codec/codec.js';
 import type { Cluster } from '../ports/cluster.js';
-import type { Durability, DurableAgreement, Keeper } from '../ports/durability.js';
+import type { Custody } from '../ports/custody.js';
+import type { Durability, Keeper } from '../ports/durability.js';
 import type { DurableStore, StoreRecord } from '../ports/durable-stores.js';
 import type { Timer } from '../ports/runtime.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
@@ -116,7 +117,7 @@ export class DurableState<T> implements Keeper, Disk {
 
   /** @throws TypeError if the executive has no durable state */
   connect(cluster: Cluster): void {
-    const port = (cluster.agreement as DurableAgreement | undefined)?.durability;
+    const port = cluster.agreement?.durability;
     if (port === undefined) throw new TypeError('durable state needs a service number from 64 on');
     this.cluster = cluster;
     this.port = port;
@@ -276,8 +277,8 @@ export class DurableState<T> implements Keeper, Disk {
     return data.merged || this.custody !== undefined || (cluster.nodes?.length ?? 0) <= 1;
   }
 
-  private get custody(): DurableAgreement['custody'] {
-    return (this.cluster.agreement as DurableAgreement).custody;
+  private get custody(): Custody | undefined {
+    return this.cluster.agreement?.custody;
   }
 
   /** Yields where the daemon may do its other work. */

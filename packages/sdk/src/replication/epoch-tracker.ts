@@ -1,5 +1,5 @@
 import type { Cluster, SyncDelivery } from '../ports/cluster.js';
-import type { CustodialAgreement, Custodian, Custody, Peers } from '../ports/custody.js';
+import type { Custodian, Custody, Peers } from '../ports/custody.js';
 import type { Timer } from '../ports/runtime.js';
 import { sameRing, type NodeId, type View } from '../ring.js';
 import type { Ballots, Outcome } from './election.js';
@@ -114,8 +114,7 @@ export class EpochTracker implements Custodian, Ballots {
   /** @param governed false for a state that is merged: it loses nothing, whoever writes */
   connect(cluster: Cluster, governed: boolean): void {
     this.cluster = cluster;
-    const agreement: CustodialAgreement | undefined = cluster.agreement;
-    const custody = governed ? agreement?.custody : undefined;
+    const custody = governed ? cluster.agreement?.custody : undefined;
     if (custody === undefined) return;
     this.custody = custody;
     this.incarnation = custody.nonce();

@@ -1,4 +1,5 @@
-import type { Agreement, Cluster, SyncDelivery, SyncView, Synchroniser } from '../ports/cluster.js';
+import type { Agreement } from '../ports/agreement.js';
+import type { Cluster, SyncDelivery, SyncView, Synchroniser } from '../ports/cluster.js';
 import { sameRing, type NodeId, type RingId, type View } from '../ring.js';
 import { Comparison } from './comparison.js';
 import { entryOf } from './durable-format.js';

@@ -1,5 +1,5 @@
 import type { Codec } from '../codec/codec.js';
-import type { Agreement } from '../ports/cluster.js';
+import type { Agreement } from '../ports/agreement.js';
 import type { Durability } from '../ports/durability.js';
 import type { DurableStore, StoreRecord } from '../ports/durable-stores.js';
 import { DurableDiff, type Keyed } from './durable-diff.js';
