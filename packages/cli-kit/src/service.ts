@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { confSections, confValue, parseConf } from '@coterie/sdk';
 import { SYSTEM_RUN_DIR } from '@coterie/sdk/client';
 import { attempt } from '@coterie/sdk/internal';
 
@@ -69,7 +70,8 @@ function declaredBy(unit: string, text: string, host: ServiceHost): Declared[] {
     typeof given === 'string' ? resolve('/', folder, given) : undefined;
   const configuration = path(values['config']) ?? '/etc/corosync/corosync.conf';
   // A file with errors, which may be why the daemon is down, still names its state folder.
-  const named = /^[ \t]*state_dir[ \t]*:[ \t]*(\S(?:.*\S)?)/m.exec(host.read(configuration) ?? '')?.[1];
+  const { root } = parseConf({ text: host.read(configuration) ?? '' });
+  const named = confValue(confSections(root, 'system'), 'state_dir') || undefined;
   const [ofUnit] = setting('StateDirectory').split(' ');
   const stateDir = path(values['state-dir']) ?? path(named) ?? join('/var/lib', ofUnit || 'coterie');
   const ofEnvironment = /(?:^|\s)COTERIE_RUN_DIR=(\S+)/.exec(setting('Environment'))?.[1];

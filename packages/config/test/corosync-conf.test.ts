@@ -25,6 +25,7 @@ describe('parseCorosyncConf', () => {
     assert.deepEqual(shape(root), ['', ['totem', 'version=2', ['interface', 'mcastport=5405']]]);
     const [totem] = root.items as [Section];
     assert.deepEqual([totem.line, totem.items[0]?.line, totem.items[1]?.line], [3, 4, 5]);
+    assert.deepEqual([(totem.items[1] as Section).endLine, totem.endLine], [7, 8]);
   });
 
   it('has no trailing comments, and keeps colons and closing braces in values', () => {

@@ -1,5 +1,12 @@
-/** Reads and edits the text of corosync.conf line by line, so that its comments and its layout survive. */
-import { CoterieError } from '@coterie/sdk';
+/** Reads corosync.conf, and edits it at the lines that the parser gives, so that its comments and its layout survive. */
+import {
+  CoterieError,
+  confSections,
+  confValue,
+  parseConf,
+  type ConfEntry,
+  type ConfSection,
+} from '@coterie/sdk';
 import './errors.js';
 
 export interface ListedNode {
@@ -17,18 +24,10 @@ export interface Endpoint {
   readonly port: number;
 }
 
-interface Section {
-  /** Such as `nodelist.node`. */
-  readonly path: string;
-  readonly first: number;
-  last: number;
-  readonly settings: Map<string, { readonly value: string; readonly line: number }>;
-}
-
 const REMOVED = /^[ \t]*# nodeid (\d+) was removed(?:.* It had (\S+) port (\d+)\.)?/gm;
 const DEFAULT_PORT = 5405;
 
-/** Undoes what editors and web pages do to a file, and what the daemon tolerates but the edits here would trip over. */
+/** Undoes what editors and web pages do to a file, so that all nodes get plain text. */
 export function normalised(text: string): string {
   const lines = text.includes('\n') ? text : text.replaceAll('\r', '\n');
   return lines
@@ -66,11 +65,15 @@ export function firstFile(cluster: string, keyfile: string, node: ListedNode): s
 
 /** All settings under keys such as `totem.keyfile`. Of sections with the same name, the last one counts. */
 export function settingsOf(text: string): ReadonlyMap<string, string> {
-  return new Map(
-    sectionsOf(text).flatMap(({ path, settings }) =>
-      [...settings].map(([key, { value }]): [string, string] => [`${path}.${key}`, value]),
-    ),
-  );
+  const settings = new Map<string, string>();
+  const queue: [string, ConfSection][] = [['', parseConf({ text }).root]];
+  for (const [path, { items }] of queue) {
+    for (const item of items) {
+      if (item.kind === 'section') queue.push([`${path}${item.name}.`, item]);
+      else if (path !== '') settings.set(path + item.key, item.value);
+    }
+  }
+  return settings;
 }
 
 export function keyfileOf(text: string): string {
@@ -78,28 +81,27 @@ export function keyfileOf(text: string): string {
 }
 
 export function nodesOf(text: string): readonly ListedNode[] {
-  return nodeSections(text).map(({ settings }) => ({
-    id: Number(settings.get('nodeid')?.value),
-    name: settings.get('name')?.value ?? '',
-    addresses: [0, 1, 2, 3, 4, 5, 6, 7].flatMap((link) => settings.get(`ring${link}_addr`)?.value ?? []),
-    votes: Number(settings.get('quorum_votes')?.value ?? 1),
+  return nodeSections(text).map((node) => ({
+    id: Number(confValue([node], 'nodeid')),
+    name: confValue([node], 'name') ?? '',
+    addresses: [0, 1, 2, 3, 4, 5, 6, 7].flatMap((link) => confValue([node], `ring${link}_addr`) ?? []),
+    votes: Number(confValue([node], 'quorum_votes') ?? 1),
   }));
 }
 
 /** Of the first link. */
 export function mcastportOf(text: string): number {
-  const link = sectionsOf(text).findLast(
-    ({ path, settings }) =>
-      path === 'totem.interface' && Number(settings.get('linknumber')?.value ?? 0) === 0,
+  const link = sectionsAt(text, 'totem', 'interface').findLast(
+    (section) => Number(confValue([section], 'linknumber') ?? 0) === 0,
   );
-  return Number(link?.settings.get('mcastport')?.value ?? DEFAULT_PORT);
+  return Number((link && confValue([link], 'mcastport')) ?? DEFAULT_PORT);
 }
 
 export function endpointsOf(text: string): readonly Endpoint[] {
   const usual = mcastportOf(text);
-  return nodeSections(text).flatMap(({ settings }) => {
-    const [id, host] = [Number(settings.get('nodeid')?.value), settings.get('ring0_addr')?.value];
-    return host === undefined ? [] : { id, host, port: Number(settings.get('ring0_port')?.value ?? usual) };
+  return nodeSections(text).flatMap((node) => {
+    const [id, host] = [Number(confValue([node], 'nodeid')), confValue([node], 'ring0_addr')];
+    return host === undefined ? [] : { id, host, port: Number(confValue([node], 'ring0_port') ?? usual) };
   });
 }
 
@@ -113,7 +115,7 @@ export function formerEndpointsOf(text: string): readonly Endpoint[] {
 
 /** The names of the sections at the top, in the order of the file. */
 export function outlineOf(text: string): readonly string[] {
-  return sectionsOf(text).flatMap(({ path }) => (path.includes('.') ? [] : path));
+  return parseConf({ text }).root.items.flatMap((item) => (item.kind === 'section' ? item.name : []));
 }
 
 /** Never the id of a removed node: that machine may start again, with its old file and state. */
@@ -125,21 +127,22 @@ export function nextNodeId(text: string): number {
 export function withNode(text: string, node: ListedNode): string {
   const last = nodeSections(text).at(-1);
   if (last === undefined) throw new CoterieError('COTERIE_E_CLUSTER', 'the configuration has no nodelist');
-  return spliced(text, last.last + 1, 0, nodeLines(node));
+  return spliced(text, (last.endLine ?? last.line) + 1, 0, nodeLines(node));
 }
 
 export function withoutNode(text: string, id: number): string {
-  const { first, last } = sectionOf(text, id);
+  const { line, endLine = line } = sectionOf(text, id);
   const end = endpointsOf(text).find((node) => node.id === id);
   const place = end === undefined ? '' : ` It had ${end.host} port ${end.port}.`;
   const comment = `  # nodeid ${id} was removed, and is not used again.${place}`;
-  return spliced(text, first, last - first + 1, [comment]);
+  return spliced(text, line, endLine - line + 1, [comment]);
 }
 
 export function withVotes(text: string, id: number, votes: 0 | 1): string {
-  const { settings, last } = sectionOf(text, id);
-  const line = settings.get('quorum_votes')?.line;
-  return spliced(text, line ?? last, line === undefined ? 0 : 1, votes === 0 ? ['    quorum_votes: 0'] : []);
+  const node = sectionOf(text, id);
+  const line = entriesOf([node], 'quorum_votes').at(-1)?.line;
+  const lines = votes === 0 ? ['    quorum_votes: 0'] : [];
+  return spliced(text, line ?? node.endLine ?? node.line, line === undefined ? 0 : 1, lines);
 }
 
 function nodeLines({ id, name, addresses, votes }: ListedNode): string[] {
@@ -153,47 +156,36 @@ function nodeLines({ id, name, addresses, votes }: ListedNode): string[] {
   ];
 }
 
-function spliced(text: string, at: number, count: number, lines: readonly string[]): string {
-  return text
-    .split('\n')
-    .toSpliced(at, count, ...lines)
+/** Line n of the parser has the index n - 1. A line keeps the CR of a CRLF. */
+export function linesOf(text: string): string[] {
+  return text.split(text.includes('\n') ? '\n' : '\r');
+}
+
+export function sectionsAt(text: string, ...path: readonly string[]): readonly ConfSection[] {
+  return path.reduce(
+    (parents, name) => parents.flatMap((parent) => confSections(parent, name)),
+    [parseConf({ text }).root],
+  );
+}
+
+export function entriesOf(sections: readonly ConfSection[], key: string): readonly ConfEntry[] {
+  return sections
+    .flatMap(({ items }) => items)
+    .filter((item): item is ConfEntry => item.kind === 'entry' && item.key === key);
+}
+
+function spliced(text: string, line: number, count: number, lines: readonly string[]): string {
+  return linesOf(text)
+    .toSpliced(line - 1, count, ...lines)
     .join('\n');
 }
 
-function sectionOf(text: string, id: number): Section {
-  const section = nodeSections(text).find(({ settings }) => Number(settings.get('nodeid')?.value) === id);
+function sectionOf(text: string, id: number): ConfSection {
+  const section = nodeSections(text).find((node) => Number(confValue([node], 'nodeid')) === id);
   if (section === undefined) throw new CoterieError('COTERIE_E_CLUSTER', `node ${id} is not in the nodelist`);
   return section;
 }
 
-function nodeSections(text: string): readonly Section[] {
-  return sectionsOf(text).filter(({ path }) => path === 'nodelist.node');
-}
-
-function sectionsOf(text: string): readonly Section[] {
-  const all: Section[] = [];
-  const open: Section[] = [];
-  for (const [line, raw] of text.split('\n').entries()) {
-    const content = raw.trim();
-    const inside = open.at(-1);
-    if (content.startsWith('#')) continue;
-    if (content.endsWith('{')) {
-      const name = content.replace(/[\s:]*\{$/, '');
-      const section = {
-        path: inside ? `${inside.path}.${name}` : name,
-        first: line,
-        last: line,
-        settings: new Map(),
-      };
-      all.push(section);
-      open.push(section);
-    } else if (content.includes(':')) {
-      const colon = content.indexOf(':');
-      inside?.settings.set(content.slice(0, colon).trim(), { value: content.slice(colon + 1).trim(), line });
-    } else if (content === '}' && inside) {
-      inside.last = line;
-      open.pop();
-    }
-  }
-  return all;
+function nodeSections(text: string): readonly ConfSection[] {
+  return sectionsAt(text, 'nodelist', 'node');
 }

@@ -1,9 +1,17 @@
-import type { AgreedSettings, Cluster, NodeId, Outbox, Timer, Timers, Votes } from '@coterie/sdk';
+import {
+  ChangeRound,
+  type AgreedSettings,
+  type Cluster,
+  type NodeId,
+  type Outbox,
+  type Timers,
+  type Votes,
+} from '@coterie/sdk';
 import { listedNodes } from '@coterie/sdk/internal';
 import { normalised } from './conf-text.js';
 import type { Peers } from './peers.js';
 import { quorumRisk, voterRisk } from './quorum-risk.js';
-import type { Replica, Verdict } from './replica.js';
+import { refused, type Replica, type Verdict } from './replica.js';
 import { restartRisks, truncationRisk } from './restart-risk.js';
 import { stamped, versionOf } from './stamp.js';
 import {
@@ -16,22 +24,21 @@ import {
   type Vote,
 } from './wire.js';
 
-/** Milliseconds for each phase. */
-const TIMEOUT = 15_000;
+const PHASE_TIMEOUT_MS = 15_000;
 const UNCHANGED = 'Nothing has changed.';
 
 /** Undefined: nothing has changed, and the program should try again. */
 type Done = (answer: ApplyAnswer | undefined) => void;
 
-interface Round {
+type Phase = 'local' | 'voting' | 'committed';
+
+interface Change {
   /** As it was given, without the new version and stamp. */
   readonly file: string;
-  readonly proposal: Proposal;
+  /** As it is installed. */
+  readonly text: string;
   readonly options: ApplyOptions;
   readonly done: Done;
-  readonly verdicts: Map<NodeId, Verdict>;
-  phase: 'local' | 'voting' | 'committed';
-  waiting: Set<NodeId>;
   absent: readonly NodeId[];
 }
 
@@ -49,108 +56,90 @@ export interface CoordinatorPorts {
  * the ring cancels the first phase, and a member that misses the second one catches up from any that has not.
  */
 export class Coordinator {
-  private round: Round | undefined;
-  private rounds = 0;
-  private readonly timer: Timer;
+  private readonly round: ChangeRound<Change, Phase, Verdict>;
 
   constructor(private readonly ports: CoordinatorPorts) {
-    this.timer = ports.timers.timer(() => this.timedOut());
+    this.round = new ChangeRound(ports.timers, () => this.timedOut());
   }
 
   async begin(given: string, options: ApplyOptions, done: Done): Promise<void> {
     const file = normalised(given);
     const { cluster, peers, replica, outbox } = this.ports;
-    if (this.round !== undefined || cluster.synchronising || replica.installing) return done(undefined);
+    const { round } = this;
+    if (round.change !== undefined || cluster.synchronising || replica.installing) return done(undefined);
     const [own, next] = [versionOf(file), peers.highestVersion + 1n];
     const text = stamped(file, { version: `${own > next ? own : next}`, ring: cluster.view.ring.sequence });
-    const proposal = { round: ++this.rounds, text, overrideOwner: options.overrideOwner ?? false };
-    const waiting = new Set(cluster.view.members);
-    const round: Round = {
-      file,
-      proposal,
-      options,
-      done,
-      verdicts: new Map(),
-      phase: 'local',
-      waiting,
-      absent: [],
-    };
-    this.round = round;
+    const change: Change = { file, text, options, done, absent: [] };
+    round.begin(change);
     const obstacles = this.obstacles(file, options);
     if (obstacles.length > 0) return this.end(obstacles);
-    this.timer.start(TIMEOUT);
+    this.enter('local', [cluster.nodeId]);
     // A text with a new key must not get onto a ring that may be unencrypted.
-    const { errors } = await replica.check(proposal);
-    if (this.round !== round) return;
+    const { errors } = await replica.check(this.proposal(change));
+    if (round.change !== change) return;
     if (errors.length > 0) return this.end(errors.map((error) => `node ${cluster.nodeId}: ${error}`));
-    round.phase = 'voting';
-    outbox.send(AdminMessage.propose, Proposal, proposal);
+    this.enter('voting', cluster.view.members);
+    outbox.send(AdminMessage.propose, Proposal, this.proposal(change));
   }
 
   voted(from: NodeId, vote: Vote): void {
-    const round = this.count('voting', from, vote);
-    if (round === undefined) return;
-    const failures = errorsOf(round);
-    if (failures.length > 0) return this.end(failures);
-    const verdicts = [...round.verdicts.values()];
+    const change = this.count('voting', from, vote);
+    if (change === undefined) return;
+    const { cluster, outbox, replica } = this.ports;
+    const { errors, votes } = this.round;
+    if (errors.length > 0) return this.end(errors);
+    const verdicts = [...votes.values()];
     const settings = verdicts.find((each) => each.settings !== undefined)?.settings;
     if (settings === undefined) return this.end(['the new nodelist has none of the running nodes']);
     const listed = listedNodes(settings);
-    const strangers = listed.filter((node) => round.verdicts.get(node)?.unlisted);
+    const strangers = listed.filter((node) => votes.get(node)?.unlisted);
     if (strangers.length > 0) return this.end([`${named(strangers)} would not find itself in the nodelist`]);
-    round.absent = listed.filter((node) => !round.verdicts.has(node));
+    change.absent = listed.filter((node) => !votes.has(node));
     if (verdicts.every(({ same }) => same)) {
-      for (const [node, verdict] of round.verdicts) round.verdicts.set(node, { ...verdict, changed: [] });
-      return this.end([], versionOf(this.ports.replica.text));
+      for (const [node, verdict] of votes) votes.set(node, { ...verdict, changed: [] });
+      return this.end([], versionOf(replica.text), votes);
     }
-    const risks = round.options.force ? [] : this.risks(round, settings);
+    const risks = change.options.force ? [] : this.risks(change, settings);
     if (risks.length > 0) return this.end(risks.map((risk) => `${risk} (--force overrides this)`));
-    if (round.options.dryRun) return this.end([]);
-    round.phase = 'committed';
+    if (change.options.dryRun) return this.end([]);
     // The others cut a removed node off, so its confirmation may never arrive.
-    round.waiting = new Set(listed.filter((node) => round.verdicts.has(node)));
-    if (!listed.includes(this.ports.cluster.nodeId)) round.waiting = new Set([this.ports.cluster.nodeId]);
-    this.timer.start(TIMEOUT);
-    this.ports.outbox.send(AdminMessage.install, Proposal, round.proposal);
+    const staying = listed.filter((node) => votes.has(node));
+    this.enter('committed', listed.includes(cluster.nodeId) ? staying : [cluster.nodeId]);
+    outbox.send(AdminMessage.install, Proposal, this.proposal(change));
   }
 
   installed(from: NodeId, vote: Vote): void {
-    const round = this.count('committed', from, vote);
-    if (round !== undefined) this.end(errorsOf(round));
+    if (this.count('committed', from, vote) !== undefined) this.end(this.round.errors);
   }
 
   ringChanged(members: readonly NodeId[]): void {
-    const { round } = this;
-    if (round === undefined) return;
-    if (round.phase === 'committed') {
-      for (const node of [...round.waiting].filter((each) => !members.includes(each)))
-        this.lost(round, node, 'it left the ring before it confirmed the installation');
-      return;
+    const { change, phase, missing, number } = this.round;
+    if (phase !== 'committed') {
+      this.round.end();
+      return change?.done(undefined);
     }
-    this.round = undefined;
-    this.timer.stop();
-    round.done(undefined);
+    const verdict = refused('it left the ring before it confirmed the installation');
+    for (const node of missing.filter((each) => !members.includes(each)))
+      this.installed(node, { ...verdict, coordinator: this.ports.cluster.nodeId, round: number });
+  }
+
+  private enter(phase: Phase, nodes: readonly NodeId[]): void {
+    this.round.enter(phase, { nodes, timeoutMs: PHASE_TIMEOUT_MS });
+  }
+
+  private proposal({ text, options }: Change): Proposal {
+    return { round: this.round.number, text, overrideOwner: options.overrideOwner ?? false };
   }
 
   private timedOut(): void {
-    const { round } = this;
-    if (round === undefined) return;
-    const silent = round.phase === 'local' ? [this.ports.cluster.nodeId] : [...round.waiting];
-    this.end([...errorsOf(round), `no answer from ${named(silent)} within ${TIMEOUT / 1000} s`]);
+    const { errors, missing } = this.round;
+    this.end([...errors, `no answer from ${named(missing)} within ${PHASE_TIMEOUT_MS / 1000} s`]);
   }
 
-  private lost({ proposal }: Round, node: NodeId, why: string): void {
-    const coordinator = this.ports.cluster.nodeId;
-    this.installed(node, { coordinator, round: proposal.round, changed: [], warnings: [], errors: [why] });
-  }
-
-  /** Notes a node's answer. Returns the round if it was the last one. */
-  private count(phase: Round['phase'], from: NodeId, vote: Vote): Round | undefined {
-    const { round } = this;
-    if (round?.phase !== phase || vote.coordinator !== this.ports.cluster.nodeId) return undefined;
-    if (vote.round !== round.proposal.round || !round.waiting.delete(from)) return undefined;
-    round.verdicts.set(from, vote);
-    return round.waiting.size === 0 ? round : undefined;
+  /** Returns the change if this was the last vote of the phase. */
+  private count(phase: Phase, from: NodeId, vote: Vote): Change | undefined {
+    if (vote.coordinator !== this.ports.cluster.nodeId) return undefined;
+    return this.round.record(vote.round, phase, from, vote) === 'complete' ? this.round.change : undefined;
   }
 
   private obstacles(file: string, { base }: ApplyOptions): string[] {
@@ -163,7 +152,7 @@ export class Coordinator {
     );
   }
 
-  private risks({ file, absent }: Round, settings: AgreedSettings): string[] {
+  private risks({ file, absent }: Change, settings: AgreedSettings): string[] {
     const { cluster, votes, replica } = this.ports;
     const cut = truncationRisk(replica.text, file);
     if (cut !== undefined) return [cut];
@@ -184,32 +173,23 @@ export class Coordinator {
     return [`a node that is down cannot catch up with a ring that has new nodes: start ${named(down)} first`];
   }
 
-  private end(failures: readonly string[], version?: bigint): void {
-    const { round } = this;
-    if (round === undefined) return;
-    this.round = undefined;
-    this.timer.stop();
-    if (round.phase === 'voting') this.ports.outbox.send(AdminMessage.cancel, Cancel, round.proposal);
-    const applied = round.phase === 'committed';
+  private end(failures: readonly string[], version?: bigint, votes = this.round.votes): void {
+    const { change, phase, number } = this.round;
+    if (change === undefined) return;
+    this.round.end();
+    if (phase === 'voting') this.ports.outbox.send(AdminMessage.cancel, Cancel, { round: number });
+    const applied = phase === 'committed';
     const outcome = applied
       ? 'The change is committed. A node that has missed it catches up when it joins the ring again.'
       : UNCHANGED;
-    round.done({
+    change.done({
       applied,
-      version: `${version ?? versionOf(round.proposal.text)}`,
-      nodes: [...round.verdicts]
-        .sort(([a], [b]) => a - b)
-        .map(([node, { changed, warnings, errors }]) => ({ node, changed, warnings, errors })),
-      absent: round.absent,
+      version: `${version ?? versionOf(change.text)}`,
+      nodes: [...votes].map(([node, { changed, warnings, errors }]) => ({ node, changed, warnings, errors })),
+      absent: change.absent,
       failures: failures.length > 0 ? [...failures, outcome] : [],
     });
   }
-}
-
-function errorsOf({ verdicts }: Round): string[] {
-  return [...verdicts]
-    .sort(([a], [b]) => a - b)
-    .flatMap(([node, { errors }]) => errors.map((error) => `node ${node}: ${error}`));
 }
 
 function named(nodes: readonly NodeId[]): string {

@@ -43,9 +43,9 @@ import {
 } from './wire.js';
 
 /** Milliseconds after a change of the file until it is read, in which an editor finishes writing. */
-const DEBOUNCE = 100;
+const DEBOUNCE_MS = 100;
 /** Milliseconds that an outdated node waits for the newer file. */
-const CATCH_UP_TIMEOUT = 30_000;
+const CATCH_UP_TIMEOUT_MS = 30_000;
 /** In place of the coordinator of a file that has not come over the ring. */
 const OUTSIDE = 0;
 
@@ -60,7 +60,7 @@ export class AdminEngine implements Engine {
   private readonly coordinator: Coordinator;
   private readonly offers: Offers;
   private readonly debounce: Timer;
-  private readonly patience: Timer;
+  private readonly catchUpTimer: Timer;
   /** The apply for which this node has staged a file. */
   private prepared: { readonly coordinator: NodeId; readonly round: number } | undefined;
   private unwatch: (() => void) | undefined;
@@ -83,14 +83,14 @@ export class AdminEngine implements Engine {
     const received = (text: string): void => this.offered(text);
     this.offers = new Offers({ cluster, database, timers, log, peers, replica, received });
     this.debounce = timers.timer(() => void replica.refresh().then(() => this.announce()));
-    this.patience = timers.timer(() => this.stopCatchingUp());
+    this.catchUpTimer = timers.timer(() => this.stopCatchingUp());
     this.sync = this.synchroniser();
   }
 
   start(): void {
     if (this.editor?.keyFile !== undefined) this.offers.start();
     this.unwatch = this.editor?.onChange(() => {
-      this.debounce.start(DEBOUNCE);
+      this.debounce.start(DEBOUNCE_MS);
     });
   }
 
@@ -211,7 +211,7 @@ export class AdminEngine implements Engine {
         this.abort();
         this.peers.clear();
         this.coordinator.ringChanged(members);
-        this.patience.stop();
+        this.catchUpTimer.stop();
         this.database.set(CATCHING_UP, value.u8(1));
       },
       process: () => {
@@ -241,12 +241,12 @@ export class AdminEngine implements Engine {
         overrideOwner: false,
       });
     if (replica.installing || (newest !== undefined && replica.lacks(newest.stamp)))
-      this.patience.start(CATCH_UP_TIMEOUT);
+      this.catchUpTimer.start(CATCH_UP_TIMEOUT_MS);
     else this.stopCatchingUp();
   }
 
   private stopCatchingUp(): void {
-    this.patience.stop();
+    this.catchUpTimer.stop();
     if (this.database.get(CATCHING_UP) !== undefined) this.database.delete(CATCHING_UP);
   }
 

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { settingsOf } from './conf-text.js';
 
 /** The tool that distributes this corosync.conf, and would overwrite or miss a change by another. */
 export function ownerOf(path: string, text: string): 'pcs' | 'Proxmox VE' | undefined {
@@ -10,5 +11,5 @@ export function ownerOf(path: string, text: string): 'pcs' | 'Proxmox VE' | unde
     if (existsSync(join(folder, '../../var/lib/pcsd/known-hosts'))) return 'pcs';
   }
   // Only pcs writes this setting. It does not know Coterie's own folder.
-  return basename(folder) !== 'coterie' && /^[ \t]*cluster_uuid[ \t]*:/m.test(text) ? 'pcs' : undefined;
+  return basename(folder) !== 'coterie' && settingsOf(text).has('totem.cluster_uuid') ? 'pcs' : undefined;
 }

@@ -1,11 +1,12 @@
 import { basename, dirname } from 'node:path';
-import type {
-  AgreedSettings,
-  ConfigurationEditor,
-  KeyFileEditor,
-  Logger,
-  NodeId,
-  ReloadReport,
+import {
+  truncatedReport,
+  type AgreedSettings,
+  type ConfigurationEditor,
+  type KeyFileEditor,
+  type Logger,
+  type NodeId,
+  type ReloadReport,
 } from '@coterie/sdk';
 import { attempt, settingDifferences, withRemovalMark } from '@coterie/sdk/internal';
 import { ownerOf } from './owner.js';
@@ -16,9 +17,6 @@ export type Verdict = Omit<Vote, 'coordinator' | 'round'>;
 
 /** They change with the handshake of `coterie reload`, and a node that was down could not follow. */
 const KEYS = /^totem\.(keyfile|secauth|crypto_cipher|crypto_hash)$/;
-/** The limits of a verdict: the lines of each kind, and the characters of a line. */
-const LINES = 200;
-const LINE = 400;
 
 /** This node's copy of the cluster's corosync.conf. Its operations run one after the other, and do not throw. */
 export class Replica {
@@ -174,7 +172,7 @@ export class Replica {
   }
 
   private queue(operation: () => Promise<Verdict>): Promise<Verdict> {
-    const next = this.last.then(operation).then(shortened, (error: unknown) => refused(String(error)));
+    const next = this.last.then(operation).then(truncatedReport, (error: unknown) => refused(String(error)));
     this.last = next;
     return next;
   }
@@ -182,10 +180,4 @@ export class Replica {
 
 export function refused(...errors: string[]): Verdict {
   return { changed: [], warnings: [], errors };
-}
-
-function shortened({ changed, warnings, errors, ...rest }: Verdict): Verdict {
-  const few = (lines: readonly string[]): string[] =>
-    lines.slice(0, LINES).map((line) => line.slice(0, LINE));
-  return { ...rest, changed: few(changed), warnings: few(warnings), errors: few(errors) };
 }

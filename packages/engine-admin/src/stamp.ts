@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import { normalised } from './conf-text.js';
+import type { ConfEntry } from '@coterie/sdk';
+import { entriesOf, linesOf, normalised, sectionsAt } from './conf-text.js';
 
 /** Identifies a file that `config apply` has installed, and that nobody has edited since. */
 export interface Stamp {
@@ -10,19 +11,12 @@ export interface Stamp {
 }
 
 const STAMP = /^# coterie config apply: version (\d{1,20}), ring (\d{1,16}), checksum ([0-9a-f]{16})\r?\n?/gm;
-const VERSION = /^([ \t]*config_version[ \t]*:[ \t]*)(\d{1,20})(?=[ \t]*\r?$)/gm;
-const TOTEM = /^[ \t]*totem[ \t:]*\{[ \t]*(\r?\n)(?=([ \t]*))/m;
 
 /** The stamp is the last line of the file, so that both are replaced atomically and line numbers stay. */
 export function stamped(text: string, { version, ring }: Stamp): string {
   const plain = unstamped(text);
   const versioned =
-    plain.search(VERSION) >= 0
-      ? plain.replace(VERSION, (_, key: string) => `${key}${version}`)
-      : plain.replace(
-          TOTEM,
-          (line, end: string, indent: string) => `${line}${indent}config_version: ${version}${end}`,
-        );
+    versionEntries(plain).length > 0 ? replaceVersion(plain, version) : addVersion(plain, version);
   const body = versioned.endsWith('\n') ? versioned : `${versioned}\n`;
   return `${body}# coterie config apply: version ${version}, ring ${ring}, checksum ${checksum(body)}\n`;
 }
@@ -42,7 +36,7 @@ export function stampOf(text: string): Stamp | undefined {
 }
 
 export function versionOf(text: string): bigint {
-  return BigInt([...text.matchAll(VERSION)].at(-1)?.[2] ?? 0);
+  return BigInt(versionEntries(text).at(-1)?.value ?? 0);
 }
 
 /** Whether a node with this version and stamp has to install the file with the stamp `offered`. */
@@ -51,13 +45,35 @@ export function supersedes(offered: Stamp, version: bigint, own: Stamp | undefin
   return own?.version === offered.version && offered.ring > own.ring;
 }
 
+function versionEntries(text: string): readonly ConfEntry[] {
+  return entriesOf(sectionsAt(text, 'totem'), 'config_version').filter(({ value }) =>
+    /^\d{1,20}$/.test(value),
+  );
+}
+
+function replaceVersion(text: string, version: string): string {
+  const lines = linesOf(text);
+  for (const { line, value } of versionEntries(text))
+    lines[line - 1] = lines[line - 1]!.replace(value, version);
+  return lines.join('\n');
+}
+
+function addVersion(text: string, version: string): string {
+  const [totem] = sectionsAt(text, 'totem');
+  if (totem === undefined) return text;
+  const lines = linesOf(text);
+  const [indent] = /^[ \t]*/.exec(lines[totem.line] ?? '')!;
+  const end = lines[totem.line - 1]!.endsWith('\r') ? '\r' : '';
+  return lines.toSpliced(totem.line, 0, `${indent}config_version: ${version}${end}`).join('\n');
+}
+
 function checksum(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 
 /** The text as a diff may show it: without the stamp, the version that apply sets, and a key that stands in the file. */
 export function comparable(text: string): string {
-  return unstamped(normalised(text))
-    .replace(VERSION, '$1(automatic)')
-    .replace(/^([ \t]*key[ \t]*:).*$/gm, '$1 (hidden)');
+  const plain = replaceVersion(unstamped(normalised(text)), '(automatic)');
+  // A key is also hidden in a line that the parser rejects.
+  return plain.replace(/^([ \t]*key[ \t]*:).*$/gm, '$1 (hidden)');
 }

@@ -52,7 +52,7 @@ describe('config apply', () => {
 
   it('writes nothing where pcs owns the file, unless asked, and never in a catch-up', async () => {
     const world = new World();
-    const owned = `${file(1000)}cluster_uuid: 5cfe\n`;
+    const owned = file(1000).replace('}', '  cluster_uuid: 5cfe\n}');
     world.write(3, owned);
     await world.start();
     assert.match((await world.apply(1, file(1200))).failures[0] ?? '', /^node 3: pcs manages/);

@@ -1,13 +1,14 @@
 import {
+  ChangeRound,
   ConfigurationFile,
   CsError,
   Logger,
   Timers,
   inject,
+  truncatedReport,
   type NodeId,
   type Protection,
   type ReloadReport,
-  type Timer,
   type Token,
 } from '@coterie/sdk';
 import { FileComparison } from './file-comparison.js';
@@ -23,15 +24,11 @@ export interface ReloadMessages {
 /** Gets the result of a reload for the program that has asked. OK means that it has taken effect on this node. */
 export type Done = (error: CsError, nodes: readonly NodeReport[], files?: FileComparison) => void;
 
-interface Round {
-  readonly number: number;
-  /** The nodes that have not reported on their file yet. */
-  readonly waiting: Set<NodeId>;
+interface Change {
   readonly nodes: NodeReport[];
   readonly protections: Map<NodeId, Protection>;
   readonly files: FileComparison;
   readonly done: Done;
-  applying: boolean;
 }
 
 /** The change of keys on this node. */
@@ -43,9 +40,6 @@ export interface KeyWatch {
 
 /** The time in milliseconds in which the nodes have to read their files. */
 const CHECK_TIMEOUT_MS = 10_000;
-/** The limits of a report to other nodes: the lines of each kind, and the characters of a line. */
-const LINES = 200;
-const LINE = 400;
 
 /**
  * A reload of the whole cluster in two phases. First each node reads its file and reports what it would change. Only if
@@ -57,16 +51,14 @@ export class ClusterReload {
   keys: KeyWatch | undefined;
   private messages!: ReloadMessages;
   private announce!: () => void;
-  private round: Round | undefined;
-  private rounds = 0;
-  private readonly timer: Timer;
+  private readonly round: ChangeRound<Change, 'check' | 'apply', ReloadReport>;
 
   constructor(
     @inject(ConfigurationFile, { optional: true }) private readonly file: ConfigurationFile | undefined,
     @inject(Timers) timers: Timers,
     @inject(Logger) private readonly log: Logger,
   ) {
-    this.timer = timers.timer(() => this.end(CsError.TIMEOUT));
+    this.round = new ChangeRound(timers, () => this.end(CsError.TIMEOUT));
   }
 
   /** @param announce sends corosync's message that makes all nodes apply their files */
@@ -81,20 +73,11 @@ export class ClusterReload {
   /** Starts a reload. `done` is called once. */
   begin(done: Done): void {
     if (this.file === undefined) return done(CsError.NOT_SUPPORTED, []);
-    if (this.round !== undefined || this.participants === undefined || this.keys?.underway)
+    if (this.round.change !== undefined || this.participants === undefined || this.keys?.underway)
       return done(CsError.TRY_AGAIN, []);
-    const number = (this.rounds = (this.rounds + 1) >>> 0);
-    this.round = {
-      number,
-      waiting: new Set(this.participants),
-      nodes: [],
-      protections: new Map(),
-      files: new FileComparison(),
-      done,
-      applying: false,
-    };
-    this.timer.start(CHECK_TIMEOUT_MS);
-    this.messages.check(number);
+    this.round.begin({ nodes: [], protections: new Map(), files: new FileComparison(), done });
+    this.round.enter('check', { nodes: this.participants, timeoutMs: CHECK_TIMEOUT_MS });
+    this.messages.check(this.round.number);
   }
 
   /** Reports to node `asker` what this node's file would change. The challenge is the same for all nodes. */
@@ -102,18 +85,19 @@ export class ClusterReload {
     const report = this.keys?.underway
       ? failed('the last key rotation is still in progress: try again in a few seconds')
       : await this.read((file) => file.check(challenge));
-    this.messages.verdict(asker, round, shortened(report));
+    this.messages.verdict(asker, round, truncatedReport(report));
   }
 
   verdict(from: NodeId, round: number, report: ReloadReport): void {
-    const { round: own } = this;
-    if (own?.number !== round || !own.waiting.delete(from)) return;
+    const { change: own } = this.round;
+    const progress = this.round.record(round, 'check', from, report);
+    if (own === undefined || progress === 'ignored') return;
     const { protection, changed, warnings, errors } = report;
     own.nodes.push({ node: from, changed, warnings, errors });
     own.files.add(from, report);
     if (protection !== undefined) own.protections.set(from, protection);
     if (!report.unlisted) this.cancelled(from, errors);
-    if (own.waiting.size > 0) return;
+    if (progress !== 'complete') return;
     own.nodes.sort((a, b) => a.node - b.node);
     for (const [at, each] of own.nodes.entries()) {
       if (own.files.removed.includes(each.node)) own.nodes[at] = { ...each, errors: [] };
@@ -122,24 +106,24 @@ export class ClusterReload {
     this.compare(own);
     if (own.nodes.some(({ errors }) => errors.length > 0)) return this.end(CsError.INVALID_PARAM);
     for (const line of own.files.differences) this.log.warn(`the files of the nodes differ: ${line}`);
-    own.applying = true;
     // All nodes will apply their files, however long that takes. A timeout would say that nothing has changed.
-    this.timer.stop();
+    this.round.enter('apply');
     this.announce();
   }
 
   /** Applies this node's file, as all nodes do now. @param mine whether this node has started the reload */
   async apply(mine: boolean): Promise<void> {
     const { errors, unlisted } = await this.read((file) => file.reload());
-    if (!mine || !this.round?.applying) return;
-    const isRemoved = unlisted === true && this.round.files.removed.length > 0;
+    const { change, phase } = this.round;
+    if (!mine || change === undefined || phase !== 'apply') return;
+    const isRemoved = unlisted === true && change.files.removed.length > 0;
     this.end(errors.length > 0 && !isRemoved ? CsError.INVALID_PARAM : CsError.OK);
   }
 
   /** Ends a reload, because its nodes may have left before they reported, and new nodes were not asked. */
   ringChanged(): void {
     this.participants = undefined;
-    if (this.round?.applying === false) this.end(CsError.TRY_AGAIN);
+    if (this.round.phase === 'check') this.end(CsError.TRY_AGAIN);
   }
 
   synchronised(participants: readonly NodeId[]): void {
@@ -152,7 +136,7 @@ export class ClusterReload {
   }
 
   /** If the keys of the files differ, adds an error to the report of each node that could no longer talk to the others. */
-  private compare({ nodes, protections }: Round): void {
+  private compare({ nodes, protections }: Change): void {
     for (const [outlier, error] of findOutliers(protections)) {
       this.log.error(`the reload was cancelled: ${error}`);
       const at = nodes.findIndex(({ node }) => node === outlier);
@@ -171,12 +155,10 @@ export class ClusterReload {
   }
 
   private end(error: CsError): void {
-    const { round } = this;
-    if (round === undefined) return;
-    this.round = undefined;
-    this.timer.stop();
-    if (error === CsError.OK) round.done(error, round.nodes, round.files);
-    else round.done(error, round.nodes);
+    const { change } = this.round;
+    this.round.end();
+    if (error === CsError.OK) change?.done(error, change.nodes, change.files);
+    else change?.done(error, change.nodes);
   }
 }
 
@@ -184,9 +166,4 @@ export const Reload = Symbol.for('@coterie/engine-cfg/ClusterReload@1') as Token
 
 function failed(why: string): ReloadReport {
   return { changed: [], warnings: [], errors: [why] };
-}
-
-function shortened({ changed, warnings, errors, ...rest }: ReloadReport): ReloadReport {
-  const few = (lines: readonly string[]) => lines.slice(0, LINES).map((line) => line.slice(0, LINE));
-  return { ...rest, changed: few(changed), warnings: few(warnings), errors: few(errors) };
 }

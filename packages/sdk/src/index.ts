@@ -127,6 +127,19 @@ export {
 } from './ports/transport.js';
 export { type VoteCount, Votes } from './ports/votes.js';
 
+// Reading and changing corosync.conf
+export { ChangeRound, truncatedReport } from './configuration/change-round.js';
+export {
+  type ConfEntry,
+  type ConfProblem,
+  type ConfSection,
+  confSections,
+  type ConfSettings,
+  type ConfSource,
+  confValue,
+  parseConf,
+} from './configuration/parser.js';
+
 // Messages
 export { boundedBytes, boundedString, bytes, cstring, raw, rest } from './codec/bytes.js';
 export type { Codec, Decoded, Infer } from './codec/codec.js';

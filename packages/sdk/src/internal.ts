@@ -22,6 +22,7 @@ export { removalIn, withRemovalMark } from './removal-mark.js';
 export { listedNodes, settingDifferences } from './setting-differences.js';
 export { mayHaveWrites } from './replication/epoch-file.js';
 export { BlockPool } from './client/block-pool.js';
+export { shown } from './configuration/shown.js';
 export { type Inflow, SocketInflow, streamInflow } from './client/inflow.js';
 export { WriteBuffer } from './client/write-buffer.js';
 export { ActionFakes, type ActionFunction } from './define/actions/action.js';

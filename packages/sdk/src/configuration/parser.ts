@@ -1,0 +1,252 @@
+import { shown } from './shown.js';
+
+/** The settings of a section, by their names in corosync.conf. A list holds subsections. */
+export interface ConfSettings {
+  readonly [key: string]: string | number | boolean | readonly ConfSettings[];
+}
+
+/** The text of a corosync.conf, or the sections that a program gives instead. */
+export interface ConfSource {
+  readonly text?: string;
+  readonly sections?: Readonly<Record<string, ConfSettings>>;
+  /** The file was not UTF-8, and was decoded as Latin-1. */
+  readonly isLegacy?: boolean;
+}
+
+export interface ConfProblem {
+  /** Only `latin-1` leaves the file usable. */
+  readonly kind: 'syntax' | 'utf-16' | 'latin-1';
+  readonly line: number;
+  readonly message: string;
+}
+
+export interface ConfEntry {
+  readonly kind: 'entry';
+  readonly key: string;
+  readonly value: string;
+  /** The number of the line, from 1. */
+  readonly line: number;
+}
+
+export interface ConfSection {
+  readonly kind: 'section';
+  readonly name: string;
+  /** The line of the opening brace, from 1. 0: this is the file itself. */
+  readonly line: number;
+  /** The line of the closing brace. Absent: there is none. */
+  readonly endLine?: number;
+  /** Entries and sections in the order of the file. */
+  readonly items: (ConfEntry | ConfSection)[];
+}
+
+/** A line of corosync.conf has fewer bytes than this (the buffer of parse_section in coroparse.c). */
+const LINE_LIMIT_BYTES = 511;
+/** A key with its path has fewer characters than this (ICMAP_KEYNAME_MAXLEN). */
+const PATH_LIMIT_CHARS = 255;
+
+/**
+ * Reads the grammar of corosync's parse_section (coroparse.c). It goes on after every error, so that one run reports
+ * all of them, and never throws. Some errors corosync only finds when it stores a key: empty names, and characters
+ * that no database key has. This reports them at once.
+ */
+export function parseConf(source: ConfSource): { root: ConfSection; problems: readonly ConfProblem[] } {
+  const { text = '', sections = {} } = source;
+  const parser = new Parser(source.isLegacy ?? false);
+  if (isWide(text)) {
+    const message = 'the file is saved as UTF-16 ("Unicode"); save it as UTF-8.';
+    parser.problems.push({ kind: 'utf-16', line: 1, message });
+    return { root: parser.end(1), problems: parser.problems };
+  }
+  // Windows begins UTF-8 with a byte order mark. A file without any line feed has the line ends of old Macs.
+  const lines = text.replace(/^\ufeff/, '').split(text.includes('\n') ? '\n' : '\r');
+  if (lines.at(-1) === '') lines.pop();
+  lines.forEach((line, index) => parser.line(line, index + 1));
+  for (const [name, settings] of Object.entries(sections)) parser.given(name, settings);
+  return { root: parser.end(lines.length), problems: parser.problems };
+}
+
+/** True: each character of the text has two bytes or more. In such a file every ASCII character has a zero. */
+function isWide(text: string): boolean {
+  const beginning = text.slice(0, 200);
+  return beginning.split('\0').length - 1 > beginning.length / 4;
+}
+
+/** The sections with this name. There may be several. */
+export function confSections(parent: ConfSection, name: string): ConfSection[] {
+  return parent.items.filter((item): item is ConfSection => item.kind === 'section' && item.name === name);
+}
+
+/** The last value of a setting, which counts, in sections of one name. */
+export function confValue(sections: readonly ConfSection[], key: string): string | undefined {
+  const items = sections.flatMap((section) => section.items);
+  return items.findLast((item): item is ConfEntry => item.kind === 'entry' && item.key === key)?.value;
+}
+
+interface Open {
+  readonly section: ConfSection & { endLine?: number };
+  /** The number of characters in the path of the section. */
+  readonly path: number;
+}
+
+class Parser {
+  readonly problems: ConfProblem[] = [];
+  private readonly root: ConfSection = { kind: 'section', name: '', line: 0, items: [] };
+  private readonly open: Open[] = [{ section: this.root, path: 0 }];
+  /** True: the line has the shared key, which no message may show. */
+  private secret = false;
+  /** Given sections have no lines, so their items are numbered instead. */
+  private givenItems = 0;
+
+  /** @param isLegacy as in {@link ConfSource} */
+  constructor(private readonly isLegacy: boolean) {}
+
+  line(raw: string, line: number): void {
+    if (raw.length * 3 >= LINE_LIMIT_BYTES && Buffer.byteLength(raw) >= LINE_LIMIT_BYTES) {
+      this.syntax(
+        line,
+        `the line has ${Buffer.byteLength(raw)} bytes; at most ${LINE_LIMIT_BYTES - 1} are allowed`,
+      );
+      return;
+    }
+    const text = trimBlanks(raw.endsWith('\r') ? raw.slice(0, -1) : raw);
+    if (text === '' || text.startsWith('#')) return;
+    this.secret = /^key\b/.test(text);
+    if (text.includes('\0')) {
+      this.syntax(line, 'the line contains a NUL character');
+      return;
+    }
+    if (this.isLegacy && /[^\0-\x7f]/.test(text)) {
+      const message = `the line is not in UTF-8 and was read as Latin-1: ${this.shown(text)}.`;
+      this.problems.push({ kind: 'latin-1', line, message });
+    }
+    const brace = text.indexOf('{');
+    const colon = text.indexOf(':');
+    if (hasBraceInValue(text)) this.braceInValue(text.slice(0, colon), line);
+    else if (brace >= 0) this.sectionStart(text, brace, line);
+    else if (colon >= 0)
+      this.entry(trimBlanks(text.slice(0, colon)), trimBlanks(text.slice(colon + 1)), line);
+    else if (text.includes('}')) this.sectionEnd(text, line);
+    else this.syntax(line, `${this.shown(text)} is neither "section {" nor "key: value" nor "}"`);
+  }
+
+  /** Takes a section that a program has given. */
+  given(name: string, settings: ConfSettings): void {
+    this.begin(name, ++this.givenItems);
+    for (const [key, value] of Object.entries(settings)) {
+      if (typeof value === 'object') {
+        for (const inner of value) this.given(key, inner);
+        continue;
+      }
+      const text = typeof value === 'boolean' ? (value ? 'yes' : 'no') : trimBlanks(`${value}`);
+      if (/[\0\n\r]/.test(text))
+        this.syntax(this.givenItems + 1, `${name}.${key} has a character that settings cannot have`);
+      this.entry(key, text, ++this.givenItems);
+    }
+    this.open.pop();
+  }
+
+  /** @param last the number of the last line */
+  end(last: number): ConfSection {
+    for (const { section } of this.open.slice(1)) {
+      this.syntax(last, `the closing brace of "${section.name} {" in line ${section.line} is missing`);
+    }
+    return this.root;
+  }
+
+  private sectionStart(text: string, brace: number, line: number): void {
+    // A key may contain a brace, and must not become the name of a section.
+    const name =
+      this.secret && !/^[\w.-]+[ \t]*\{$/.test(text) ? 'key' : text.slice(0, brace).replace(/[ \t:]+$/, '');
+    const behind = trimBlanks(text.slice(brace + 1));
+    if (behind !== '')
+      this.syntax(
+        line,
+        `the text ${this.shown(behind)} follows the opening brace; it needs a line of its own`,
+      );
+    this.begin(name, line);
+  }
+
+  private begin(name: string, line: number): void {
+    if (name === '') this.syntax(line, 'there is no section name before the opening brace');
+    const path = this.check(name, line);
+    const section: ConfSection = { kind: 'section', name, line, items: [] };
+    this.innermost.section.items.push(section);
+    this.open.push({ section, path });
+  }
+
+  private braceInValue(key: string, line: number): void {
+    this.syntax(
+      line,
+      `the value of ${shown(trimBlanks(key))} contains "{", which always begins a section. ` +
+        'Write $NAME for ${NAME}, or put the command into a script.',
+    );
+  }
+
+  private entry(key: string, value: string, line: number): void {
+    if (key === '') {
+      this.syntax(line, 'there is no key before the colon');
+      return;
+    }
+    this.check(key, line);
+    this.innermost.section.items.push({ kind: 'entry', key, value, line });
+  }
+
+  private sectionEnd(text: string, line: number): void {
+    if (text !== '}')
+      this.syntax(line, `the closing brace needs a line of its own; this line is ${this.shown(text)}`);
+    if (this.open.length > 1) this.open.pop()!.section.endLine = line;
+    else this.syntax(line, 'this closing brace has no opening brace');
+  }
+
+  /** Reports names that no database key can have. Returns the length of the whole path. */
+  private check(name: string, line: number): number {
+    const outer = this.innermost.path;
+    if (outer + name.length + 1 >= PATH_LIMIT_CHARS) {
+      this.syntax(
+        line,
+        `the path of ${this.shown(name)} is too long: ${PATH_LIMIT_CHARS - 2} characters are allowed`,
+      );
+    }
+    const bad = /[^A-Za-z0-9._\-/:]/u.exec(name);
+    if (bad) {
+      const code = (bad[0].codePointAt(0) as number).toString(16).toUpperCase().padStart(4, '0');
+      const what = /[\x21-\x7e]/.test(bad[0]) ? `"${bad[0]}"` : `U+${code}`;
+      this.syntax(line, `${this.shown(name)} contains ${what}; names have only A-Z a-z 0-9 . _ - / :`);
+    }
+    return outer === 0 ? name.length : outer + 1 + name.length;
+  }
+
+  private shown(text: string): string {
+    return this.secret ? '"key ..."' : shown(text);
+  }
+
+  private get innermost(): Open {
+    return this.open.at(-1) as Open;
+  }
+
+  private syntax(line: number, message: string): void {
+    this.problems.push({ kind: 'syntax', line, message });
+  }
+}
+
+/** True for `key: value` with an opening brace in the value. `section: {` begins a section. */
+function hasBraceInValue(text: string): boolean {
+  const value = /^[^ \t:{}]+[ \t]*:(.*)$/.exec(text)?.[1] ?? '';
+  return value.includes('{') && trimBlanks(value) !== '{' && /[ \t]|^\{/.test(value);
+}
+
+/**
+ * Removes blanks and tabs at both ends. Non-breaking blanks come from web pages, and corosync accepts them since
+ * 3.1.8.
+ */
+function trimBlanks(text: string): string {
+  let from = 0;
+  let to = text.length;
+  while (from < to && isBlank(text.charCodeAt(from))) from++;
+  while (to > from && isBlank(text.charCodeAt(to - 1))) to--;
+  return text.slice(from, to);
+}
+
+function isBlank(code: number): boolean {
+  return code === 0x20 || code === 0x09 || code === 0xa0;
+}
