@@ -2,6 +2,7 @@ export { defaultStateDir } from '@coterie/sdk/internal';
 export { hostSdk, publishVersion, readPlugins } from './adapters/installation.js';
 export { packageFiles, projectAround } from './adapters/project.js';
 export { SESSIONS_ENDED } from './engines/engine-sessions.js';
+export { SESSIONS_ENDED_CODE } from './routing/client-router.js';
 export { Executive } from './executive.js';
 export type { Ending, ExecutivePorts, Logs, RingObserver } from './executive-ports.js';
 export type { ByteStream, ByteStreamEvents, StreamListener } from '@coterie/sdk/internal';

@@ -4,14 +4,14 @@ import { localEnginesOf, type LocalEngine } from './local-engines.js';
 import { nodelistOf, ownNodes, type Host, type ListedNode } from './nodelist.js';
 import type { Discover, DiscoverOptions, JoinOptions, Settings } from './options.js';
 import { refused } from './refused.js';
-import { SHORT_TOKEN } from './token-timeout.js';
+import { SHORT_TOKEN_MS } from './token-timeout.js';
 
-const SHORTEST_SECRET = 16;
+const MIN_SECRET_LENGTH = 16;
 /** Bytes of the key that is made from a secret. */
-const KEY_SIZE = 256;
+const KEY_BYTES = 256;
 /** Milliseconds. Shorter stalls are normal in any program that collects garbage. */
-const SHORTEST_STALL = 100;
-const LONGEST_TIMER = 2 ** 31 - 1;
+const MIN_STALL_TIMEOUT_MS = 100;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** What a member is built from, in a form that can go to another thread. */
 export interface MemberConfiguration {
@@ -61,7 +61,7 @@ export function configurationOf(
         : { crypto_cipher: 'aes256', crypto_hash: 'sha256' }),
       interface: [{ linknumber: 0, mcastport: port }],
       // No daemon is ever in such a ring, and the timeout must not depend on how many replicas a node knows.
-      ...(discover && { token: SHORT_TOKEN, token_coefficient: 0 }),
+      ...(discover && { token: SHORT_TOKEN_MS, token_coefficient: 0 }),
     },
     quorum: { provider: 'corosync_votequorum' },
     ...(listed && { nodelist: { node: nodes } }),
@@ -101,8 +101,10 @@ function discoverOf(options: Partial<JoinOptions & DiscoverOptions>): Discover |
 
 function stallTimeoutOf({ stallTimeout, thread }: Partial<JoinOptions>): number | undefined {
   if (stallTimeout === undefined) return undefined;
-  if (!(stallTimeout >= SHORTEST_STALL && stallTimeout <= LONGEST_TIMER))
-    throw refused(`stallTimeout is ${stallTimeout}: it has to be ${SHORTEST_STALL} to ${LONGEST_TIMER} ms`);
+  if (!(stallTimeout >= MIN_STALL_TIMEOUT_MS && stallTimeout <= MAX_TIMER_MS))
+    throw refused(
+      `stallTimeout is ${stallTimeout}: it has to be ${MIN_STALL_TIMEOUT_MS} to ${MAX_TIMER_MS} ms`,
+    );
   if (thread === 'program')
     throw refused('stallTimeout needs the thread "worker", which watches the program');
   return stallTimeout;
@@ -112,7 +114,7 @@ function keyOf({ key, cluster }: JoinOptions | DiscoverOptions): Uint8Array | un
   if (key === undefined || key === false) return undefined;
   if (ArrayBuffer.isView(key)) return key;
   if (typeof key !== 'string') throw refused('the key has to be a string, bytes or false');
-  if (key.length < SHORTEST_SECRET)
-    throw refused(`the key has ${key.length} characters: it needs ${SHORTEST_SECRET} or more`);
-  return new Uint8Array(hkdfSync('sha512', key, cluster, 'coterie member', KEY_SIZE));
+  if (key.length < MIN_SECRET_LENGTH)
+    throw refused(`the key has ${key.length} characters: it needs ${MIN_SECRET_LENGTH} or more`);
+  return new Uint8Array(hkdfSync('sha512', key, cluster, 'coterie member', KEY_BYTES));
 }

@@ -3,7 +3,7 @@ import type { Clock, Observations } from '@coterie/sdk';
 /** Two intervals count as equal within this share. */
 const TOLERANCE = 0.02;
 /** Milliseconds. Shorter intervals are no hold, or belong to a timeout below corosync's default. */
-const SHORTEST = 500;
+const MIN_HOLD_MS = 500;
 
 /**
  * Finds the token timeout of a node that does not tell it. The first node of an idle ring holds the token for a fixed share of its
@@ -27,7 +27,7 @@ export class HoldMeter {
       tokenForwarded: () => {
         const now = this.clock.now();
         const interval = now - last;
-        if (interval > SHORTEST && Math.abs(interval - before) < TOLERANCE * interval) {
+        if (interval > MIN_HOLD_MS && Math.abs(interval - before) < TOLERANCE * interval) {
           this.stop();
           this.measured(Math.round(((Math.min(interval, before) + 10) / 0.8) * 4.2));
         }

@@ -8,11 +8,11 @@ import { LOCALHOST, freePorts } from './free-ports.js';
 import { lacks, needsOwnModule } from './local-engines.js';
 import { attention } from './log.js';
 import { Member } from './member.js';
-import { mistakesIn } from './mistakes.js';
+import { optionWarnings } from './option-warnings.js';
 import type { Host } from './nodelist.js';
 import type { DiscoverOptions, JoinOptions } from './options.js';
 import { refuseBundle } from './refuse-bundle.js';
-import { seatInWorker } from './seat-in-worker.js';
+import { startInWorker } from './node-in-worker.js';
 import type { ThreadData } from './thread.js';
 
 /**
@@ -34,29 +34,29 @@ export async function join(options: JoinOptions | DiscoverOptions): Promise<Memb
   if ((workerData as Partial<ThreadData> | null)?.isCoterieMember)
     throw needsOwnModule('the module of an engine');
   const configuration = configurationOf(options, thisHost(), process.cwd());
-  for (const warning of mistakesIn(options)) log('warn', warning);
+  for (const warning of optionWarnings(options)) log('warn', warning);
   // A program with a thread for its member does not load the executive a second time.
-  const takeSeat = thread === 'worker' ? seatInWorker : await seatHere();
+  const start = thread === 'worker' ? startInWorker : await importStartInProgram();
   signal?.throwIfAborted();
   return new Promise((resolve, reject) => {
-    const seat = takeSeat(configuration, log, () => {
+    const node = start(configuration, log, () => {
       signal?.removeEventListener('abort', abort);
       resolve(member);
     });
-    const member = new Member(seat, (name) => lacks(options, name));
+    const member = new Member(node, (name) => lacks(options, name));
     const abort = (): void => {
-      seat.leave('the join was aborted');
+      node.leave('the join was aborted');
       reject(signal?.reason as Error);
     };
     signal?.addEventListener('abort', abort, { once: true });
-    void seat.left.then((reason) => reject(reason ?? ended('it has left before it was on a ring')));
+    void node.left.then((reason) => reject(reason ?? ended('it has left before it was on a ring')));
   });
 }
 
 /** By a computed name, so that a bundler does not stumble over the executive before `refuseBundle` can explain. */
-async function seatHere(): Promise<typeof seatInWorker> {
+async function importStartInProgram(): Promise<typeof startInWorker> {
   const file = new URL('seat-here.js', import.meta.url).href;
-  return ((await import(file)) as typeof import('./seat-here.js')).seatHere;
+  return ((await import(file)) as typeof import('./seat-here.js')).startInProgram;
 }
 
 function thisHost(): Host {

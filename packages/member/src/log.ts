@@ -11,10 +11,19 @@ export const attention: Log = (level, message) => {
   if (level === 'error' || level === 'warn') process.stderr.write(`coterie: ${message}\n`);
 };
 
+/** What identifies a line of the executive, apart from its text. */
+interface Origin {
+  readonly subsystem: string;
+  readonly code: unknown;
+}
+
 /** The loggers of the executive's parts, which write to `log`. */
-export function logsTo(log: Log): (subsystem: string) => Logger {
+export function logsTo(
+  log: (level: LogLevel, message: string, origin: Origin) => void,
+): (subsystem: string) => Logger {
   return (subsystem) =>
-    loggerOf((level, message, fields) =>
-      log(level, `${subsystem}: ${message}${fields === undefined ? '' : ` ${JSON.stringify(fields)}`}`),
-    );
+    loggerOf((level, message, fields) => {
+      const line = `${subsystem}: ${message}${fields === undefined ? '' : ` ${JSON.stringify(fields)}`}`;
+      log(level, line, { subsystem, code: fields?.['code'] });
+    });
 }

@@ -1,7 +1,7 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { httpHandler, type HttpHandler, type HttpOptions } from '@coterie/http';
 import type { CoterieError, NodeId } from '@coterie/sdk';
-import type { StreamSocket } from '@coterie/sdk/client';
+import type { DaemonOptions, StreamSocket } from '@coterie/sdk/client';
 import { use, type EngineClient, type EngineDescription } from '@coterie/sdk/define';
 import { ended } from './ended.js';
 import { askMonitor } from './monitor-client.js';
@@ -10,13 +10,13 @@ import { refused } from './refused.js';
 import { force, valuesOf } from './state-client.js';
 
 /** Milliseconds. Kubernetes and Prometheus wait as long by default. */
-const PROBE_PATIENCE = 1000;
-const SCRAPE_PATIENCE = 10_000;
+const PROBE_TIMEOUT_MS = 1000;
+const SCRAPE_TIMEOUT_MS = 10_000;
 
 /** How a member reaches its node, in another thread or in this one. */
-export interface Seat {
+export interface NodeHandle {
   readonly nodeId: NodeId;
-  connect(port: MessagePort): void;
+  connect(port: MessagePort, leases: boolean): void;
   leave(reason: string): void;
   /** Resolves when the node has left: with the reason, unless it was asked to. */
   readonly left: Promise<CoterieError | undefined>;
@@ -35,7 +35,7 @@ export interface Readiness {
  */
 export class Member implements AsyncDisposable {
   /** For the clients: opens a stream to the node. @throws CoterieError COTERIE_E_MEMBER_ENDED */
-  readonly open = (): StreamSocket => this.connect();
+  readonly open = (options?: Pick<DaemonOptions, 'leases'>): StreamSocket => this.connect(options?.leases);
 
   /** Resolves when this program is no member any more: with the reason, or with undefined after {@link close}. */
   readonly closed: Promise<CoterieError | undefined>;
@@ -48,10 +48,10 @@ export class Member implements AsyncDisposable {
 
   /** Programs get a member from `join`. @param lacks true for the name of an engine that it surely does not have */
   constructor(
-    private readonly seat: Seat,
+    private readonly node: NodeHandle,
     private readonly lacks: (engine: string) => boolean = () => false,
   ) {
-    this.closed = seat.left.then((reason) => {
+    this.closed = node.left.then((reason) => {
       this.end =
         reason?.code === 'COTERIE_E_MEMBER_ENDED' ? reason : ended(reason?.message ?? 'it was closed');
       this.ending.abort();
@@ -62,7 +62,7 @@ export class Member implements AsyncDisposable {
   }
 
   get nodeId(): NodeId {
-    return this.seat.nodeId;
+    return this.node.nodeId;
   }
 
   /**
@@ -141,7 +141,7 @@ export class Member implements AsyncDisposable {
   /** What `/readyz?quorate` of a daemon says. It does not reject, and takes a second at most. */
   async health(): Promise<Readiness> {
     try {
-      const { status, body } = await askMonitor(this.open, '/readyz?quorate', PROBE_PATIENCE);
+      const { status, body } = await askMonitor(this.open, '/readyz?quorate', PROBE_TIMEOUT_MS);
       return { ready: status === 200, reason: body.trim() };
     } catch (error) {
       return { ready: false, reason: `not ready: ${(error as Error).message}` };
@@ -150,12 +150,12 @@ export class Member implements AsyncDisposable {
 
   /** The metrics of the node, in Prometheus's text format. */
   async metrics(): Promise<string> {
-    return (await askMonitor(this.open, '/metrics', SCRAPE_PATIENCE)).body;
+    return (await askMonitor(this.open, '/metrics', SCRAPE_TIMEOUT_MS)).body;
   }
 
   /** Leaves the ring gracefully, and disconnects the clients. Nothing of the member is left then. */
   async close(): Promise<void> {
-    this.seat.leave('the program has closed its member');
+    this.node.leave('the program has closed its member');
     await this.closed;
   }
 
@@ -168,10 +168,10 @@ export class Member implements AsyncDisposable {
       throw refused(`this member does not run the engine ${name}: add it to "engines" of join`);
   }
 
-  private connect(): PortStream {
+  private connect(leases = false): PortStream {
     if (this.end !== undefined) throw this.end;
     const { port1, port2 } = new MessageChannel();
-    this.seat.connect(port2);
+    this.node.connect(port2, leases);
     return new PortStream(port1);
   }
 }

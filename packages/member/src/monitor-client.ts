@@ -5,9 +5,9 @@ import { ASK, Answer, Question, SERVICE } from './wire.js';
 export async function askMonitor(
   open: () => StreamSocket,
   url: string,
-  patience: number,
+  timeoutMs: number,
 ): Promise<{ readonly status: number; readonly body: string }> {
-  const signal = AbortSignal.timeout(patience);
+  const signal = AbortSignal.timeout(timeoutMs);
   await using connection = await connect({ open, service: SERVICE, signal });
   const { status, body } = await connection.call(ASK, Question, { url }, Answer, { signal });
   return { status, body: Buffer.from(body).toString() };

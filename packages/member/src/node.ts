@@ -1,7 +1,7 @@
 import { planReload, type Configuration } from '@coterie/config';
 import {
   Executive,
-  SESSIONS_ENDED,
+  SESSIONS_ENDED_CODE,
   loadPlugins,
   publishVersion,
   type Ending,
@@ -81,12 +81,12 @@ export class MemberNode {
     });
     if (problems.length > 0) throw refused(problems.map(({ message }) => message).join('\n'));
     const recentLog = new RecentLines(systemClock);
-    const logs = logsTo((level, message) => {
+    const logs = logsTo((level, message, { subsystem, code }) => {
       // The plugin would announce an address on which nobody listens.
-      if (!options.listens && level === 'info' && message.startsWith('metrics:')) return;
+      if (!options.listens && level === 'info' && subsystem === 'metrics') return;
       recentLog.add(level === 'warn' ? 'warning' : level, message);
       // That happens to every client that connects before the first quorum, and the client connects again by itself.
-      const apart = message.includes(SESSIONS_ENDED);
+      const apart = code === SESSIONS_ENDED_CODE;
       outsideOfEngines(() => log(apart ? 'info' : level, message));
     });
     const folder = options.folder && folderOf(options, options.folder, node);

@@ -1,5 +1,5 @@
 import type { Cluster, ConfiguredNode, Logger, Nodelist, Timer, Timers } from '@coterie/sdk';
-import { FIRST_WARNING, NEXT_WARNING } from './patience.js';
+import { FIRST_WARNING_MS, WARNING_INTERVAL_MS } from './wait-warning.js';
 
 /** Says for whom a member waits. Its program only sees calls that do not return. */
 export class QuorumWatch {
@@ -16,10 +16,10 @@ export class QuorumWatch {
   }
 
   start(): void {
-    this.timer.start(FIRST_WARNING);
+    this.timer.start(FIRST_WARNING_MS);
     this.cluster.onQuorum((quorate) => {
       if (!quorate) {
-        if (!this.timer.running) this.timer.start(FIRST_WARNING);
+        if (!this.timer.running) this.timer.start(FIRST_WARNING_MS);
         return;
       }
       this.timer.stop();
@@ -38,7 +38,7 @@ export class QuorumWatch {
     const whom = missing.length === 0 ? '' : `; missing: ${missing.map(describe).join(', ')}`;
     this.log.warn(`COTERIE_W_MEMBER_WAITING: member ${nodeId} waits for quorum${whom}`);
     this.warned = true;
-    this.timer.start(NEXT_WARNING);
+    this.timer.start(WARNING_INTERVAL_MS);
   }
 }
 

@@ -1,9 +1,9 @@
 import type { ExecutivePorts } from '@coterie/core';
 
 /** Seconds at the beginning of 2026, when the numbers begin. */
-const EPOCH = 1_767_225_600;
+const EPOCH_SECONDS = 1_767_225_600;
 /** How much the numbers grow in a second. */
-const RATE = 32;
+const SEQUENCES_PER_SECOND = 32;
 
 /**
  * For members without a folder: the number of their first ring comes from the time of day. Each change raises it by 4. So no number
@@ -11,7 +11,7 @@ const RATE = 32;
  */
 export function ringIdsFromClock(wall: () => number): ExecutivePorts['ringIds'] {
   return {
-    load: () => Math.max(0, Math.ceil((wall() / 1000 - EPOCH) * RATE)),
+    load: () => Math.max(0, Math.ceil((wall() / 1000 - EPOCH_SECONDS) * SEQUENCES_PER_SECOND)),
     reserve: (_, done) => done(),
     prepare: () => true,
   };

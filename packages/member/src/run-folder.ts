@@ -7,26 +7,26 @@ import { makeFolderSync, attempt } from '@coterie/sdk/internal';
 import type { MemberConfiguration } from './configuration.js';
 import type { Log } from './log.js';
 import { refused } from './refused.js';
-import { occupy, type Guest, type Owner } from './tenancy.js';
+import { electPrimary, type Secondary, type Primary } from './primary-election.js';
 
 /** The longest path of a run folder that leaves room for the names of its sockets, also on macOS. */
-const LONGEST = 85;
+const MAX_PATH_BYTES = 85;
 
 /** Both are undefined without a run folder: then no other process can share the node. */
-export interface Occupied {
+export interface RunFolder {
   readonly folder?: string | undefined;
-  readonly tenant?: Owner | Guest | undefined;
+  readonly election?: Primary | Secondary | undefined;
 }
 
 /**
- * Moves into the run folder of a member. All processes that would bind the same UDP port as this member get the same one.
+ * Opens the run folder of a member. All processes that would bind the same UDP port as this member get the same one.
  * @throws CoterieError COTERIE_E_MEMBER_OPTIONS if the folder that the options name cannot be used
  */
-export async function occupyRunFolder(
+export async function openRunFolder(
   options: MemberConfiguration,
   node: string | undefined,
   log: Log,
-): Promise<Occupied> {
+): Promise<RunFolder> {
   const { runDir } = options;
   if (runDir === false) return {};
   try {
@@ -34,8 +34,9 @@ export async function occupyRunFolder(
       runDir === undefined
         ? join(privateFolder(membersRunDir()), nameOf(options, node))
         : resolve(folderOf(options, runDir, node));
-    if (Buffer.byteLength(folder) > LONGEST) throw new Error(`${folder} is over ${LONGEST} bytes long`);
-    return { folder, tenant: await occupy(folder) };
+    if (Buffer.byteLength(folder) > MAX_PATH_BYTES)
+      throw new Error(`${folder} is over ${MAX_PATH_BYTES} bytes long`);
+    return { folder, election: await electPrimary(folder) };
   } catch (error) {
     const { message } = error as Error;
     if (runDir !== undefined) throw refused(`runDir cannot be used: ${message}`);

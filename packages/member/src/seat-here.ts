@@ -1,12 +1,12 @@
 import type { MemberConfiguration } from './configuration.js';
 import type { Log } from './log.js';
-import type { Seat } from './member.js';
-import { Resident } from './resident.js';
+import type { NodeHandle } from './member.js';
+import { NodeHost } from './node-host.js';
 
 /** Runs the member in this thread. */
-export function seatHere(options: MemberConfiguration, log: Log, joined: () => void): Seat {
+export function startInProgram(options: MemberConfiguration, log: Log, joined: () => void): NodeHandle {
   let nodeId = 0;
-  const resident = new Resident(options, log, {
+  const host = new NodeHost(options, log, {
     joined: (id) => {
       nodeId = id;
       joined();
@@ -17,8 +17,8 @@ export function seatHere(options: MemberConfiguration, log: Log, joined: () => v
     get nodeId() {
       return nodeId;
     },
-    connect: (port) => void resident.connect(port),
-    leave: (reason) => resident.leave(reason),
-    left: resident.ended,
+    connect: (port) => void host.connect(port),
+    leave: (reason) => host.leave(reason),
+    left: host.ended,
   };
 }

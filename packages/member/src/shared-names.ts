@@ -4,8 +4,8 @@ import type { Logger } from '@coterie/sdk';
 import type { ListedNode } from './nodelist.js';
 
 /** Milliseconds between two looks, which double: replicas mostly start at about the same time. */
-const FIRST = 1000;
-const LONGEST = 60_000;
+const FIRST_INTERVAL_MS = 1000;
+const MAX_INTERVAL_MS = 60_000;
 
 /** Warns of a member's name that stands for several hosts, as that of a service does. Returns the function that ends it. */
 export function watchSharedNames(nodes: readonly ListedNode[], log: Logger): () => void {
@@ -26,12 +26,12 @@ export function watchSharedNames(nodes: readonly ListedNode[], log: Logger): () 
           'If these are replicas, each acts as that member, and each becomes leader (split brain): use the option "discover" instead of "members".',
       );
     }
-    next(Math.min(2 * pause, LONGEST));
+    next(Math.min(2 * pause, MAX_INTERVAL_MS));
   };
   const next = (pause: number): void => {
     if (names.size > 0) timer = setTimeout(() => void look(pause).catch(() => undefined), pause).unref();
   };
-  next(FIRST);
+  next(FIRST_INTERVAL_MS);
   return () => {
     names.clear();
     clearTimeout(timer);

@@ -4,7 +4,7 @@ import type { DaemonOptions } from '@coterie/sdk/client';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 
 /** Milliseconds between attempts to reach a node that has started again. */
-const PAUSE = 100;
+const RETRY_DELAY_MS = 100;
 
 /** Yields the value of a key of the node's database, and each later one, until `signal` aborts or the member has ended. */
 export async function* valuesOf(
@@ -21,7 +21,7 @@ export async function* valuesOf(
     } catch {
       // Another process takes the node over, or the member ends, which aborts the signal.
     }
-    await setTimeout(PAUSE, undefined, { signal }).catch(() => undefined);
+    await setTimeout(RETRY_DELAY_MS, undefined, { signal }).catch(() => undefined);
   }
 }
 

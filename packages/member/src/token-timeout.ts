@@ -16,10 +16,10 @@ import {
 import { HoldMeter } from './hold-meter.js';
 
 /** Milliseconds without a token after which a ring of programs alone looks for lost members. */
-export const SHORT_TOKEN = 400;
+export const SHORT_TOKEN_MS = 400;
 
 /** Milliseconds. A trial of a longer timeout goes no further. */
-const LONGEST_TRIAL = 60_000;
+const MAX_TRIAL_MS = 60_000;
 /** It ends after so many of its timeouts, which is time for two holds of the token. */
 const TRIAL_TIMEOUTS = 4;
 
@@ -69,14 +69,14 @@ export class TokenTimeout implements Synchroniser {
   }
 
   start(): void {
-    if (!this.configured) this.use(SHORT_TOKEN);
+    if (!this.configured) this.use(SHORT_TOKEN_MS);
   }
 
   viewChanged({ joined, left }: ViewChange): void {
     // An idle ring whose first node holds the token for longer than this one waits forms again and again.
     if (joined.length + left.length > 0 || !this.followsUntold || this.isMeasured) return;
     const now = Number(this.database.get('runtime.config.totem.token')?.value);
-    this.trial = Math.min(2 * now, LONGEST_TRIAL);
+    this.trial = Math.min(2 * now, MAX_TRIAL_MS);
     this.trialEnd.start(TRIAL_TIMEOUTS * this.trial);
     if (this.warned) return;
     this.warned = true;
@@ -91,7 +91,9 @@ export class TokenTimeout implements Synchroniser {
   }
 
   process(): 'done' | 'again' {
-    return this.configured || this.cluster.multicast(HELLO, Hello, { token: SHORT_TOKEN }) ? 'done' : 'again';
+    return this.configured || this.cluster.multicast(HELLO, Hello, { token: SHORT_TOKEN_MS })
+      ? 'done'
+      : 'again';
   }
 
   activate(): void {
@@ -122,7 +124,7 @@ export class TokenTimeout implements Synchroniser {
     }
     if (this.followsUntold && !this.isMeasured) this.meter.start();
     else this.meter.stop();
-    if (others.length === 0) this.use(SHORT_TOKEN);
+    if (others.length === 0) this.use(SHORT_TOKEN_MS);
     else this.use(told.length > 0 ? Math.max(...told) : (this.trial ?? this.measured));
   }
 

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import type { JoinOptions } from '@coterie/member';
 import { configurationOf } from '../dist/configuration.js';
-import { mistakesIn } from '../dist/mistakes.js';
+import { optionWarnings } from '../dist/option-warnings.js';
 
 const SHOP = { cluster: 'shop', members: { 1: 'shop-1', 2: 'shop-2', 3: 'shop-3' } };
 
 describe('the options of join', () => {
   const on = (name: string, options: Partial<JoinOptions>) =>
     configurationOf({ ...SHOP, ...options }, { name, addresses: ['127.0.0.1', '10.0.0.2'] }, '/');
-  const warnings = (options: object): string => mistakesIn({ ...SHOP, ...options }).join('\n');
+  const warnings = (options: object): string => optionWarnings({ ...SHOP, ...options }).join('\n');
 
   it('take a port behind a host or an address', () => {
     assert.deepEqual(on('x', { members: { 1: 'a:1', 2: '[fd00::2]:2', 3: 'fd00::3', 4: 'd' } }).nodes, [

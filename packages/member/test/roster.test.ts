@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { Datagrams } from '../dist/discovery/datagram.js';
-import { FIRST_SPARE, Roster, SILENCE } from '../dist/discovery/roster.js';
+import { FIRST_SPARE, Roster, PEER_TIMEOUT_MS } from '../dist/discovery/roster.js';
 
 const SIZE = 3;
 const TICK = 400;
@@ -75,7 +75,7 @@ describe('the agreement on node ids', function () {
   function running(...hosts: readonly number[]): Deployment {
     const deployment = new Deployment();
     deployment.start(...hosts);
-    deployment.run(2 * SILENCE);
+    deployment.run(2 * PEER_TIMEOUT_MS);
     return deployment;
   }
 
@@ -87,9 +87,9 @@ describe('the agreement on node ids', function () {
     const deployment = running(1, 2, 3, 4);
     deployment.replicas.delete(1);
     deployment.stopping = [4];
-    deployment.run(SILENCE);
+    deployment.run(PEER_TIMEOUT_MS);
     deployment.start(5);
-    deployment.run(2 * SILENCE);
+    deployment.run(2 * PEER_TIMEOUT_MS);
     assert.deepEqual([deployment.ids([4]), deployment.ids([5])], [[1], [FIRST_SPARE + 1]]);
     assert.equal(deployment.listedAs(2, 4), FIRST_SPARE);
     deployment.stopping = [];
@@ -100,7 +100,7 @@ describe('the agreement on node ids', function () {
   it('gives no vote to spares behind a partition, even if they are the most', () => {
     const deployment = running(1, 2, 3, 4, 5);
     deployment.apart = [3, 4, 5];
-    deployment.run(4 * SILENCE);
+    deployment.run(4 * PEER_TIMEOUT_MS);
     assert.deepEqual(deployment.ids([3, 4, 5]), [3, FIRST_SPARE, FIRST_SPARE + 1]);
   });
 
@@ -108,7 +108,7 @@ describe('the agreement on node ids', function () {
     const deployment = running(1, 2, 3);
     deployment.apart = [4, 5, 6];
     deployment.start(4, 5, 6);
-    deployment.run(4 * SILENCE);
+    deployment.run(4 * PEER_TIMEOUT_MS);
     assert.deepEqual(deployment.ids([4, 5, 6]), []);
   });
 
@@ -116,7 +116,7 @@ describe('the agreement on node ids', function () {
     const deployment = running(1, 2, 3);
     for (const host of [1, 3]) deployment.replicas.delete(host);
     deployment.start(4, 5);
-    deployment.run(2 * SILENCE);
+    deployment.run(2 * PEER_TIMEOUT_MS);
     assert.deepEqual([deployment.ids(), deployment.ids([2])], [[1, 2, 3], [2]]);
   });
 
@@ -141,7 +141,7 @@ describe('the agreement on node ids', function () {
         });
       }
       deployment.apart = deployment.stopping = [];
-      deployment.run(4 * SILENCE);
+      deployment.run(4 * PEER_TIMEOUT_MS);
       const { size } = deployment.replicas;
       const ids = deployment.ids();
       assert.equal(new Set(ids).size, size);

@@ -18,6 +18,7 @@ import {
 import { type RequestHandler } from '@coterie/sdk/host';
 import type { HandlerWatch } from '../engines/handler-watch.js';
 import type { ClusterState } from '../engines/cluster-state.js';
+import { SESSIONS_ENDED } from '../engines/engine-sessions.js';
 import { observed, readinessOf, type Readiness } from '../engines/readiness.js';
 import { Reserve } from './backlog.js';
 import { EngineClients, LocalClient } from './clients.js';
@@ -31,6 +32,9 @@ const MAX_CONNECTIONS_OF_A_USER = 64;
 const HEADER_MARGIN = 512;
 /** The send queue never has room for a larger request, which would wait for ever. */
 const MAX_REQUEST = 1024 * 1024 + 64 * 1024;
+
+/** The field `code` of the log line about a client that is disconnected because its session has ended. */
+export const SESSIONS_ENDED_CODE = 'sessions-ended';
 
 interface Service {
   readonly running: RunningEngine;
@@ -162,7 +166,8 @@ export class LocalClientRouter implements ClientRouter {
     if (refusal !== undefined) return refusal;
     const handle = this.nextHandle++;
     const client = new LocalClient(handle, connection, this.reserve, ({ pid, uid }, reason) => {
-      const fields = { engine: service.running.identity.name, pid, uid };
+      const cause = reason === SESSIONS_ENDED ? { code: SESSIONS_ENDED_CODE } : undefined;
+      const fields = { engine: service.running.identity.name, pid, uid, ...cause };
       this.ports.log[this.leaving ? 'info' : 'warn'](`client disconnected: ${reason}`, fields);
       connection.close(reason);
       this.closed(handle);

@@ -101,7 +101,7 @@ export class LocksClient implements AsyncDisposable {
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of '@coterie/sdk/client' */
   static async connect({ signal, ...daemon }: LocksConnectOptions = {}): Promise<LocksClient> {
-    const connections = new Connections(daemon);
+    const connections = new Connections({ leases: true, ...daemon });
     return new LocksClient(
       connections,
       await Channel.open(connections, { ...LOCKS, wait: daemon.wait }, signal),

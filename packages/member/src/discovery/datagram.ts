@@ -4,7 +4,7 @@ import { attempt } from '@coterie/sdk/internal';
 import { FIRST_SPARE, LARGEST_SIZE, MOST_SPARES, type Claim, type Report } from './roster.js';
 
 const VERSION = 1;
-const MAC_SIZE = 32;
+const MAC_BYTES = 32;
 
 /** A report on its way to one replica. */
 export interface Datagram extends Report {
@@ -19,7 +19,9 @@ export class Datagrams {
   private readonly secret: Uint8Array;
 
   constructor(cluster: string, key: Uint8Array | undefined) {
-    this.secret = new Uint8Array(hkdfSync('sha256', key ?? 'no key', cluster, 'coterie discovery', MAC_SIZE));
+    this.secret = new Uint8Array(
+      hkdfSync('sha256', key ?? 'no key', cluster, 'coterie discovery', MAC_BYTES),
+    );
   }
 
   encode({ to, sequence, replica, address, quorate, claims }: Datagram): Buffer {
@@ -30,8 +32,8 @@ export class Datagrams {
 
   /** Undefined: it is of another cluster or key, or malformed. */
   decode(bytes: Buffer): Datagram | undefined {
-    const body = bytes.subarray(MAC_SIZE);
-    if (body.length === 0 || !timingSafeEqual(bytes.subarray(0, MAC_SIZE), this.macOf(body)))
+    const body = bytes.subarray(MAC_BYTES);
+    if (body.length === 0 || !timingSafeEqual(bytes.subarray(0, MAC_BYTES), this.macOf(body)))
       return undefined;
     const fields = attempt((): unknown => JSON.parse(body.toString()));
     if (!Array.isArray(fields)) return undefined;

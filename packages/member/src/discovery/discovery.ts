@@ -10,16 +10,16 @@ import type { MemberConfiguration } from '../configuration.js';
 import type { Log } from '../log.js';
 import type { ListedNode } from '../nodelist.js';
 import type { Discover } from '../options.js';
-import { Patience } from '../patience.js';
+import { WaitWarning } from '../wait-warning.js';
 import { Datagrams } from './datagram.js';
 import { Roster } from './roster.js';
 
 /** Milliseconds between two reports, and between two look-ups of the name. */
-const TICK = 400;
-const LOOKUP = 1000;
+const REPORT_INTERVAL_MS = 400;
+const LOOKUP_INTERVAL_MS = 1000;
 /** A report that has changed goes out after so many milliseconds, with whatever else changes meanwhile. */
-const SOON = 10;
-const MOST_SENDERS = 256;
+const REPORT_DEBOUNCE_MS = 10;
+const MAX_SENDERS = 256;
 
 /** What discovery needs of the node. */
 export interface Follower {
@@ -40,7 +40,7 @@ export class Discovery extends EventEmitter<{ change: [] }> {
   /** Processes whose address another one has now. */
   private readonly former = new Set<string>();
   private readonly closing = new AbortController();
-  private readonly patience: Patience;
+  private readonly waitWarning: WaitWarning;
   private readonly ticks: NodeJS.Timeout;
   private soon: NodeJS.Timeout | undefined;
   private sequence = 0;
@@ -59,10 +59,10 @@ export class Discovery extends EventEmitter<{ change: [] }> {
     this.roster = new Roster(this.replica, address, discover.size, performance.now());
     this.roster.listed = listed;
     this.datagrams = new Datagrams(options.cluster, options.key);
-    this.patience = new Patience(log);
+    this.waitWarning = new WaitWarning(log);
     socket.on('message', (bytes, from) => this.received(bytes, from.address));
     socket.on('error', () => undefined);
-    this.ticks = setInterval(() => this.step(true), TICK);
+    this.ticks = setInterval(() => this.step(true), REPORT_INTERVAL_MS);
     void this.lookUp();
     this.step(true);
   }
@@ -77,7 +77,7 @@ export class Discovery extends EventEmitter<{ change: [] }> {
     log: Log,
     signal: AbortSignal,
   ): Promise<Discovery | undefined> {
-    const patience = new Patience(log);
+    const waitWarning = new WaitWarning(log);
     while (!signal.aborted) {
       const found = (await addressesOf(discover.name, signal)) ?? [];
       const own = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
@@ -88,11 +88,11 @@ export class Discovery extends EventEmitter<{ change: [] }> {
         const socket = await bind(address, options.port + 1);
         return new Discovery(options, discover, socket, address, ofFamily(found, address), log);
       }
-      patience.waits(
+      waitWarning.waits(
         `an address of this host behind the name ${discover.name}, which has ${found.join(', ') || 'none'}. ` +
           'On Kubernetes it needs a headless service with publishNotReadyAddresses.',
       );
-      await sleep(TICK, undefined, { signal }).catch(() => undefined);
+      await sleep(REPORT_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
     }
     return undefined;
   }
@@ -140,7 +140,7 @@ export class Discovery extends EventEmitter<{ change: [] }> {
   private async lookUp(): Promise<void> {
     const { signal } = this.closing;
     for (;;) {
-      await sleep(LOOKUP, undefined, { signal }).catch(() => undefined);
+      await sleep(LOOKUP_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
       if (signal.aborted) return;
       const found = await addressesOf(this.discover.name, signal);
       // A list without this replica is old, or the replica is being removed: it proves nobody's absence.
@@ -162,13 +162,13 @@ export class Discovery extends EventEmitter<{ change: [] }> {
       void this.send(address);
     }
     for (const kept of [this.senders, this.former])
-      if (kept.size > MOST_SENDERS) kept.delete(kept.keys().next().value!);
+      if (kept.size > MAX_SENDERS) kept.delete(kept.keys().next().value!);
     this.roster.hear(datagram, performance.now());
     this.stepSoon();
   }
 
   private stepSoon(): void {
-    if (!this.closing.signal.aborted) this.soon ??= setTimeout(() => this.step(false), SOON);
+    if (!this.closing.signal.aborted) this.soon ??= setTimeout(() => this.step(false), REPORT_DEBOUNCE_MS);
   }
 
   /** @param due the report goes out even if it has not changed */
@@ -182,9 +182,9 @@ export class Discovery extends EventEmitter<{ change: [] }> {
     const report = JSON.stringify(roster.report);
     if (due || report !== this.told) for (const address of roster.audience(now)) void this.send(address);
     this.told = report;
-    if (roster.id !== undefined) this.patience.reset();
+    if (roster.id !== undefined) this.waitWarning.reset();
     else
-      this.patience.waits(
+      this.waitWarning.waits(
         `a node id among the replicas behind ${this.discover.name}: ${roster.obstacle(now) ?? 'none is vacant'}. ` +
           `Replicas answer on UDP port ${this.options.port + 1} if they have the same cluster name and key.`,
       );
@@ -210,7 +210,7 @@ export class Discovery extends EventEmitter<{ change: [] }> {
 async function addressesOf(name: string, signal: AbortSignal): Promise<readonly string[] | undefined> {
   const done = new AbortController();
   // The timer also keeps the thread alive, which the look-up does not.
-  const late = sleep(3 * LOOKUP, undefined, { signal: done.signal });
+  const late = sleep(3 * LOOKUP_INTERVAL_MS, undefined, { signal: done.signal });
   const abort = (): void => done.abort();
   signal.addEventListener('abort', abort);
   try {

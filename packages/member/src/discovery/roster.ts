@@ -6,11 +6,11 @@ export const MOST_SPARES = 32;
 export const LARGEST_SIZE = 15;
 
 /** Milliseconds without a report after which a replica counts as silent. */
-export const SILENCE = 5000;
+export const PEER_TIMEOUT_MS = 5000;
 /** A report about quorum is believed for so long. */
-const FRESH = 1500;
+const REPORT_TTL_MS = 1500;
 /** Reports of so many replicas are kept. */
-const MOST_PEERS = 256;
+const MAX_PEERS = 256;
 
 /** A replica's claim to a node id. */
 export interface Claim {
@@ -111,7 +111,7 @@ export class Roster {
     if (report.address === this.address) return;
     this.peers.delete(report.address);
     this.peers.set(report.address, { report, at: now });
-    if (this.peers.size > MOST_PEERS) this.peers.delete(this.peers.keys().next().value!);
+    if (this.peers.size > MAX_PEERS) this.peers.delete(this.peers.keys().next().value!);
     for (const claim of report.claims) {
       const known = this.claims.get(claim.id);
       if (known === undefined || beats(claim, known)) this.claims.set(claim.id, claim);
@@ -122,7 +122,7 @@ export class Roster {
 
   /** Claims an id, or takes the one that it has claimed. Call it more often than once a second. */
   step(now: number, wall: number): void {
-    if (now - this.lastStep > FRESH) this.awake = now;
+    if (now - this.lastStep > REPORT_TTL_MS) this.awake = now;
     this.lastStep = now;
     if (this.obstacle(now) !== undefined) return;
     if (this.wanted === undefined) {
@@ -177,7 +177,7 @@ export class Roster {
     const claim = this.claims.get(id);
     if (claim === undefined || this.hasEnded(claim, now)) return true;
     const heardAt = this.speaks(claim) ? this.peers.get(claim.address)!.at : -Infinity;
-    if (this.listed?.includes(claim.address) === false && now - Math.max(heardAt, this.awake) > FRESH)
+    if (this.listed?.includes(claim.address) === false && now - Math.max(heardAt, this.awake) > REPORT_TTL_MS)
       return true;
     return rings.length > 0 && this.isSilent(claim, now);
   }
@@ -185,9 +185,9 @@ export class Roster {
   /** Its holder has said so, or another process has its address. */
   private hasEnded({ released, address, replica }: Claim, now: number): boolean {
     if (address === this.address) return released || replica !== this.replica;
-    const tenant = this.peers.get(address);
+    const peer = this.peers.get(address);
     return (
-      released || (tenant !== undefined && tenant.report.replica !== replica && now - tenant.at <= FRESH)
+      released || (peer !== undefined && peer.report.replica !== replica && now - peer.at <= REPORT_TTL_MS)
     );
   }
 
@@ -196,12 +196,12 @@ export class Roster {
   }
 
   private isSilent({ address }: Claim, now: number): boolean {
-    return now - Math.max(this.peers.get(address)?.at ?? -Infinity, this.awake) > SILENCE;
+    return now - Math.max(this.peers.get(address)?.at ?? -Infinity, this.awake) > PEER_TIMEOUT_MS;
   }
 
   /** The latest reports of the replicas that answer. */
   private live(now: number): Report[] {
-    return [...this.peers.values()].filter(({ at }) => now - at <= FRESH).map(({ report }) => report);
+    return [...this.peers.values()].filter(({ at }) => now - at <= REPORT_TTL_MS).map(({ report }) => report);
   }
 
   /** The rings with quorum that this replica knows of. */

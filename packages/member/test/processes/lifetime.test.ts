@@ -14,7 +14,7 @@ const FIRST = 20;
 /** Bytes of code that may come later. */
 const CODE = 1_000_000;
 /** Stopped timers keep what belongs to them for up to ten seconds. */
-const PATIENCE = 11_000;
+const TIMEOUT_MS = 11_000;
 
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
@@ -30,7 +30,7 @@ describe('a member that has been closed', function () {
 
   /** Bytes that are in use after garbage collection. */
   async function used(): Promise<number> {
-    await new Promise((resolve) => setTimeout(resolve, PATIENCE));
+    await new Promise((resolve) => setTimeout(resolve, TIMEOUT_MS));
     collectGarbage();
     return process.memoryUsage().heapUsed;
   }

@@ -10,12 +10,12 @@ import { QuorumClient } from '@coterie/engine-quorum/client';
 import { join, type Member } from '@coterie/member';
 import { until } from '@coterie/test-support';
 
-const PATIENCE = 20_000;
+const TIMEOUT_MS = 20_000;
 
 /** Waits until a member sees a quorate ring of so many members, and returns the ring's sequence. */
 async function quorate(member: Member, members: number): Promise<number> {
   await using quorum = await QuorumClient.connect(member);
-  for await (const state of quorum.watch({ signal: AbortSignal.timeout(PATIENCE) }))
+  for await (const state of quorum.watch({ signal: AbortSignal.timeout(TIMEOUT_MS) }))
     if (state.quorate && state.members.length === members) return state.ring.sequence;
   return assert.fail('the member has ended');
 }

@@ -7,7 +7,7 @@ import { describeWith, program, root, until } from '@coterie/test-support';
 import { freePorts } from '../../dist/free-ports.js';
 
 const NAMED = fileURLToPath(new URL('../named.js', import.meta.url));
-const PATIENCE = 30_000;
+const TIMEOUT_MS = 30_000;
 
 /** The members that a program has printed last. Its warnings come in between. */
 function membersIn(lines: readonly string[]): string | undefined {
@@ -51,15 +51,19 @@ describeWith([root, program('unshare')], 'a container that starts again with ano
     const replicas = [1, 2, 3].map(start);
     const whole = () => replicas.every(({ lines }) => membersIn(lines) === '1 2 3');
     const seen = () => JSON.stringify(replicas.map(({ lines }) => lines));
-    await until(whole, seen, PATIENCE);
+    await until(whole, seen, TIMEOUT_MS);
 
     const [, , last] = replicas;
     last!.child.kill('SIGKILL');
-    await until(() => replicas.slice(0, 2).every(({ lines }) => membersIn(lines) === '1 2'), seen, PATIENCE);
+    await until(
+      () => replicas.slice(0, 2).every(({ lines }) => membersIn(lines) === '1 2'),
+      seen,
+      TIMEOUT_MS,
+    );
     place('127.0.8.1', '127.0.8.2', '127.0.8.4');
     replicas[2] = start(3);
     const began = performance.now();
-    await until(whole, seen, PATIENCE);
+    await until(whole, seen, TIMEOUT_MS);
     console.log(`      back in the ring ${Math.round(performance.now() - began)} ms after its start`);
   });
 });

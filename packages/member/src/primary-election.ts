@@ -7,40 +7,40 @@ import { setTimeout } from 'node:timers/promises';
 import { makeFolderSync } from '@coterie/sdk/internal';
 
 /** An unusable folder fails with the same errors as a lost race, but every time. */
-const ATTEMPTS = 100;
+const MAX_ATTEMPTS = 100;
 
 /** This process runs the node of a run folder. */
-export interface Owner {
-  readonly role: 'owner';
+export interface Primary {
+  readonly role: 'primary';
   release(): void;
 }
 
 /** Another process does. */
-export interface Guest {
-  readonly role: 'guest';
-  /** Resolves when the owner has gone, or after {@link release}. */
-  readonly vacant: Promise<unknown>;
+export interface Secondary {
+  readonly role: 'secondary';
+  /** Resolves when the primary has gone, or after {@link release}. */
+  readonly primaryGone: Promise<unknown>;
   release(): void;
 }
 
 /**
- * Elects the owner of a run folder among the processes of a host. The lock is a listening socket, so it ends with its process.
- * Nobody replaces the socket of a dead owner, because two could do so at once: the next owner links its own to the next number.
+ * Elects the primary process of a run folder among the processes of a host. The lock is a listening socket, so it ends with its process.
+ * Nobody replaces the socket of a dead primary, because two could do so at once: the next primary links its own to the next number.
  */
-export async function occupy(folder: string): Promise<Owner | Guest> {
+export async function electPrimary(folder: string): Promise<Primary | Secondary> {
   for (let attempt = 1; ; attempt++) {
     try {
       makeFolderSync(folder, 0o700);
       const known = generations(folder);
       for (const generation of known) {
-        const guest = await visit(lockOf(folder, generation));
-        if (guest !== undefined) return guest;
+        const secondary = await connectToPrimary(lockOf(folder, generation));
+        if (secondary !== undefined) return secondary;
       }
-      const tenant = await own(folder, Math.max(0, ...known) + 1);
-      if (tenant !== undefined) return tenant;
+      const primary = await becomePrimary(folder, Math.max(0, ...known) + 1);
+      if (primary !== undefined) return primary;
     } catch (error) {
       // Another process was faster, or has just removed what this one saw.
-      if (attempt >= ATTEMPTS || !['EEXIST', 'ENOENT', 'ECONNRESET', 'EAGAIN'].includes(codeOf(error)))
+      if (attempt >= MAX_ATTEMPTS || !['EEXIST', 'ENOENT', 'ECONNRESET', 'EAGAIN'].includes(codeOf(error)))
         throw error;
     }
     // Two that have given way to each other must not meet again.
@@ -48,8 +48,8 @@ export async function occupy(folder: string): Promise<Owner | Guest> {
   }
 }
 
-/** Undefined: the owner is dead. */
-async function visit(lock: string): Promise<Guest | undefined> {
+/** Undefined: the primary is dead. */
+async function connectToPrimary(lock: string): Promise<Secondary | undefined> {
   const socket = connect(lock);
   try {
     await once(socket, 'connect');
@@ -57,22 +57,22 @@ async function visit(lock: string): Promise<Guest | undefined> {
     if (codeOf(error) === 'ECONNREFUSED') return undefined;
     throw error;
   }
-  const vacant = new Promise((resolve) => socket.on('error', () => undefined).once('close', resolve));
+  const primaryGone = new Promise((resolve) => socket.on('error', () => undefined).once('close', resolve));
   socket.resume();
-  return { role: 'guest', vacant, release: () => void socket.destroy() };
+  return { role: 'secondary', primaryGone, release: () => void socket.destroy() };
 }
 
 /** Undefined: another process has a lock too. Each looks after it has linked its own, so at least one of two sees the other. */
-async function own(folder: string, generation: number): Promise<Owner | undefined> {
-  const guests = new Set<Socket>();
-  const server = createServer((guest) => {
-    guests.add(guest);
-    guest.on('error', () => undefined).once('close', () => guests.delete(guest));
-    guest.resume();
+async function becomePrimary(folder: string, generation: number): Promise<Primary | undefined> {
+  const secondaries = new Set<Socket>();
+  const server = createServer((secondary) => {
+    secondaries.add(secondary);
+    secondary.on('error', () => undefined).once('close', () => secondaries.delete(secondary));
+    secondary.resume();
   });
   const close = (): void => {
     server.close();
-    for (const guest of guests) guest.destroy();
+    for (const secondary of secondaries) secondary.destroy();
   };
   // The lock answers from the moment at which it has its name.
   const draft = join(folder, `new.${randomBytes(4).toString('hex')}`);
@@ -88,10 +88,10 @@ async function own(folder: string, generation: number): Promise<Owner | undefine
     rmSync(draft);
     const others = generations(folder).filter((other) => other !== generation);
     for (const other of others) {
-      const rival = await visit(lockOf(folder, other)).catch(() => undefined);
-      if (rival === undefined && other < generation) rmSync(lockOf(folder, other), { force: true });
-      if (rival === undefined) continue;
-      rival.release();
+      const contender = await connectToPrimary(lockOf(folder, other)).catch(() => undefined);
+      if (contender === undefined && other < generation) rmSync(lockOf(folder, other), { force: true });
+      if (contender === undefined) continue;
+      contender.release();
       rmSync(lock, { force: true });
       close();
       return undefined;
@@ -104,7 +104,7 @@ async function own(folder: string, generation: number): Promise<Owner | undefine
   const pidFile = join(folder, 'coteried.pid');
   writeFileSync(pidFile, `${process.pid}\n`);
   return {
-    role: 'owner',
+    role: 'primary',
     release: () => {
       rmSync(pidFile, { force: true });
       rmSync(lock, { force: true });

@@ -2,13 +2,13 @@ import { Worker, type MessagePort } from 'node:worker_threads';
 import { CoterieError, type ErrorCode } from '@coterie/sdk';
 import type { MemberConfiguration } from './configuration.js';
 import { ended } from './ended.js';
-import { leaveAtTheEnd } from './farewell.js';
+import { leaveOnExit } from './exit-hooks.js';
 import type { Log } from './log.js';
-import type { Seat } from './member.js';
+import type { NodeHandle } from './member.js';
 import type { FromThread, ThreadData, ToThread } from './thread.js';
 
 /** Runs the member in a thread of its own, which the program does not wait for when it ends. */
-export function seatInWorker(options: MemberConfiguration, log: Log, joined: () => void): Seat {
+export function startInWorker(options: MemberConfiguration, log: Log, joined: () => void): NodeHandle {
   const running = new SharedArrayBuffer(4);
   const worker = new Worker(new URL('./worker.js', import.meta.url), {
     workerData: { isCoterieMember: true, options, running } satisfies ThreadData,
@@ -42,12 +42,12 @@ export function seatInWorker(options: MemberConfiguration, log: Log, joined: () 
   const flag = new Int32Array(running);
   // A thread that has crashed has not cleared it.
   void left.then(() => Atomics.store(flag, 0, 0));
-  leaveAtTheEnd({ leave, left, running: flag, handover: options.handover });
+  leaveOnExit({ leave, left, running: flag, handover: options.handover });
   return {
     get nodeId() {
       return nodeId;
     },
-    connect: (port) => say({ connect: port }, port),
+    connect: (port, leases) => say({ connect: port, leases }, port),
     leave,
     left,
   };

@@ -9,7 +9,7 @@ const OPTIONS: Readonly<Record<keyof JoinOptions | keyof DiscoverOptions, true>>
 const MAKE_A_KEY = 'Give all replicas the same random key, such as the output of "openssl rand -hex 32".';
 
 /** Warnings about options with which a member runs, but not as its author thinks. */
-export function mistakesIn(options: JoinOptions | DiscoverOptions): readonly string[] {
+export function optionWarnings(options: JoinOptions | DiscoverOptions): readonly string[] {
   const known = Object.keys(OPTIONS);
   const warnings = Object.keys(options)
     .filter((name) => !known.includes(name))

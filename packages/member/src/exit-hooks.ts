@@ -1,11 +1,11 @@
 import { constants } from 'node:os';
 
 /** Milliseconds that `process.exit` waits for the goodbye to leave. */
-const EXIT_PATIENCE = 500;
+const EXIT_TIMEOUT_MS = 500;
 /** The same for a signal, beyond the time for a hand-over. Kubernetes kills after 30 s. */
-const SIGNAL_MARGIN = 5000;
+const SIGNAL_MARGIN_MS = 5000;
 /** The default of `quorum.handover_timeout`. */
-const HANDOVER = 20_000;
+const HANDOVER_TIMEOUT_MS = 20_000;
 
 export interface Leavable {
   leave(reason: string): void;
@@ -18,10 +18,10 @@ export interface Leavable {
 
 const members = new Set<Leavable>();
 const SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
-let dying = false;
+let terminating = false;
 
 /** Lets a member leave in an orderly way when its program ends: by itself, by a signal or by `process.exit`. */
-export function leaveAtTheEnd(member: Leavable): void {
+export function leaveOnExit(member: Leavable): void {
   members.add(member);
   if (members.size === 1) watch('on');
   void member.left.then(() => {
@@ -34,31 +34,31 @@ function watch(change: 'on' | 'off'): void {
   const events: NodeJS.EventEmitter = process;
   events[change]('beforeExit', ended);
   events[change]('exit', exits);
-  events[change]('newListener', listenerComes);
-  events[change]('removeListener', listenerWent);
-  standIn();
+  events[change]('newListener', listenerAdded);
+  events[change]('removeListener', listenerRemoved);
+  updateSignalHandlers();
 }
 
 /**
  * Stands in for the default action of each signal, so listens only while the program does not. Handlers such as those of
  * signal-exit count the listeners, remove themselves and raise the signal again, which then arrives here.
  */
-function standIn(): void {
+function updateSignalHandlers(): void {
   for (const signal of SIGNALS) {
     const listeners = process.listeners(signal);
-    const wanted = members.size > 0 && !dying && listeners.every((listener) => listener === signalled);
+    const wanted = members.size > 0 && !terminating && listeners.every((listener) => listener === signalled);
     if (wanted && listeners.length === 0) process.on(signal, signalled);
     else if (!wanted) process.off(signal, signalled);
   }
 }
 
-function listenerComes(event: string | symbol): void {
+function listenerAdded(event: string | symbol): void {
   // It is not added yet, and Node.js stops catching a signal that has no listener for a moment.
-  if (isSignal(event)) process.nextTick(standIn);
+  if (isSignal(event)) process.nextTick(updateSignalHandlers);
 }
 
-function listenerWent(event: string | symbol): void {
-  if (isSignal(event)) standIn();
+function listenerRemoved(event: string | symbol): void {
+  if (isSignal(event)) updateSignalHandlers();
 }
 
 function isSignal(event: string | symbol): boolean {
@@ -71,22 +71,24 @@ function ended(): void {
 
 function exits(): void {
   ended();
-  awaitGoodbyes(EXIT_PATIENCE);
+  awaitGoodbyes(EXIT_TIMEOUT_MS);
 }
 
 /** As with the default action, no more code of the program runs. A second signal ends it at once. */
 function signalled(signal: NodeJS.Signals): void {
-  dying = true;
-  standIn();
+  terminating = true;
+  updateSignalHandlers();
   for (const member of members) member.leave(`the program received ${signal}`);
-  awaitGoodbyes(SIGNAL_MARGIN + Math.max(HANDOVER, ...Array.from(members, ({ handover }) => handover ?? 0)));
+  awaitGoodbyes(
+    SIGNAL_MARGIN_MS + Math.max(HANDOVER_TIMEOUT_MS, ...Array.from(members, ({ handover }) => handover ?? 0)),
+  );
   process.kill(process.pid, signal);
   // The kernel drops such a signal for the first process of a container.
   if (process.pid === 1) process.exit(128 + constants.signals[signal]);
 }
 
 /** Blocks this thread, while those of the members run. */
-function awaitGoodbyes(patience: number): void {
-  const deadline = performance.now() + patience;
+function awaitGoodbyes(timeoutMs: number): void {
+  const deadline = performance.now() + timeoutMs;
   for (const { running } of members) Atomics.wait(running, 0, 1, Math.max(0, deadline - performance.now()));
 }

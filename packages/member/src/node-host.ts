@@ -11,17 +11,17 @@ import type { Discovery } from './discovery/discovery.js';
 import { ended } from './ended.js';
 import type { Log } from './log.js';
 import type { Discover } from './options.js';
-import { Patience } from './patience.js';
+import { WaitWarning } from './wait-warning.js';
 import { PortStream } from './port-stream.js';
 import { relay } from './relay.js';
-import { occupyRunFolder, type Occupied } from './run-folder.js';
-import type { Guest } from './tenancy.js';
+import { openRunFolder, type RunFolder } from './run-folder.js';
+import type { Secondary } from './primary-election.js';
 import { SERVICE } from './wire.js';
 
 /** Milliseconds between attempts to reach a node that is starting. */
-const PAUSE = 20;
+const RETRY_DELAY_MS = 20;
 
-export interface ResidentEvents {
+export interface NodeHostEvents {
   /** Clients can connect. It comes again when another process has taken the node over. */
   joined(nodeId: NodeId): void;
   /** This process has a node that has to say goodbye, or has none any more. */
@@ -29,7 +29,7 @@ export interface ResidentEvents {
 }
 
 /** One of the members that this program may be. */
-interface Choice extends Occupied {
+interface Choice extends RunFolder {
   readonly node: string | undefined;
 }
 
@@ -37,7 +37,7 @@ interface Choice extends Occupied {
  * A program's part of its member. Of the processes of a host that are the same member, one runs the node. The others pass their
  * clients on to it, and one of them takes over when it has gone.
  */
-export class Resident {
+export class NodeHost {
   /** Resolves with the reason, unless the member was asked to leave. */
   readonly ended: Promise<CoterieError | undefined>;
   private readonly leaving = new AbortController();
@@ -51,7 +51,7 @@ export class Resident {
   constructor(
     private readonly options: MemberConfiguration,
     private readonly log: Log,
-    private readonly events: ResidentEvents,
+    private readonly events: NodeHostEvents,
   ) {
     this.ended = this.run()
       .then(
@@ -75,7 +75,7 @@ export class Resident {
     void (async () => {
       while (!stream.destroyed && !(await this.serve?.(stream))) {
         if (this.over) stream.destroy();
-        else await setTimeout(PAUSE);
+        else await setTimeout(RETRY_DELAY_MS);
       }
     })();
     return stream;
@@ -89,18 +89,19 @@ export class Resident {
     let { candidates }: { readonly candidates: readonly (string | undefined)[] } = this.options;
     if (candidates.length === 0) candidates = [undefined];
     while (!this.leaving.signal.aborted) {
-      const { node, folder, tenant } = await this.choose(candidates);
+      const { node, folder, election } = await this.choose(candidates);
       candidates = [node];
       try {
-        if (tenant?.role === 'guest') await this.visit(tenant, folder!);
+        if (election?.role === 'secondary') await this.usePrimary(election, folder!);
         else if (this.options.discover === undefined)
           return await this.host(node, folder, this.leaving.signal);
         else return await this.hostDiscovered(this.options.discover, folder);
       } finally {
         this.serve = undefined;
-        tenant?.release();
-        // This fails if another process has moved in.
-        if (tenant?.role === 'owner' && this.options.runDir === undefined) attempt(() => rmdirSync(folder!));
+        election?.release();
+        // This fails if another process uses it by now.
+        if (election?.role === 'primary' && this.options.runDir === undefined)
+          attempt(() => rmdirSync(folder!));
         this.events.running(false);
       }
     }
@@ -109,11 +110,12 @@ export class Resident {
   /** The first member that no other process runs, or else the first one. */
   private async choose(candidates: readonly (string | undefined)[]): Promise<Choice> {
     for (const node of candidates) {
-      const { folder, tenant } = await occupyRunFolder(this.options, node, this.log);
+      const { folder, election } = await openRunFolder(this.options, node, this.log);
       // Nothing tells which of several is free, so the executive asks for the option `node`.
-      if (tenant === undefined) return { node: candidates.length === 1 ? node : undefined, folder, tenant };
-      if (tenant.role === 'owner' || candidates.length === 1) return { node, folder, tenant };
-      tenant.release();
+      if (election === undefined)
+        return { node: candidates.length === 1 ? node : undefined, folder, election };
+      if (election.role === 'primary' || candidates.length === 1) return { node, folder, election };
+      election.release();
     }
     return this.choose(candidates.slice(0, 1));
   }
@@ -161,7 +163,7 @@ export class Resident {
   ): Promise<void> {
     const { options } = this;
     const nodes = discovery?.nodes ?? options.nodes;
-    // Guests do not load the executive.
+    // Secondaries do not load the executive.
     const [{ MemberNode }, { PortListener }] = await Promise.all([
       import('./node.js'),
       import('./port-listener.js'),
@@ -189,27 +191,27 @@ export class Resident {
   }
 
   /** Uses the node of another process until that has gone. */
-  private async visit(guest: Guest, folder: string): Promise<void> {
+  private async usePrimary(secondary: Secondary, folder: string): Promise<void> {
     const gone = new AbortController();
     const { signal } = gone;
-    void guest.vacant.then(() => gone.abort());
-    onAbort(this.leaving.signal, () => guest.release(), signal);
+    void secondary.primaryGone.then(() => gone.abort());
+    onAbort(this.leaving.signal, () => secondary.release(), signal);
     const path = join(folder, SOCKET_NAME);
-    const patience = new Patience(this.log);
-    // The owner starts its node again when discovery gives it another id.
+    const waitWarning = new WaitWarning(this.log);
+    // The primary starts its node again when discovery gives it another id.
     while (!signal.aborted) {
       const probe = await connect({ path, service: SERVICE, wait: 1000, signal }).catch((error: unknown) => {
-        patience.waits(`the process that runs this member: ${(error as Error).message}`);
+        waitWarning.waits(`the process that runs this member: ${(error as Error).message}`);
       });
       if (probe !== undefined) {
         this.serve = (stream) => relay(stream, path);
         this.log('info', `shares member ${probe.nodeId} with the process that runs it at ${folder}`);
         this.events.joined(probe.nodeId);
-        await Promise.race([probe.closed, guest.vacant]);
+        await Promise.race([probe.closed, secondary.primaryGone]);
         await probe.close();
-        patience.reset();
+        waitWarning.reset();
       }
-      if (!signal.aborted) await setTimeout(PAUSE);
+      if (!signal.aborted) await setTimeout(RETRY_DELAY_MS);
     }
   }
 }
