@@ -1,5 +1,6 @@
 import {
   ChangeRound,
+  listedNodes,
   type AgreedSettings,
   type Cluster,
   type NodeId,
@@ -7,7 +8,6 @@ import {
   type Timers,
   type Votes,
 } from '@coterie/sdk';
-import { listedNodes } from '@coterie/sdk/internal';
 import { normalised } from './conf-text.js';
 import type { Peers } from './peers.js';
 import { quorumRisk, voterRisk } from './quorum-risk.js';

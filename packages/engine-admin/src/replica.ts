@@ -1,6 +1,9 @@
 import { basename, dirname } from 'node:path';
 import {
   truncatedReport,
+  attempt,
+  settingDifferences,
+  withRemovalMark,
   type AgreedSettings,
   type ConfigurationEditor,
   type KeyFileEditor,
@@ -8,7 +11,6 @@ import {
   type NodeId,
   type ReloadReport,
 } from '@coterie/sdk';
-import { attempt, settingDifferences, withRemovalMark } from '@coterie/sdk/internal';
 import { ownerOf } from './owner.js';
 import { hasStampLine, stampOf, stamped, supersedes, versionOf, type Stamp } from './stamp.js';
 import type { LocalFile, NodeState, Proposal, Vote } from './wire.js';
