@@ -22,7 +22,7 @@ describe('a program whose event loop is blocked for longer than stallTimeout', f
     const options = {
       cluster: 'leases',
       members,
-      node: 1,
+      node: 0,
       runDir,
       stallTimeout: STALL_TIMEOUT_MS,
       log: () => undefined,
