@@ -201,6 +201,24 @@ describeScenarios('The life of a formed cluster', [
     },
   },
   {
+    title: 'a rotation that has replaced only some key files is repeated, as its message says',
+    nodes: 2,
+    corosync: 'cannot',
+    async run(site) {
+      const [one, two] = site.nodes as Three;
+      await form(site.nodes);
+      // The new file can be staged beside a mount point, but cannot replace it.
+      await two.machine.must('mount', '--bind', KEY, KEY);
+      await refused(one.coterie('rotate-key'), /node 2: .*EBUSY.*Repeat the command/);
+      await two.machine.must('umount', KEY);
+      assert.notDeepEqual(await bytesOf(one, KEY), await bytesOf(two, KEY));
+      await one.machine.must(process.execPath, CLI, 'rotate-key');
+      await killDaemon(two);
+      await startAgain(site, two);
+      await shows(site, two, /2 of 2 nodes/);
+    },
+  },
+  {
     title: 'one command on one node restores a backup into an empty cluster, and into no other',
     nodes: 4,
     corosync: 'cannot',

@@ -24,7 +24,9 @@ describe('the log of a member', function () {
     const members = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
     const lines: string[] = [];
     const log = (level: string, message: string): void => void lines.push(`${level} ${message}`);
-    const options = { cluster: 'log', members, key: false, runDir: false, log } as const;
+    // The last member to leave would wait for another to take its table.
+    const settings = { quorum: { handover_timeout: 0 } };
+    const options = { cluster: 'log', members, key: false, runDir: false, log, settings } as const;
     await using first = await join({ ...options, node: 0, runDir });
     await using second = await join({ ...options, node: 1 });
     await using third = await join({ ...options, node: 2, thread: 'program' });
