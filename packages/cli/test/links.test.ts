@@ -95,6 +95,16 @@ describe('The findings of status about links', () => {
     }
   });
 
+  it('name a starved node, and a lengthened timeout', () => {
+    const now = { ...seen({ nodes: 3 }), starved: [{ node: 3, percent: 63 }], lengthenedToken: 3200 };
+    assert.match(
+      findings(now)
+        .map(({ what }) => what)
+        .join(),
+      /^Node 3 is starved of CPU time.* 63 %.*token timeout to 3200 ms/,
+    );
+  });
+
   describe('name a slow node', () => {
     /** Each text is like `1>3:200`: node 1 reports 200 ms to node 3. */
     const named = (nodes: number, ...reports: string[]): string[] => {

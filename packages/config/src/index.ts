@@ -20,4 +20,5 @@ export { compileSchema } from './schema-compiler.js';
 export { coreSchemas } from './schema-sections.js';
 export { totemSchemaFor } from './schema-totem.js';
 export { sameKey, SharedKey } from './shared-key.js';
+export { withTransportToken } from './runtime-keys.js';
 export { members, sealedContext, transportContext } from './transport-context.js';

@@ -46,6 +46,7 @@ export function totemSettings(
   read: Read,
 ): TotemSettings {
   const { window_size: windowSize, max_messages: maxMessages } = timing;
+  const tokenMax = read('totem.token_max');
   const spare = Math.min(windowSize - maxMessages, Math.trunc(BURST / netmtu));
   return {
     nodeId,
@@ -57,6 +58,7 @@ export function totemSettings(
     sendJoin: timing.send_join,
     consensus: timing.consensus,
     failureTimeout: timing.failure_timeout,
+    tokenMax: tokenMax?.type === ValueType.uint16 ? tokenMax.value : 0,
     merge: timing.merge,
     failRecvConst: timing.fail_recv_const,
     seqnoUnchangedConst: timing.seqno_unchanged_const,
@@ -102,6 +104,14 @@ export function retune(configuration: Configuration, database: Pick<Database, 'g
     },
     keys: runtimeKeys(timing, configuration.section('totem'), transportSettings, get),
   };
+}
+
+/** The configuration for a transport whose ring has lengthened the token timeout to this. Undefined: it has not. */
+export function withTransportToken(configuration: Configuration, token: number | undefined): Configuration {
+  const { transportSettings: settings } = configuration;
+  if (token === undefined || settings.declared === undefined) return configuration;
+  const declared = { ...settings.declared, token };
+  return { ...configuration, transportSettings: withDeprecated({ ...settings, declared }) };
 }
 
 /** The value of a yes/no setting. `fallback` counts if it is missing or something else, as in corosync. */

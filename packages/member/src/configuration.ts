@@ -12,6 +12,16 @@ const KEY_SIZE = 256;
 /** Milliseconds. Shorter stalls are normal in any program that collects garbage. */
 const SHORTEST_STALL = 100;
 const LONGEST_TIMER = 2 ** 31 - 1;
+/** Repeated pauses lengthen the default token timeout up to this. */
+const TOKEN_MAX_MS = 16 * SHORT_TOKEN;
+/** Whoever sets one of these has chosen how long a failover takes. */
+const TIMEOUT_KEYS = [
+  'token',
+  'token_coefficient',
+  'consensus',
+  'failure_timeout',
+  'heartbeat_failures_allowed',
+];
 
 /** What a member is built from, in a form that can go to another thread. */
 export interface MemberConfiguration {
@@ -51,6 +61,7 @@ export function configurationOf(
   const discover = discoverOf(options);
   const listed = discover === undefined ? (options as JoinOptions) : undefined;
   const nodes = listed === undefined ? [] : nodelistOf(listed);
+  const hasTimeouts = TIMEOUT_KEYS.some((name) => settings['totem']?.[name] !== undefined);
   const sections: Record<string, Settings> = {
     totem: {
       version: 2,
@@ -62,6 +73,7 @@ export function configurationOf(
       interface: [{ linknumber: 0, mcastport: port }],
       // No daemon is ever in such a ring, and the timeout must not depend on how many replicas a node knows.
       ...(discover && { token: SHORT_TOKEN, token_coefficient: 0 }),
+      ...(!hasTimeouts && { token_max: TOKEN_MAX_MS }),
     },
     quorum: { provider: 'corosync_votequorum' },
     ...(listed && { nodelist: { node: nodes } }),

@@ -19,6 +19,7 @@ import {
   type ViewChange,
 } from '@coterie/sdk';
 import { ExpectedVotes } from './expected-votes.js';
+import { healthDetails } from './health.js';
 import type { Monitoring } from './monitoring.js';
 import { QuorumWatch } from './quorum-watch.js';
 import { HELLO, Hello, TokenTimeout } from './token-timeout.js';
@@ -64,7 +65,11 @@ export class MemberEngine {
   @Request(ASK, Question, { readOnly: true })
   ask({ url }: Infer<typeof Question>, client: Client): void {
     this.monitoring.ask(url).then(
-      ({ status, body }) => client.respond(ASK, CsError.OK, Answer, { status, body: Buffer.from(body) }),
+      ({ status, body }) =>
+        client.respond(ASK, CsError.OK, Answer, {
+          status,
+          body: Buffer.from(body + healthDetails(url, this.database)),
+        }),
       () => client.respond(ASK, CsError.FAILED_OPERATION),
     );
   }

@@ -4,6 +4,7 @@ import type { CoterieError, NodeId } from '@coterie/sdk';
 import type { StreamSocket } from '@coterie/sdk/client';
 import { use, type EngineClient, type EngineDescription } from '@coterie/sdk/define';
 import { ended } from './ended.js';
+import { HEALTH_URL, readinessOf, type Readiness } from './health.js';
 import { askMonitor } from './monitor-client.js';
 import { PortStream } from './port-stream.js';
 import { refused } from './refused.js';
@@ -20,13 +21,6 @@ export interface Seat {
   leave(reason: string): void;
   /** Resolves when the node has left: with the reason, unless it was asked to. */
   readonly left: Promise<CoterieError | undefined>;
-}
-
-/** The answer to a readiness probe. */
-export interface Readiness {
-  readonly ready: boolean;
-  /** `ready`, or what is missing. */
-  readonly reason: string;
 }
 
 /**
@@ -138,11 +132,10 @@ export class Member implements AsyncDisposable {
     return () => removed.abort();
   }
 
-  /** What `/readyz?quorate` of a daemon says. It does not reject, and takes a second at most. */
+  /** What `/readyz?quorate` of a daemon says, and which members are starved. It does not reject, and takes a second at most. */
   async health(): Promise<Readiness> {
     try {
-      const { status, body } = await askMonitor(this.open, '/readyz?quorate', PROBE_PATIENCE);
-      return { ready: status === 200, reason: body.trim() };
+      return readinessOf(await askMonitor(this.open, HEALTH_URL, PROBE_PATIENCE));
     } catch (error) {
       return { ready: false, reason: `not ready: ${(error as Error).message}` };
     }

@@ -11,6 +11,15 @@ describe('the options of join', () => {
     configurationOf({ ...SHOP, ...options }, { name, addresses: ['127.0.0.1', '10.0.0.2'] }, '/');
   const warnings = (options: object): string => mistakesIn({ ...SHOP, ...options }).join('\n');
 
+  it('let the default timeouts adapt, and none that the user has set', () => {
+    const most = (totem: Record<string, number>) =>
+      on('shop-1', { settings: { totem } }).sections['totem']?.['token_max'];
+    assert.equal(most({ window_size: 100 }), 6400);
+    for (const name of ['token', 'consensus', 'failure_timeout'])
+      assert.equal(most({ [name]: 2000 }), undefined);
+    assert.equal(most({ token: 1000, token_max: 4000 }), 4000);
+  });
+
   it('take a port behind a host or an address', () => {
     assert.deepEqual(on('x', { members: { 1: 'a:1', 2: '[fd00::2]:2', 3: 'fd00::3', 4: 'd' } }).nodes, [
       { nodeid: '1', ring0_addr: 'a', ring0_port: '1' },

@@ -12,6 +12,7 @@ const LABELS: Readonly<Record<GatherReason, string>> = {
   // As in corosync, a ring that the daemon asks for counts as an interface change.
   forced: 'interface change',
   engineRestarted: 'interface change',
+  shortenTimeouts: 'interface change',
   resynchronise: 'interface change',
   consensusTimeout: 'consensus timeout',
   tokenLostInGather: 'the consensus timeout expired',

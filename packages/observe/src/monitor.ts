@@ -10,6 +10,7 @@ import type { NodeObservations, NodeState } from './observations.js';
 import { RingKeys } from './ring-keys.js';
 import { SlowPaths } from './slow-paths.js';
 import { StallDetector } from './stall-detector.js';
+import { StarvedMembers } from './starved-members.js';
 import { Statistics, type StatisticsSources } from './statistics.js';
 
 /** The node that is monitored. */
@@ -21,21 +22,23 @@ export interface MonitoredNode extends Omit<StatisticsSources, 'stalls' | 'links
   readonly state: NodeState;
   /** The configuration that is in force. */
   configuration(): Configuration;
+  /** Milliseconds of the token timeout: the configured one, unless the ring has lengthened it. */
+  token(): number;
 }
 
 /** Keeps the keys `runtime.*` and `stats.*` about the ring, the links and the counters of a node. */
 export class Monitor {
   readonly recorder: FlightRecorder;
   private readonly stalls: StallDetector;
+  private readonly starved: StarvedMembers;
   private readonly statistics: Statistics;
 
   constructor(events: NodeObservations, node: MonitoredNode) {
-    const { clock, timers, database, log, totem, transport, state, configuration } = node;
-    const token = () => configuration().totem.token;
+    const { clock, timers, database, log, totem, transport, state, configuration, token } = node;
     const nodes = () => configuration().nodes;
     const nodeOf = (id: NodeId) => nodes().find(({ nodeId }) => nodeId === id);
     this.recorder = new FlightRecorder(clock);
-    this.stalls = new StallDetector(clock, timers, database, log, token, (time) =>
+    this.stalls = new StallDetector(clock, database, log, token, (time) =>
       events.emit({ kind: 'stall', time }),
     );
     this.statistics = new Statistics(timers, {
@@ -43,6 +46,7 @@ export class Monitor {
       stalls: this.stalls,
       linksSeen: (links) => events.emit({ kind: 'links', links }),
     });
+    this.starved = new StarvedMembers(database, totem, state);
     const followers = [
       this.recorder,
       new RingKeys(database, clock),
@@ -51,17 +55,22 @@ export class Monitor {
       new LossWarnings(log),
       new BrokenConnections(database, totem, state),
       new SlowPaths(database, totem, state),
+      this.starved,
     ];
     for (const follower of followers) events.follow((event) => follower.follow(event));
   }
 
   start(): void {
     this.statistics.start();
-    this.stalls.start();
   }
 
   stop(): void {
     this.statistics.stop();
-    this.stalls.stop();
+  }
+
+  /** Takes a sample of the ring's measurement of pauses. */
+  sampled(interval: number, paused: number): void {
+    this.stalls.sampled(paused);
+    this.starved.sampled(interval, paused);
   }
 }

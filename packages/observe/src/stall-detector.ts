@@ -1,23 +1,12 @@
-import {
-  ValueType,
-  value,
-  type Clock,
-  type Database,
-  type Logger,
-  type Timer,
-  type Timers,
-} from '@coterie/sdk';
+import { ValueType, value, type Clock, type Database, type Logger } from '@coterie/sdk';
 
 const KEPT = 10;
 
 /**
- * Notices when the process has not run for a large part of the token timeout: the other members may have taken it for
+ * Reports when the process has not run for a large part of the token timeout: the other members may have taken it for
  * dead. As corosync does, it keeps the last ten cases under `stats.schedmiss.`, the newest as number 0.
  */
 export class StallDetector {
-  private readonly timer: Timer;
-  /** When the timer should run out. */
-  private due = 0;
   private readonly stalls: { timestamp: bigint; delay: number }[] = [];
 
   /**
@@ -26,24 +15,11 @@ export class StallDetector {
    */
   constructor(
     private readonly clock: Clock,
-    timers: Timers,
     private readonly database: Database,
     private readonly log: Logger,
     private readonly token: () => number,
     private readonly noticed: (milliseconds: number) => void = () => undefined,
-  ) {
-    this.timer = timers.timer(() => this.tick());
-  }
-
-  start(): void {
-    const interval = this.token() / 5;
-    this.due = this.clock.now() + interval;
-    this.timer.start(interval);
-  }
-
-  stop(): void {
-    this.timer.stop();
-  }
+  ) {}
 
   /** Forgets all cases. */
   clear(): void {
@@ -51,11 +27,10 @@ export class StallDetector {
     for (const key of this.database.keys('stats.schedmiss.')) this.database.delete(key);
   }
 
-  private tick(): void {
-    const paused = this.clock.now() - this.due;
+  /** @param paused milliseconds for which the process has not run, as the ring has measured them */
+  sampled(paused: number): void {
     const threshold = 0.8 * this.token();
     if (paused > threshold) this.stalled(paused, threshold);
-    this.start();
   }
 
   private stalled(paused: number, threshold: number): void {

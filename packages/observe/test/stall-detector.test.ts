@@ -4,17 +4,17 @@ import { ManualTime, RecordedLog } from '@coterie/test-support';
 import { StallDetector } from '../dist/stall-detector.js';
 
 describe('the search for pauses', () => {
-  it('does not take a shorter token timeout for one', () => {
+  it('judges one by the token timeout in force', () => {
     const time = new ManualTime();
     const log = new RecordedLog();
     const database = new MemoryDatabase((error) => assert.fail(String(error)));
     let token = 3000;
-    const detector = new StallDetector(time, time, database, log, () => token);
-    detector.start();
+    const detector = new StallDetector(time, database, log, () => token);
+    detector.sampled(1000);
     token = 300;
-    time.advance(3000);
+    detector.sampled(240);
     assert.deepEqual(log.lines, []);
-    time.stall(1000);
+    detector.sampled(241);
     assert.equal(log.lines.length, 1);
   });
 });

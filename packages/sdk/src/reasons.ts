@@ -18,9 +18,14 @@ export type ShutdownReason = 'asked' | 'killed' | 'configVersion';
 
 /**
  * Why a daemon asks for a new ring. `forced`: a program has set `runtime.force_gather`. `resynchronise`: this node has missed
- * a part of a message.
+ * a part of a message. `shortenTimeouts`: the pauses for which the members had lengthened their timeouts have ended.
  */
-export type GatherRequest = 'interfaceChanged' | 'forced' | 'engineRestarted' | 'resynchronise';
+export type GatherRequest =
+  | 'interfaceChanged'
+  | 'forced'
+  | 'engineRestarted'
+  | 'resynchronise'
+  | 'shortenTimeouts';
 
 /** Why a node enters the gather state. A suffix names the state that it was in; without one, that was the operational state. */
 export type GatherReason =

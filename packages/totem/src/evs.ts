@@ -34,6 +34,12 @@ export interface TotemUpcalls {
   stateChanged(state: RingState, reason: string, code?: GatherReason): void;
   /** A join has come from another node; `goodbye`: it is a LEAVE; `crashed`: on behalf of a dead daemon. For the history. */
   joinHeard?(from: NodeId, goodbye: boolean, crashed: boolean): void;
+  /** Several times in a token timeout: a timer of `interval` milliseconds has run out, and a pause has delayed it by `paused`. */
+  sampled?(interval: number, paused: number): void;
+  /** The members have lengthened the token timeout to so many milliseconds. Undefined: the configured one applies again. */
+  timeoutsAdapted?(token: number | undefined): void;
+  /** This node no longer needs the timeouts that were lengthened for it. It takes a new ring to shorten them. */
+  timeoutsExcessive?(): void;
   /** What the quorum provider expects of the next ring; undefined if there is no provider. */
   quorum?(): QuorumForecast | undefined;
   /** This node cannot go on: it could not store a ring sequence, or its state contradicts itself. The daemon has to stop. */

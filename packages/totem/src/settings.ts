@@ -13,6 +13,8 @@ export interface TotemSettings {
   readonly consensus: number;
   /** If all members have it, a dead one costs about so long at any size of the ring. 0 or absent: `token` plus `consensus`. */
   readonly failureTimeout?: number;
+  /** If all members have it, repeated pauses lengthen `token` up to this, and `consensus` in proportion. At most 65,535. */
+  readonly tokenMax?: number;
   readonly merge: number;
   readonly failRecvConst: number;
   readonly seqnoUnchangedConst: number;

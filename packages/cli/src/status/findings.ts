@@ -7,6 +7,7 @@ import { programFindings } from './program-findings.js';
 import { slowFindings } from './slow-findings.js';
 import type { NodeStatus, Snapshot } from './snapshot.js';
 import { stallFindings } from './stall-findings.js';
+import { starvedFindings } from './starved-findings.js';
 import { explainsSuspension, stateFindings } from './state-findings.js';
 import { versionFindings } from './version-findings.js';
 
@@ -21,6 +22,7 @@ export function findings(now: Snapshot): Finding[] {
   if (!now.quorate) found.push(notQuorate(now, absent));
   found.push(...stateFindings(isolated ? { ...now, waiting: undefined } : now));
   if (!isolated) found.push(...linkFindings(now), ...connectionFindings(now), ...slowFindings(now));
+  found.push(...starvedFindings(now));
   const stuck =
     (now.counters['firewall_enabled_or_nic_failure'] ?? 0) > 0 ||
     (now.counters['continuous_gather'] ?? 0) > 1;

@@ -163,6 +163,10 @@ export interface Snapshot {
   /** Broken connections between any two nodes, as far as the members of the ring have noticed them. */
   readonly broken: readonly BrokenConnection[];
   readonly slow?: readonly SlowPath[];
+  /** The members that lack CPU time, with the share of the time for which each was paused at least. */
+  readonly starved?: readonly { readonly node: number; readonly percent: number }[];
+  /** Milliseconds of the token timeout, while the members have lengthened it. */
+  readonly lengthenedToken?: number;
   /** Undefined while the ring makes progress. */
   readonly stall: Stall | undefined;
   /** Why this node stays away from the others; undefined if it does not. */
@@ -216,6 +220,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     links: links(keys),
     broken: broken(keys),
     slow: slow(keys),
+    ...starvation(keys),
     stall: stall(keys),
     withdrawn: text(keys, 'runtime.ring.withdrawn'),
     ready: keys.has('runtime.state.ready') ? number(keys.get('runtime.state.ready')) === 1 : undefined,
@@ -365,6 +370,15 @@ function broken(keys: Keys): BrokenConnection[] {
   return positions(keys, 'runtime.ring.unheard.').flatMap((to) =>
     words(text(keys, `runtime.ring.unheard.${to}`)).map((from) => ({ from: Number(from), to: Number(to) })),
   );
+}
+
+function starvation(keys: Keys): Pick<Snapshot, 'starved' | 'lengthenedToken'> {
+  const starved = positions(keys, 'runtime.ring.starved.').map((node) => ({
+    node: Number(node),
+    percent: number(keys.get(`runtime.ring.starved.${node}`)) ?? 0,
+  }));
+  const lengthenedToken = number(keys.get('runtime.ring.lengthened_token'));
+  return { ...(starved.length > 0 && { starved }), ...(lengthenedToken ? { lengthenedToken } : {}) };
 }
 
 function slow(keys: Keys): SlowPath[] {

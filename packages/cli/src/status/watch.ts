@@ -38,10 +38,11 @@ export async function watchStatus(runDir: string, json: boolean): Promise<void> 
 }
 
 /** The state without what changes all the time. */
-function essence({ counters: _, links, slow, ...others }: Snapshot): string {
+function essence({ counters: _, links, slow, starved, ...others }: Snapshot): string {
   return JSON.stringify({
     ...others,
     slow: slow?.map(({ from, to }) => [from, to]),
+    starved: starved?.map(({ node }) => node),
     links: links.map((link) => ({
       ...link,
       latency: undefined,

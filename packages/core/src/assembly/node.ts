@@ -5,6 +5,7 @@ import {
   sameKey,
   sealedContext,
   transportContext,
+  withTransportToken,
   type Configuration,
 } from '@coterie/config';
 import {
@@ -49,6 +50,7 @@ import { Synchronisation, type SynchronisationEvents } from '../sync/synchronise
 import { TokenKeys } from '../sync/token-keys.js';
 import { Composition } from './composition.js';
 import { EngineSet } from './engine-set.js';
+import { LengthenedToken } from './lengthened-token.js';
 import type { EngineOffer, PluginOffer } from './offer.js';
 import { SilentMembers } from './silent-members.js';
 import { withTransportKeys } from './transport-keys.js';
@@ -75,6 +77,7 @@ export class NodeParts {
   tokenSeen: (() => void) | undefined;
   private readonly outboxes = new Set<EngineOutbox>();
   private readonly tokenHooks = new Set<() => void>();
+  private readonly lengthened: LengthenedToken;
   private readonly tokens: TokenKeys;
   private readonly synchronisation: Synchronisation;
   private readonly stable: StableMessages;
@@ -109,6 +112,9 @@ export class NodeParts {
     const { transport, containers, nodelist, frontEnds } = this.plugins;
 
     const observations = (this.observations = new NodeObservations(() => ({ ...observed, clientRouter })));
+    this.lengthened = new LengthenedToken(database, timers, log, () => {
+      if (!state.leaving) this.reconfigureTransport();
+    });
     const totem = (this.totem = this.createRing());
     state.failureTimeouts = () => totem.failureTimeouts;
     const stable = (this.stable = new StableMessages(totem));
@@ -166,11 +172,14 @@ export class NodeParts {
     });
     const emit = (event: NodeEvent): void => observations.emit(event);
     state.onSet(() => emit({ kind: 'quorum', quorate: state.verdict, why: state.reason }));
-    this.progress = new ProgressWatch({ ...offer, totem, synchronisation, emit, log, settings });
+    const timeouts = () =>
+      this.lengthened.token === undefined ? settings() : { ...settings(), ...totem.failureTimeouts };
+    this.progress = new ProgressWatch({ ...offer, totem, synchronisation, emit, log, settings: timeouts });
     this.monitor = new Monitor(observations, {
       ...{ ...observed, clock, timers, log, database, connections },
       clients: () => clientRouter.size,
       configuration: inForce,
+      token: () => timeouts().token,
     });
     this.silentMembers = new SilentMembers(
       timers,
@@ -193,16 +202,20 @@ export class NodeParts {
 
   /** Tells the ring and the transport about a configuration. */
   adopt(configuration: Configuration): void {
-    const { state, totem, plugins, configuration: old } = this;
+    const { state, totem, configuration: old } = this;
     this.configuration = configuration;
     this.observations.emit(describeNode(configuration));
     state.nodes = configuration.nodes.map(({ nodeId }) => nodeId);
     this.silentMembers.start();
     totem.reconfigure(configuration.totem);
     const same = isDeepStrictEqual(transportContext(old), transportContext(configuration));
-    if (!same || !sameKey(old.key, configuration.key))
-      plugins.transport.reconfigure?.(sealedContext(configuration, state.view.members));
+    if (!same || !sameKey(old.key, configuration.key)) this.reconfigureTransport();
     if (old.key !== configuration.key) old.key?.wipe();
+  }
+
+  private reconfigureTransport(): void {
+    const configuration = withTransportToken(this.configuration, this.lengthened.token);
+    this.plugins.transport.reconfigure?.(sealedContext(configuration, this.state.view.members));
   }
 
   private createRing(): Totem {
@@ -229,6 +242,14 @@ export class NodeParts {
         joinHeard: (from, goodbye, crashed) =>
           observations.emit({ kind: 'join', from, goodbye, ...(crashed && { crashed }) }),
         stateChanged: (state, why, code) => observations.emit({ kind: 'state', state, why, code }),
+        sampled: (interval, paused) => {
+          this.monitor.sampled(interval, paused);
+          this.progress.sampled(interval);
+        },
+        timeoutsAdapted: (milliseconds) => this.lengthened.changed(milliseconds),
+        timeoutsExcessive: () => {
+          if (!this.state.synchronising && !this.state.leaving) this.gather('shortenTimeouts');
+        },
         quorum: () => this.state.outlook,
         fatal: this.events.fail,
       },

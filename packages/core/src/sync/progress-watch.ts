@@ -13,9 +13,6 @@ import type { ClusterState } from '../engines/cluster-state.js';
 import { describeStall, type Wait } from './stall-text.js';
 import type { Synchronisation } from './synchronise.js';
 
-/** Looks in a token timeout. */
-const LOOKS = 5;
-
 export interface ProgressPorts {
   readonly totem: Pick<Totem, 'progress' | 'obstacle' | 'withdraw' | 'delivered' | 'ring' | 'state'>;
   readonly synchronisation: Pick<Synchronisation, 'awaited'>;
@@ -32,7 +29,7 @@ export interface ProgressPorts {
  * obstacle. Times are sums of intervals, so that a pause of this process counts against nobody.
  */
 export class ProgressWatch {
-  private readonly timer: Timer;
+  private running = false;
   private readonly keys: MirroredKeys;
   private readonly absence: MirroredKeys;
   private readonly comeBack: Timer;
@@ -47,18 +44,14 @@ export class ProgressWatch {
     this.keys = new MirroredKeys(ports.database);
     this.absence = new MirroredKeys(ports.database);
     this.comeBack = ports.timers.timer(() => this.absence.show(new Map()));
-    this.timer = ports.timers.timer(() => {
-      this.look();
-      this.start();
-    });
   }
 
   start(): void {
-    this.timer.start(this.ports.settings().token / LOOKS);
+    this.running = true;
   }
 
   stop(): void {
-    this.timer.stop();
+    this.running = false;
     this.comeBack.stop();
   }
 
@@ -71,7 +64,9 @@ export class ProgressWatch {
     this.keys.show(new Map());
   }
 
-  private look(): void {
+  /** @param interval milliseconds since the ring's last sample, without the pause that may have delayed this one */
+  sampled(interval: number): void {
+    if (!this.running) return;
     const { totem, state, settings } = this.ports;
     const { token, consensus, hold } = settings();
     const before = this.seen;
@@ -85,8 +80,8 @@ export class ProgressWatch {
         : now.progress !== before.progress;
     if (moved) return this.synchronised();
     const wait = this.wait();
-    this.quiet += token / LOOKS;
-    this.atFault = wait.self && sameRing ? this.atFault + token / LOOKS : 0;
+    this.quiet += interval;
+    this.atFault = wait.self && sameRing ? this.atFault + interval : 0;
     // The representative of an idle ring holds the token.
     if (this.quiet >= Math.min(token, Math.max(token / 2, 2 * hold))) this.report(wait, token);
     // A dead node costs the others as long.

@@ -114,6 +114,7 @@ const requests = new Map<GatherReason | undefined, Cause>([
   ['forced', 'operator'],
   ['interfaceChanged', 'cut'],
   ['engineRestarted', 'failure'],
+  ['shortenTimeouts', 'pause'],
 ]);
 
 export const asked: Rule = (witness) => {

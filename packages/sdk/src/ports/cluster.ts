@@ -27,7 +27,7 @@ export interface Cluster {
    * none since the start, or there is no quorum provider.
    */
   readonly quorateIn?: number;
-  /** Those in force, which `totem.failure_timeout` may have shortened. Undefined: the executive is of an earlier release. */
+  /** Those in force, which `totem.failure_timeout` may have shortened, or repeated pauses lengthened. Undefined: the executive is of an earlier release. */
   readonly failureTimeouts?: FailureTimeouts | undefined;
   /** For synchronisers. Undefined for services below 64. */
   readonly agreement?: Agreement;

@@ -1,6 +1,7 @@
 import type { NodeId } from '@coterie/sdk';
 import type { TotemSettings } from '../settings.js';
 import type { CommitToken } from '../wire/commit-token.js';
+import { AdaptiveTimeout, lengthened } from './adaptive-timeout.js';
 import type { RingContext } from './context.js';
 import type { NodeSet } from './node-set.js';
 
@@ -10,6 +11,7 @@ import type { NodeSet } from './node-set.js';
  *
  * The members agree in the commit token. One without the setting would learn too late that it is cut off, so it restores the long
  * timeouts for all. Between two rings, a node resigns early if either has agreed on F, and evicts early only if both have.
+ * The same rule applies to the timeouts that {@link AdaptiveTimeout} lengthens.
  */
 export class FailureTimeout {
   /** Of the installed ring and of all attempts to recover since. Infinity: none. */
@@ -20,11 +22,19 @@ export class FailureTimeout {
   private latest = Infinity;
   /** Milliseconds of the lease that other members may count on. */
   longestLease = 0;
+  /** The longest consensus timeout to which other members may have lengthened theirs. */
+  longestConsensus = 0;
+  /** Until this time of the clock, clients of other members may count on timeouts that were lengthened and no longer are. */
+  formerLeaseEnd = -Infinity;
+  /** The token timeout in force, if it is longer than the configured one. */
+  private lengthenedToken: number | undefined;
+  readonly adaptive: AdaptiveTimeout;
 
   constructor(
     private readonly r: RingContext,
-    private configured: TotemSettings,
+    public configured: TotemSettings,
   ) {
+    this.adaptive = new AdaptiveTimeout(r.ports.clock, () => this.configured);
     this.apply();
   }
 
@@ -38,10 +48,13 @@ export class FailureTimeout {
     const own = (this.voted = this.configured.failureTimeout ?? 0);
     const others = token.membIndex === 0 ? own : (token.failureTimeout ?? 0);
     token.failureTimeout = own === 0 || others === 0 ? 0 : Math.max(own, others);
+    this.adaptive.vote(token);
   }
 
   /** The commit token has come a second time. Its value cannot be lower than this node's vote. */
-  agreed({ failureTimeout = 0 }: CommitToken): void {
+  agreed(token: CommitToken): void {
+    const { failureTimeout = 0 } = token;
+    this.adaptive.agreed(token);
     this.latest = this.voted === 0 || failureTimeout < this.voted ? Infinity : failureTimeout;
     this.shortest = Math.min(this.shortest, this.latest);
     this.longest = Math.max(this.longest, this.latest);
@@ -49,6 +62,11 @@ export class FailureTimeout {
   }
 
   installed(): void {
+    const { adaptive, configured, r } = this;
+    const before = adaptive.longest;
+    adaptive.installed();
+    if (before > Math.max(adaptive.longest, configured.token))
+      this.formerLeaseEnd = Math.max(this.formerLeaseEnd, r.ports.clock.now() + this.longestLease);
     this.shortest = this.longest = this.latest;
     this.apply();
   }
@@ -59,7 +77,8 @@ export class FailureTimeout {
    */
   overdue(nodes: NodeSet, waited: number): NodeSet {
     const { r, configured, shortest } = this;
-    if (r.settings.consensus === configured.consensus) return nodes;
+    if (this.longestConsensus > r.settings.consensus && waited < this.longestConsensus) return [];
+    if (r.settings.consensus >= configured.consensus) return nodes;
     const now = r.ports.clock.now();
     // After its own pause, a node listens before it accuses anybody.
     if (now - r.joins.pausedAt < shortest / 2) return [];
@@ -68,9 +87,15 @@ export class FailureTimeout {
   }
 
   private apply(): void {
-    this.r.settings = shortened(this.configured, this.shortest);
-    const lenient = shortened(this.configured, this.longest);
+    const { r, configured, adaptive } = this;
+    r.settings = shortened(lengthened(configured, adaptive.shortest), this.shortest);
+    const lenient = shortened(lengthened(configured, adaptive.longest), this.longest);
     this.longestLease = tokenLossTimeout(lenient) + lenient.consensus;
+    this.longestConsensus = (lenient.token > configured.token ? lenient : r.settings).consensus;
+    const token = r.settings.token > configured.token ? r.settings.token : undefined;
+    if (token === this.lengthenedToken) return;
+    this.lengthenedToken = token;
+    r.upcalls.timeoutsAdapted?.(token);
   }
 }
 

@@ -27,6 +27,7 @@ const ownReasons = {
   apart: 'two nodes do not reach each other',
   forced: 'a program has set runtime.force_gather',
   engineRestarted: 'an engine has failed and restarted',
+  shortenTimeouts: 'this node no longer needs the lengthened timeouts',
   resynchronise: 'this node joined in the middle of a message, so the members synchronise again',
 } as const;
 

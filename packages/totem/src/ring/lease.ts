@@ -54,17 +54,23 @@ export class Lease {
   protects(nodes: NodeSet): number {
     const { membership, token, ports } = this.r;
     if (this.quorum === undefined || !nodes.some((id) => membership.members.includes(id))) return 0;
-    return token.lastAt + this.r.failureTimeout.longestLease - ports.clock.now();
+    const { longestLease, formerLeaseEnd } = this.r.failureTimeout;
+    return Math.max(token.lastAt + longestLease, formerLeaseEnd) - ports.clock.now();
   }
 
   /**
    * A member that has exchanged joins with this node, and has given up nobody, keeps its quorum until this node has been silent for
-   * the consensus timeout. So that long it is not given up on the word of another member.
+   * the consensus timeout. So that long it is not given up on the word of another member. Nor is any member just after the timeouts
+   * were shortened: the other one may be new, and know nothing of the longer lease.
    */
   isExtended(id: NodeId): boolean {
-    const { membership, sides, settings, ports } = this.r;
+    const { membership, sides, failureTimeout, ports } = this.r;
     if (!this.timer.running || !membership.members.includes(id) || sides.hasGivenUpAny(id)) return false;
-    return this.silence.hasGathered(id, ports.clock.now(), settings.consensus);
+    const now = ports.clock.now();
+    return (
+      now < failureTimeout.formerLeaseEnd ||
+      this.silence.hasGathered(id, now, failureTimeout.longestConsensus)
+    );
   }
 
   /**

@@ -1,24 +1,38 @@
 import type { Timer } from '@coterie/sdk';
 import type { RingContext } from './context.js';
 
+const SAMPLES_PER_TOKEN = 5;
+/** A timer that is less late shows no pause. */
+const SHORTEST_PAUSE_MS = 10;
 /**
- * Notices that this process has not run for a while. The packets that wait in its sockets are then old. The joins among
- * them would begin one membership round after the other (corosync e448603f), so the ring ignores joins until they are read.
+ * After a pause so many samples follow at a short interval, which is no divisor of the usual periods of a CPU quota. At the normal
+ * interval, most of a throttled process's pauses would end before the timer is due.
+ */
+const QUICK_SAMPLES = 4;
+const QUICK_INTERVAL_MS = 37;
+
+/**
+ * Measures for how long this process does not run, by the delay of one timer. The ring and the layers above apply their own
+ * thresholds to its samples.
  */
 export class PauseDetector {
   private readonly timer: Timer;
   /** When this process was seen to run last, in milliseconds of the clock. */
   private last = 0;
-  /** Milliseconds until it should look again. The token timeout may change meanwhile. */
+  /** Milliseconds until the next sample. The token timeout may change meanwhile. */
   private interval = 0;
+  private quickSamples = 0;
 
   constructor(private readonly r: RingContext) {
-    this.timer = r.ports.timers.timer(() => this.tick());
+    this.timer = r.ports.timers.timer(() => this.sample());
   }
 
   start(): void {
+    const { settings, failureTimeout } = this.r;
     this.last = this.r.ports.clock.now();
-    this.interval = this.r.settings.token / 5;
+    // A ring with lengthened timeouts has to see the pauses that the configured ones would not cover.
+    const normal = Math.min(settings.token, failureTimeout.configured.token) / SAMPLES_PER_TOKEN;
+    this.interval = this.quickSamples > 0 ? Math.min(normal, QUICK_INTERVAL_MS) : normal;
     this.timer.start(this.interval);
   }
 
@@ -26,14 +40,23 @@ export class PauseDetector {
     this.timer.stop();
   }
 
-  private tick(): void {
-    const now = this.r.ports.clock.now();
-    const { token, join } = this.r.settings;
-    if (now - this.last > token / 2 + this.interval) {
+  private sample(): void {
+    const { r, interval } = this;
+    const now = r.ports.clock.now();
+    const elapsed = now - this.last;
+    const paused = elapsed - interval >= SHORTEST_PAUSE_MS ? elapsed - interval : 0;
+    const { token, join } = r.settings;
+    // Each of the old joins in the sockets would begin a membership round (corosync e448603f).
+    if (elapsed > token / 2 + interval) {
       this.r.joins.pausedAt = now;
       this.r.joins.ignoredUntil = now + join;
-      this.r.ports.log.warn('this process was paused', { milliseconds: Math.round(now - this.last) });
+      r.ports.log.warn('this process was paused', { milliseconds: Math.round(elapsed) });
     }
+    this.quickSamples = paused > 0 ? QUICK_SAMPLES : Math.max(0, this.quickSamples - 1);
     this.start();
+    const { adaptive } = r.failureTimeout;
+    adaptive.paused(paused);
+    r.upcalls.sampled?.(interval, paused);
+    if (r.state === 'operational' && adaptive.isExcessive) r.upcalls.timeoutsExcessive?.();
   }
 }

@@ -8,6 +8,9 @@ const ENTRY_SIZE = RING_ID_SIZE + 12;
 /** "Fail", then the failure timeout. */
 const FAILURE_MARK = 0x6c696146;
 const FAILURE_SIZE = 8;
+/** "Slow", then the token timeout in 16 bits. */
+const ADAPTIVE_MARK = 0x776f6c53;
+const ADAPTIVE_SIZE = 6;
 
 /** What a member has of its old ring. All fields are 0 until the commit token has come to that member. */
 export interface CommitEntry {
@@ -37,6 +40,8 @@ export interface CommitToken {
   readonly entries: readonly CommitEntry[];
   /** Coterie's addition behind the entries, in milliseconds; 0 or absent: none. Other nodes pass the token on without it. */
   failureTimeout?: number;
+  /** Likewise, if there is no failure timeout: the longest token timeout that a member needs. */
+  adaptiveToken?: number;
 }
 
 export type DecodedCommitToken =
@@ -44,8 +49,9 @@ export type DecodedCommitToken =
   | { readonly token?: never; readonly reason: DropReason };
 
 /** The size of a commit token in bytes. */
-export function commitTokenSize(memberCount: number, failureTimeout = 0): number {
-  return FIXED_SIZE + (4 + ENTRY_SIZE) * memberCount + (failureTimeout > 0 ? FAILURE_SIZE : 0);
+export function commitTokenSize(memberCount: number, failureTimeout = 0, adaptiveToken = 0): number {
+  const addition = failureTimeout > 0 ? FAILURE_SIZE : adaptiveToken > 0 ? ADAPTIVE_SIZE : 0;
+  return FIXED_SIZE + (4 + ENTRY_SIZE) * memberCount + addition;
 }
 
 /** Reads a packet that `checkHeader` says is a commit token. */
@@ -74,6 +80,8 @@ export function decodeCommitToken(view: DataView, offset: number, length: number
   const end = commitTokenSize(count);
   if (length >= end + FAILURE_SIZE && view.getUint32(offset + end, true) === FAILURE_MARK)
     token.failureTimeout = view.getUint32(offset + end + 4, true);
+  if (length >= end + ADAPTIVE_SIZE && view.getUint32(offset + end, true) === ADAPTIVE_MARK)
+    token.adaptiveToken = view.getUint16(offset + end + 4, true);
   const reason = checkCommitToken(token);
   return reason === undefined ? { token } : { reason };
 }
@@ -100,7 +108,7 @@ function checkCommitToken(token: CommitToken): DropReason | undefined {
 
 /** Writes the packet and returns its size. */
 export function encodeCommitToken(token: CommitToken, view: DataView, offset: number): number {
-  const { members, entries, failureTimeout = 0 } = token;
+  const { members, entries, failureTimeout = 0, adaptiveToken = 0 } = token;
   writeHeader(view, offset, PacketType.commitToken, 0, token.nodeId);
   view.setUint32(offset + 13, token.tokenSeq, true);
   writeRing(view, offset + 17, token.representative, token.ringSequence);
@@ -111,12 +119,15 @@ export function encodeCommitToken(token: CommitToken, view: DataView, offset: nu
     view.setUint32(offset + FIXED_SIZE + 4 * i, members[i]!, true);
     writeEntry(view, offset + FIXED_SIZE + 4 * members.length + ENTRY_SIZE * i, entries[i]!);
   }
+  const end = offset + commitTokenSize(members.length);
   if (failureTimeout > 0) {
-    const end = offset + commitTokenSize(members.length);
     view.setUint32(end, FAILURE_MARK, true);
     view.setUint32(end + 4, failureTimeout, true);
+  } else if (adaptiveToken > 0) {
+    view.setUint32(end, ADAPTIVE_MARK, true);
+    view.setUint16(end + 4, adaptiveToken, true);
   }
-  return commitTokenSize(members.length, failureTimeout);
+  return commitTokenSize(members.length, failureTimeout, adaptiveToken);
 }
 
 function writeEntry(view: DataView, offset: number, entry: CommitEntry): void {
