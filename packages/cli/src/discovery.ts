@@ -37,7 +37,7 @@ export async function load(
   const topics = Object.entries(pjson.oclif?.topics ?? {}).filter(([topic]) => words.includes(topic));
   const oclif = {
     // Hooks of a plugin would run for the commands of others.
-    ...(isRoot && pjson.oclif),
+    ...(isRoot && { ...pjson.oclif, helpClass: './dist/help.js' }),
     topics: Object.fromEntries(topics),
     commands: { strategy: 'pattern' as const, target, globPatterns },
   };

@@ -175,6 +175,8 @@ describe('The command line', function () {
     const all = new Coterie(['--help'], folder);
     assert.equal(await all.code(), 0);
     assert.match(all.out, /^ {2}quorum +Votes and quorum\n(.*\n)*^ {2}status +Show the state/m);
+    assert.match(all.out, /^BACK UP AND RECOVER\n {2}backup /m);
+    assert.doesNotMatch(all.out, /FROM YOUR PLUGINS/, 'each command of ours has a task in help.ts');
   });
 });
 
