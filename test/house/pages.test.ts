@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import MarkdownIt from 'markdown-it';
+import { guide, parts } from './manual.js';
 import { files, root, text } from './sources.js';
 
 /** Pages whose links are to work here; those of templates are for the projects that they become. */
@@ -9,7 +10,9 @@ const pages = files(/\.md$/).filter((path) => !path.startsWith('templates/'));
 
 const markdown = new MarkdownIt();
 
-describe('The pages', () => {
+describe('The pages', function () {
+  this.timeout(60_000);
+
   it('have links that lead somewhere, to the heading that they name', () => {
     const broken = pages.flatMap((page) =>
       linksOf(page)
@@ -34,6 +37,41 @@ describe('The pages', () => {
   });
 });
 
+describe('The manual', function () {
+  this.timeout(60_000);
+
+  it('lists every page once, in parts that are ordered by their readers', () => {
+    assert.deepEqual(
+      [...parts.keys()],
+      ['Start', 'Concepts', 'Building services', 'Operating', 'Reference', 'Internals'],
+    );
+    const isPage = (path: string): boolean => /^docs\/(?!api\/|README).*\.md$/.test(path);
+    assert.deepEqual([...parts.values()].flat().filter(isPage).sort(), pages.filter(isPage).sort());
+  });
+
+  it('has at most 16,000 words before the reference, with listings and markup', () => {
+    const words = guide.flatMap((page) => text(page).match(/\S+/g) ?? []).length;
+    assert.ok(words <= 16_000, `${words} words`);
+  });
+
+  it('has the pages and sections that sources, templates and packaging name', () => {
+    const mention = /(?:section "([^"]+)" of )?\b(docs\/[\w/-]+\.md(?:#[\w-]+)?)(?:, "([^"]+)")?/g;
+    const mentions = files(/./)
+      .filter((path) => !pages.includes(path) && !/\.(node|png|gz)$/.test(path))
+      .flatMap((path) =>
+        Array.from(text(path).matchAll(mention), ([, before, page, after]) => {
+          const heading = before ?? after;
+          return { path, link: heading === undefined ? page! : `${page}#${anchor(heading)}` };
+        }),
+      );
+    assert.ok(mentions.some(({ link }) => link.includes('#')));
+    assert.deepEqual(
+      mentions.filter(({ link }) => !leads('README.md', link)),
+      [],
+    );
+  });
+});
+
 /** The targets of links and pictures, without those on other sites. */
 function linksOf(page: string): string[] {
   return tokensOf(page)
@@ -50,16 +88,18 @@ function leads(page: string, link: string): boolean {
   return heading === undefined || headings(target).includes(heading);
 }
 
-/** As GitHub makes anchors of them. */
 function headings(page: string): string[] {
   return tokensOf(page)
     .filter((_, at, tokens) => tokens[at - 1]?.type === 'heading_open')
-    .map(({ content }) =>
-      content
-        .toLowerCase()
-        .replace(/[^\p{L}\p{N}_\- ]/gu, '')
-        .replaceAll(' ', '-'),
-    );
+    .map(({ content }) => anchor(content));
+}
+
+/** As GitHub makes it. */
+function anchor(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}_\- ]/gu, '')
+    .replaceAll(' ', '-');
 }
 
 function tokensOf(page: string): ReturnType<MarkdownIt['parse']> {

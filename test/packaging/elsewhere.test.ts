@@ -192,11 +192,11 @@ await member.close();`;
   }
 }
 
-/** Runs the engine of docs/member.md, which imports from the root package. */
+/** Runs the engine of docs/member-reference.md, which imports from the root package. */
 async function assertLocalEngine(project: string): Promise<void> {
   const app = new MemberProject(project);
   const [, engine, program] = /^```js\n(\/\/ tally\.mjs\n[^]*?)^```\n\n```js\n([^]*?)^```$/m.exec(
-    text('docs/member.md'),
+    text('docs/member-reference.md'),
   )!;
   try {
     writeFileSync(join(app.folder, 'tally.mjs'), engine!);
@@ -210,13 +210,13 @@ async function assertLocalEngine(project: string): Promise<void> {
   }
 }
 
-/** Runs the README's first program as it is printed, in three terminals. */
+/** Runs the recipe for a leader as it is printed, in three terminals. */
 async function assertFailover(project: string): Promise<void> {
   const app = new MemberProject(project);
   try {
     writeFileSync(
       join(app.folder, 'app.mjs'),
-      /^```js\n(\/\/ app\.mjs\n[^]*?)^```$/m.exec(text('README.md'))![1]!,
+      /^```js\n(\/\/ app\.mjs\n[^]*?)^```$/m.exec(text('docs/recipes.md'))![1]!,
     );
     let terminals = [1, 2, 3].map(() => app.run(process.execPath, 'app.mjs'));
     for (const what of ['a leader', 'another leader']) {

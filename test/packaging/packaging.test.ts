@@ -287,12 +287,12 @@ function writeEngine(folder: string): void {
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, include: ['src'] }));
 }
 
-/** Returns the daemon's project and configuration from the README. */
+/** Returns the daemon's project and configuration from the manual. */
 function example(): { project: { dependencies: Record<string, string> }; configuration: string } {
-  const readme = readFileSync(join(ROOT, 'README.md'), 'utf8');
-  const [, project] = /```json\n([^]*?)```/.exec(readme) ?? [];
-  const [, configuration] = /```\n(totem \{[^]*?)```/.exec(readme) ?? [];
-  assert.ok(project && configuration, 'the README composes a daemon');
+  const page = readFileSync(join(ROOT, 'docs/daemon.md'), 'utf8');
+  const [, project] = /```json\n([^]*?)```/.exec(page) ?? [];
+  const [, configuration] = /```\n(totem \{[^]*?)```/.exec(page) ?? [];
+  assert.ok(project && configuration, 'the manual composes a daemon');
   return { project: JSON.parse(project) as { dependencies: Record<string, string> }, configuration };
 }
 

@@ -38,13 +38,13 @@ describe('generate', () => {
     }
   });
 
-  it('gives a daemon the plugins that the README shows', () => {
+  it('gives a daemon the plugins that the manual shows', () => {
     const namesIn = (json: string) => Object.keys(JSON.parse(json).dependencies).sort();
-    const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../../docs/daemon.md', import.meta.url), 'utf8');
     const { project } = generate({ kind: 'daemon', packageName: 'my-daemon' }, folder);
     assert.deepEqual(
       namesIn(readFileSync(join(project.directory, 'package.json'), 'utf8')),
-      namesIn(/```json\n([^]*?)```/.exec(readme)![1]!),
+      namesIn(/```json\n([^]*?)```/.exec(page)![1]!),
     );
   });
 

@@ -1,0 +1,96 @@
+/** manual.test.ts runs this file in the project that it has compiled from the listings of the manual. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { cluster } from 'coterie/testkit';
+import { caches, keepFresh } from './dist/caches.js';
+import { checkout } from './dist/checkout.js';
+import { limiter } from './dist/limiter.js';
+import { queue } from './dist/queue.js';
+import { sessions } from './dist/sessions.js';
+import { stock } from './dist/stock.js';
+import { visits } from './dist/visits.js';
+
+const MINUTE_MS = 60_000;
+
+/** Returns a cluster, and a client on each of its three nodes. */
+async function running(engine) {
+  const c = cluster({ nodes: 3, plugins: [engine] });
+  c.start();
+  await c.settled();
+  return [c, ...c.ids.map((id) => c.use(engine, id))];
+}
+
+await test('a basket is ordered once', async () => {
+  const [, one, two] = await running(stock);
+  await one.restock('tea', 10);
+  assert.equal(await checkout(one, 'basket'), await checkout(two, 'basket'));
+  await assert.rejects(two.order('tea', -5), { code: 'COTERIE_E_CALL_INVALID' });
+  assert.equal(await two.left('tea'), 8);
+});
+
+await test('a rate limit and its window outlive a node', async () => {
+  const [c, one, two] = await running(limiter);
+  assert.equal(await one.take('ann', 1, MINUTE_MS), true);
+  c.crash(1);
+  assert.equal(await two.take('ann', 1, MINUTE_MS), false);
+  await c.run(MINUTE_MS);
+  assert.equal(await two.take('ann', 1, MINUTE_MS), true);
+});
+
+await test('a session lasts while it is used', async () => {
+  const [c, one, two, three] = await running(sessions);
+  const [ann, bob, eve] = await Promise.all(['ann', 'bob', 'eve'].map((user) => one.login(user)));
+  await one.logout(eve);
+  c.crash(1);
+  await c.run(2 * MINUTE_MS);
+  assert.deepEqual([await two.touch(ann), await two.touch(eve)], ['ann', undefined]);
+  await c.run(14 * MINUTE_MS);
+  assert.deepEqual([await three.touch(ann), await three.touch(bob)], ['ann', undefined]);
+});
+
+await test('a cache drops a stale key, also after a partition', async () => {
+  const [c, one, , three] = await running(caches);
+  const cache = new Map();
+  keepFresh(three, cache);
+  await c.run(1000);
+  cache.set('a', 1).set('b', 2);
+  await one.invalidate('a');
+  await c.run(1000);
+  assert.deepEqual([...cache.keys()], ['b']);
+  c.partition([1, 2], [3]);
+  await one.invalidate('b');
+  c.heal();
+  assert.ok(await c.runUntil(() => cache.size === 0));
+});
+
+await test('a report is repeated with the same id until it succeeds', async () => {
+  const [c, one, two] = await running(visits);
+  const attempts = [];
+  c.actions.fake(visits, {
+    report({ id }, count) {
+      if (count > 0 && attempts.push([id, count]) === 1) throw new Error('down');
+    },
+  });
+  await Promise.all([one.count(), two.count()]);
+  c.crash(1);
+  await c.run(21 * MINUTE_MS);
+  const [[id]] = attempts;
+  assert.deepEqual(attempts, [
+    [id, 2],
+    [id, 2],
+  ]);
+});
+
+await test('the job of a dead worker goes to another', async () => {
+  const [c, one, two] = await running(queue);
+  await two.add('mail');
+  const job = await one.take(MINUTE_MS);
+  assert.equal(job.body, 'mail');
+  c.crash(1);
+  assert.equal(await two.take(1000), undefined);
+  await c.run(MINUTE_MS);
+  assert.deepEqual(await two.take(1000), job);
+  await two.done(job.id);
+  await c.run(2000);
+  assert.equal(await two.take(1000), undefined);
+});
