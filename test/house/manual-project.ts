@@ -17,6 +17,8 @@ export const projectFiles: readonly Listing[] = listings.filter(
 /** The project of a reader who copies the listings of the manual. */
 export class ManualProject {
   readonly folder: string = temporaryFolder('coterie-manual-');
+  /** With it, commands find the members of this project alone. */
+  readonly env: NodeJS.ProcessEnv = { ...process.env, COTERIE_RUN_DIR: this.path('run') };
 
   constructor() {
     for (const name of ['src', 'node_modules']) mkdirSync(this.path(name));
@@ -49,6 +51,7 @@ export class ManualProject {
   node(...args: readonly string[]): string {
     const { status, stdout, stderr } = spawnSync(process.execPath, args, {
       cwd: this.folder,
+      env: this.env,
       encoding: 'utf8',
       timeout: 300_000,
     });
