@@ -28,15 +28,19 @@ export function build(...folders) {
 
 /** The same for some folders, and for the plugins, which a daemon loads without importing them. */
 export async function buildOnly(...folders) {
-  if (!(await compile('-b', ...folders, ...pluginFolders()))) return false;
+  return (await compile('-b', ...folders, ...pluginFolders())) && bundle();
+}
+
+/** The output of a deleted command would be an entry point of a bundle, so this removes it first. */
+function bundle() {
   for (const path of projects())
     prune(join(root, path, read(join(path, 'tsconfig.json')).compilerOptions.outDir));
-  return true;
+  return step('Bundling', process.execPath, join(root, 'scripts', 'bundles.mjs'));
 }
 
 /** Builds the packages for users, without a check of types. */
-export function buildPlugins() {
-  return compile('-b', '--noCheck', ...pluginFolders(), 'src');
+export async function buildPlugins() {
+  return (await compile('-b', '--noCheck', ...pluginFolders(), 'src')) && bundle();
 }
 
 /** The folders that a whole build compiles. */

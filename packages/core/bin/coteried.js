@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 import { setTimeout } from 'node:timers/promises';
-import { letOptimize, stopOptimizing } from '@coterie/platform/tiering';
+import { useBundles } from '@coterie/platform/bundles';
+import { stopOptimizing } from '@coterie/platform/tiering';
 import { letHeapGrow } from '../dist/adapters/heap.js';
 import { otherThreadsWork } from '../dist/adapters/threads.js';
 
@@ -9,9 +10,8 @@ const SETTLING = 50;
 /** On a busy machine that takes longer, but the daemon ends after this time in any case. */
 const LONGEST = 2000;
 
+useBundles();
 letHeapGrow(false);
-// Until the plugins are loaded, V8 would only optimise the module loader, for a fifth of the start's CPU time.
-letOptimize(false);
 const { main } = await import('../dist/adapters/daemon.js');
 const code = await main(process.argv.slice(2), process.argv[1]);
 // At once, Node.js could wait for those threads, and they for it, without end (nodejs/node#54918).

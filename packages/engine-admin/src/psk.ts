@@ -1,7 +1,10 @@
 /** TLS with a pre-shared key, for what has to reach a machine outside the ring. */
 import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { connect, createServer, type Server, type TLSSocket } from 'node:tls';
+import type { Server, TLSSocket } from 'node:tls';
+
+/** Lazy, because most daemons never need it. */
+const tls = (): typeof import('node:tls') => process.getBuiltinModule('node:tls');
 
 /**
  * One cipher suite, which has forward secrecy and no certificates. In TLS 1.3 a server may ignore the pre-shared key and
@@ -21,7 +24,7 @@ const MOST_PENDING = 64;
 export function connectWithPsk(host: string, port: number, identity: string, psk: Buffer): TLSSocket {
   // There is no certificate: the handshake proves that the server has the key.
   const checkServerIdentity = (): undefined => undefined;
-  return connect({ ...TLS, host, port, pskCallback: () => ({ identity, psk }), checkServerIdentity });
+  return tls().connect({ ...TLS, host, port, pskCallback: () => ({ identity, psk }), checkServerIdentity });
 }
 
 /** A server that connections without a key can neither block nor keep from closing. */
@@ -34,10 +37,13 @@ export class PskServer {
     pskCallback: (socket: TLSSocket, identity: string) => Buffer | null,
     serve: (socket: TLSSocket) => void,
   ) {
-    this.server = createServer({ ...TLS, handshakeTimeout: HANDSHAKE_TIMEOUT, pskCallback }, (socket) => {
-      this.pending.delete(peerOf(socket));
-      serve(socket);
-    });
+    this.server = tls().createServer(
+      { ...TLS, handshakeTimeout: HANDSHAKE_TIMEOUT, pskCallback },
+      (socket) => {
+        this.pending.delete(peerOf(socket));
+        serve(socket);
+      },
+    );
     this.server.on('connection', (socket: Socket) => this.admit(socket));
     this.server.on('tlsClientError', (_error, socket) => socket.destroy());
   }

@@ -10,7 +10,7 @@ import type { FromThread, ThreadData, ToThread } from './thread.js';
 /** Runs the member in a thread of its own, which the program does not wait for when it ends. */
 export function seatInWorker(options: MemberConfiguration, log: Log, joined: () => void): Seat {
   const running = new SharedArrayBuffer(4);
-  const worker = new Worker(new URL('./worker.js', import.meta.url), {
+  const worker = new Worker(new URL('./worker-main.js', import.meta.url), {
     workerData: { isCoterieMember: true, options, running } satisfies ThreadData,
     name: 'coterie member',
     // As in Node.js 20. From 24 on it would grow to 192 MB, and take longer to collect.

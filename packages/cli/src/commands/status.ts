@@ -5,7 +5,6 @@ import { Flags } from '@oclif/core';
 import { findings, type Finding } from '../status/findings.js';
 import { screen } from '../status/screen.js';
 import { SETTINGS, snapshot, type Snapshot } from '../status/snapshot.js';
-import { watchStatus } from '../status/watch.js';
 
 type Answer = Snapshot & { findings: Finding[] };
 
@@ -25,6 +24,7 @@ export default class Status extends DaemonCommand {
     const { flags } = await this.parse(Status);
     const runDir = this.runDir(flags);
     if (flags.watch) {
+      const { watchStatus } = await import('../status/watch.js');
       await watchStatus(runDir, this.jsonEnabled());
       return undefined;
     }
