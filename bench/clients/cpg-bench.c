@@ -2,7 +2,7 @@
  * Measures agreed multicast through libcpg, as cpg-bench.ts does through Coterie's own client: same arguments, same
  * output. Sender and receiver are one process; what counts is what has come back in the agreed order.
  *
- * usage: cpg-bench throughput SIZE SECONDS | cpg-bench latency|paced SIZE COUNT | cpg-bench whole NODES SECONDS
+ * usage: cpg-bench throughput SIZE SECONDS | cpg-bench latency|paced|sparse SIZE COUNT | cpg-bench whole NODES SECONDS
  *        cpg-bench stall SIZE PID | cpg-bench receive WARM_UP SECONDS
  * build: cc -O2 -o cpg-bench cpg-bench.c -lcpg
  *
@@ -10,6 +10,7 @@
  * many nodes, and prints nothing. "paced" pauses for 5 ms after each round trip. "stall" kills the daemon of another
  * node, and prints {"seconds":S}: the longest time between two deliveries until the ring works without that node.
  * "receive" sends nothing, and counts the messages of other programs after WARM_UP seconds.
+ * "sparse" pauses for 500 ms after each round trip.
  */
 #include <corosync/cpg.h>
 #include <poll.h>
@@ -191,6 +192,8 @@ int main(int argc, char **argv)
 		receive(atof(argv[2]), atof(argv[3]));
 	else if (strcmp(argv[1], "stall") == 0)
 		stall(data, size, atoi(argv[3]));
+	else if (strcmp(argv[1], "sparse") == 0)
+		latency(data, size, atol(argv[3]), 500000);
 	else
 		latency(data, size, atol(argv[3]), strcmp(argv[1], "paced") == 0 ? 5000 : 0);
 	cpg_finalize(handle);
