@@ -5,7 +5,6 @@ import type {
   HttpListener,
   KeptLines,
   Logger,
-  NodeEvent,
   Processes,
   Random,
   ShutdownReason,
@@ -59,8 +58,6 @@ export interface ExecutivePorts {
   /** The user of the daemon, who may always connect. -1: unknown. */
   readonly uid: number;
   readonly observer?: RingObserver | undefined;
-  /** Gets the events of the node, as plugins do. */
-  readonly follow?: ((event: NodeEvent) => void) | undefined;
   /** Further ports for all plugins, of which the executive knows nothing. */
   readonly hostPorts?: Ports | undefined;
   /** Undefined: nobody can ask for the last lines of the log. */

@@ -25,7 +25,6 @@ import {
   TraceFile,
   UnixListener,
 } from '@coterie/platform';
-import { letOptimize, optimizeEarly, optimizeOnStableRings } from '@coterie/platform/tiering';
 import { LOOP, defaultStateDir } from '@coterie/sdk/internal';
 import { onDemand } from '../engines/state-keys.js';
 import { Executive } from '../executive.js';
@@ -47,8 +46,6 @@ import { packageFiles } from './package-files.js';
 import { rehearse } from './rehearsal.js';
 import { SelfCheck } from './self-check.js';
 
-/** Milliseconds on a ring in which V8 has enough to compile as it is. More would make the first messages wait. */
-const FRESH = 5000;
 /** Each does what SIGUSR2 does (fplay_key_change_notify_fn in main.c). */
 const DUMP_KEYS = ['runtime.blackbox.dump_flight_data', 'runtime.blackbox.dump_state'];
 
@@ -181,7 +178,6 @@ class Daemon {
       uid: process.getuid?.() ?? -1,
       processName,
       observer: this.trace ?? idleVisits,
-      follow: optimizeOnStableRings,
       supervisor: new SystemSupervisor(this.log, this.plan.order),
       recentLog: this.logging.recent,
     });
@@ -194,8 +190,6 @@ class Daemon {
     for (const key of DUMP_KEYS) onDemand(executive.database, key, () => void this.dump(executive));
     this.handleSignals(executive, file);
     if (signals > 0) return ExitCode.LEFT;
-    // Engines may have a large state to load.
-    letOptimize(true);
     await executive.start();
     using _check = new SelfCheck(this.storage.folder, executive.database, this.log);
     const pidFile = join(this.line.runDir, 'coteried.pid');
@@ -209,7 +203,6 @@ class Daemon {
     const supervisor = systemdNotifier(process.env, this.log);
     void executive.ready.then(async () => {
       letHeapGrow(true);
-      setTimeout(optimizeEarly, FRESH).unref();
       if (configuration.section('system').sched_rr !== 'no') this.prioritize(() => takeRealtime(idleVisits));
       supervisor.ready();
       await tellParent({ ready: true });

@@ -179,7 +179,6 @@ export class NodeParts {
       () => transport.setMembers(members(this.configuration, state.view.members)),
     );
     if (observer !== undefined) observations.follow((event) => tell(observer, event));
-    if (ports.follow !== undefined) observations.follow(ports.follow);
     if (listener === undefined) return;
     const server = { listener, router: clientRouter, timers, clock, nodeId, credentials, log: logs('ipc') };
     frontEnds.unshift(new StreamServer(server));

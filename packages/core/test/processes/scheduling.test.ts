@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { getPriority, setPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Policy, describeWith, freeUdpPort, root, schedulingPolicies, until } from '@coterie/test-support';
@@ -20,14 +20,14 @@ describeWith([root], 'the scheduling of coteried', function () {
     rmSync(folder, { recursive: true });
   });
 
-  async function start(settings: string, environment = {}): Promise<void> {
+  async function start(settings: string): Promise<void> {
     const here = new Installation(folder);
     here.configureAlone(await freeUdpPort());
     here.configure(readFileSync(here.config, 'utf8') + settings);
     // A daemon that inherits a low priority from the test runner keeps it.
     const own = getPriority();
     setPriority(0);
-    daemon = here.startWith(environment, '-f');
+    daemon = here.startWith({}, '-f');
     setPriority(own);
     await daemon.says('ready for clients');
   }
@@ -43,17 +43,6 @@ describeWith([root], 'the scheduling of coteried', function () {
     assert.equal(getPriority(daemon.child.pid), -10);
     daemon.child.kill('SIGTERM');
     assert.equal(await daemon.ended(), 0, daemon.output);
-  });
-
-  it("pauses V8's compiler in Node.js 20 while it loads and while it joins, and no longer", async () => {
-    const spy = join(folder, 'spy.cjs');
-    writeFileSync(spy, "require('node:v8').setFlagsFromString = (flag) => console.error(flag);");
-    await start('', { NODE_OPTIONS: `--require ${spy}` });
-    daemon.child.kill('SIGUSR2');
-    await daemon.says('state: ');
-    const flags = daemon.output.match(/^--(no-)?opt$/gm) ?? [];
-    const expected = process.version.startsWith('v20.') ? /^--no-opt --opt --no-opt .*--opt$/ : /^$/;
-    assert.match(flags.join(' '), expected);
   });
 
   it('is ordinary with sched_rr: no', async () => {

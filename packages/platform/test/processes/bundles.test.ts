@@ -67,7 +67,8 @@ describe('useBundles', () => {
   });
 });
 
-describe('The bundles of the packages', () => {
+describe('The bundles of the packages', function () {
+  this.timeout(120_000);
   // For those who have only run tsc.
   before(() => void execFileSync(process.execPath, [join(packages, '../scripts/bundles.mjs')]));
 
