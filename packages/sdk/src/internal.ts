@@ -1,4 +1,4 @@
-/** For the other packages of this project, and for its build. These exports are not public. */
+/** For the executive, the tools and the build of this project. These exports are not public, so no plugin imports them. */
 export { attempt } from './attempt.js';
 export { isAdministrator } from './is-administrator.js';
 export { loggerOf } from './ports/runtime.js';
@@ -22,6 +22,7 @@ export { removalIn, withRemovalMark } from './removal-mark.js';
 export { listedNodes, settingDifferences } from './setting-differences.js';
 export { mayHaveWrites } from './replication/epoch-file.js';
 export { BlockPool } from './client/block-pool.js';
+export { shown } from './configuration/shown.js';
 export { type Inflow, SocketInflow, streamInflow } from './client/inflow.js';
 export { WriteBuffer } from './client/write-buffer.js';
 export { ActionFakes, type ActionFunction } from './define/actions/action.js';
