@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { describeWith } from '@coterie/test-support';
+import { childrenOf, describeWith } from '@coterie/test-support';
 import { CONTAINER_NEEDS, Containers } from './containers.js';
 import { LEAD, RINGS, joining, type MemberProgram } from './member-program.js';
 
@@ -87,6 +87,20 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
       for (const { said } of all()) assert.doesNotMatch(said, /without a clean shutdown:.* 1001/);
     }
     await write(running.get(6)!, 'c', 'a b c');
+  });
+
+  it('have no resolver process while they are settled, and still find a new replica', async () => {
+    site.publish({ 'shop.test': [1, 2, 3] });
+    const all = await Promise.all([1, 2].map((host) => discovering(host)));
+    // The kernel keeps 15 characters of a name.
+    const resolvers = (): number =>
+      all.flatMap(({ child }) => childrenOf(child.pid!, 'coterie-resolve')).length;
+    await site.app.until(() => resolvers() === 2, 'two resolvers');
+    all.push(await discovering(3));
+    await settled(all, [1, 2, 3]);
+    await site.app.until(() => resolvers() === 0, 'the end of the resolvers');
+    site.publish({ 'shop.test': [1, 2, 3, 4] });
+    await settled([...all, await discovering(4)], [1, 2, 3, 1001]);
   });
 
   it('give the vote of a replica that is cut off to a spare, and take it back as a spare', async () => {

@@ -13,7 +13,7 @@ class Deployment {
   apart: readonly number[] = [];
   /** The hosts whose nodes are slow to stop. */
   stopping: readonly number[] = [];
-  private now = 0;
+  now = 0;
   private started = 0;
 
   start(...hosts: readonly number[]): void {
@@ -81,6 +81,17 @@ describe('the agreement on node ids', function () {
 
   it('gives the votes to the first replicas, and none to the others', () => {
     assert.deepEqual(running(1, 2, 3, 4, 5).ids(), [1, 2, 3, FIRST_SPARE, FIRST_SPARE + 1]);
+  });
+
+  it('is settled only with all voters, and while the name has exactly the replicas that answer', () => {
+    const isSettled = ({ replicas, now }: Deployment): boolean => replicas.get(1)!.isSettled(now);
+    assert.equal(isSettled(running(1, 2)), false);
+    const deployment = running(1, 2, 3);
+    assert.equal(isSettled(deployment), true);
+    for (const hosts of [undefined, [1, 2], [1, 2, 4], [1, 2, 3, 4]]) {
+      deployment.replicas.get(1)!.listed = hosts?.map((host) => `10.0.0.${host}`);
+      assert.equal(isSettled(deployment), false);
+    }
   });
 
   it('lists a spare that moves up under its former id until that node has stopped, and keeps the new id for it', () => {

@@ -17,6 +17,8 @@ import { Roster } from './roster.js';
 /** Milliseconds between two reports, and between two look-ups of the name. */
 const REPORT_INTERVAL_MS = 400;
 const LOOKUP_INTERVAL_MS = 1000;
+/** In a settled cluster, look-ups are so rare that the resolver's process ends between them. */
+const SETTLED_LOOKUP_INTERVAL_MS = 120_000;
 /** A report that has changed goes out after so many milliseconds, with whatever else changes meanwhile. */
 const REPORT_DEBOUNCE_MS = 10;
 const MAX_SENDERS = 256;
@@ -139,9 +141,15 @@ export class Discovery extends EventEmitter<{ change: [] }> {
 
   private async lookUp(): Promise<void> {
     const { signal } = this.closing;
+    let last = performance.now();
     for (;;) {
       await sleep(LOOKUP_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
       if (signal.aborted) return;
+      const now = performance.now();
+      // A cluster of one is settled from its start, even if the name did not have the other replicas yet.
+      const mayWait = this.discover.size > 1 && this.roster.isSettled(now);
+      if (mayWait && now - last < SETTLED_LOOKUP_INTERVAL_MS) continue;
+      last = now;
       const found = await addressesOf(this.discover.name, signal);
       // A list without this replica is old, or the replica is being removed: it proves nobody's absence.
       this.roster.listed = found?.includes(this.address) ? ofFamily(found, this.address) : undefined;

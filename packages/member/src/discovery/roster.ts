@@ -153,6 +153,16 @@ export class Roster {
     this.held = this.wanted = undefined;
   }
 
+  /** All voters are on this replica's ring, and exactly the listed replicas answer. A new replica reports by itself. */
+  isSettled(now: number): boolean {
+    const answering = new Set([this.address, ...this.live(now).map(({ address }) => address)]);
+    return (
+      this.quorate.filter((id) => id <= this.size).length === this.size &&
+      this.listed?.length === answering.size &&
+      this.listed.every((address) => answering.has(address))
+    );
+  }
+
   /** Why this replica may not claim an id now. Undefined: it may. */
   obstacle(now: number): string | undefined {
     if (this.rings(now).length > 0) return undefined;
