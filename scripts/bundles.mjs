@@ -12,7 +12,7 @@ const UNBUNDLED = ['c-client', 'create-coterie', 'testkit'];
 const BY_PATH = {
   cli: ['main.js', 'commands'],
   core: ['adapters/daemon.js'],
-  member: ['worker.js', 'seat-here.js'],
+  member: ['worker.js', 'seat-here.js', 'plugin.js'],
 };
 
 for (const name of readdirSync(join(root, 'packages'))) {
@@ -25,7 +25,7 @@ for (const name of readdirSync(join(root, 'packages'))) {
   const entries = [...new Set([...named, ...(BY_PATH[name] ?? [])].flatMap((path) => modulesAt(dist, path)))];
   rmSync(join(dist, 'bundle'), { recursive: true, force: true });
   // Written last: without the list, the bundle is not used.
-  writeFileSync(list, JSON.stringify(await bundle(dist, entries.sort())));
+  writeFileSync(list, JSON.stringify(await bundle(dist, entries)));
 }
 
 function timeOf(file) {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import Module from 'node:module';
 import { dirname, join } from 'node:path';
@@ -51,8 +51,8 @@ describe('useBundles', () => {
   });
 
   it('ignores a bundle that is older than the modules', () => {
-    const later = new Date(Date.now() + 1000);
-    utimesSync(write('dist/.tsbuildinfo', ''), later, later);
+    write('dist/.tsbuildinfo', '');
+    utimesSync(join(folder, 'node_modules/@coterie/one/dist/bundle/entries.json'), 1, 1);
     assert.equal(output(byName, folder), 'module');
   });
 
@@ -83,6 +83,35 @@ describe('The bundles of the packages', function () {
       for (const [name, value] of Object.entries(await import(entry)))
         console.log(entry, name, typeof value === 'function' ? value.name : typeof value);`;
     assert.equal(output(`useBundles(); ${program}`, packages), output(program, packages));
+  });
+
+  // A module beside its bundle would be a second instance of its classes.
+  it('are all that a member, its plugins and the commands load after the first files', () => {
+    const member = `import { useBundles } from '${loader}';
+      useBundles();
+      const [member] = await (await import('@coterie/member')).join.local(1);
+      await member.close();`;
+    const first = /\/(bundles|tiering|heap|threads|user-without-entry)\.js$/;
+    for (const args of [
+      ['--input-type=module', '-e', member],
+      ['core/bin/coteried.js', '-v'],
+      ['cli/bin/coterie.js', '--help'],
+    ]) {
+      const { status, stderr } = spawnSync(process.execPath, args, {
+        cwd: packages,
+        env: { ...env, NODE_DEBUG: 'esm' },
+        encoding: 'utf8',
+        maxBuffer: 2 ** 28,
+      });
+      assert.equal(status, 0);
+      const loaded =
+        stderr.match(/(?<=Translating StandardModule )\S+\/packages\/[\w-]+\/dist\/\S+\.js/g) ?? [];
+      const modules = loaded.filter(
+        (url) => !/\/(bundle|create-coterie|testkit)\//.test(url) && !first.test(url),
+      );
+      assert.ok(loaded.length > 20);
+      assert.equal(modules.length === 0, BEST === 'bundle', modules.join('\n'));
+    }
   });
 
   it('name the function and the package in a stack trace', () => {
