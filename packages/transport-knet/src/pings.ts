@@ -140,7 +140,8 @@ export class Pings {
   }
 
   private interval(alone: boolean): number {
-    const { pingInterval } = this.settings;
+    const { pingInterval, solePingInterval = pingInterval } = this.settings;
+    if (this.up && alone && !this.doubtful) return solePingInterval;
     if (this.up) return this.doubtful ? Math.min(this.grace, pingInterval) : pingInterval;
     if (this.pongs > 0 && this.mayHurry(alone)) return Math.min(URGENT_INTERVAL, pingInterval);
     return alone ? Math.min(SEARCH_INTERVAL, pingInterval) : pingInterval;

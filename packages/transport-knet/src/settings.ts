@@ -1,6 +1,9 @@
 import { CoterieError, type KnetSettings, type TotemTransportSettings } from '@coterie/sdk';
 import './errors.js';
 
+/** With no link to fail over to, more frequent pings would only wake an idle process. */
+const MIN_SOLE_PING_INTERVAL_MS = 250;
+
 /** The keys that package.json declares in `totem`. */
 interface TotemKeys {
   readonly link_mode: KnetSettings['linkMode'];
@@ -46,6 +49,8 @@ export function settingsOf({ declared, encryption, knet }: TotemTransportSetting
         port,
         priority: own.knet_link_priority,
         pingInterval: own.knet_ping_interval || Math.trunc(timeout / 2),
+        ...(!own.knet_ping_interval &&
+          timeout / 2 < MIN_SOLE_PING_INTERVAL_MS && { solePingInterval: MIN_SOLE_PING_INTERVAL_MS }),
         pingTimeout: own.knet_ping_timeout || Math.trunc(timeout),
         pingPrecision: own.knet_ping_precision,
         pongCount: own.knet_pong_count,

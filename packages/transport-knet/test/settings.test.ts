@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { declarationsOf, loadConfiguration, type Settings } from '@coterie/config';
 import { validateManifest } from '@coterie/sdk/manifest';
+import { Pings } from '../dist/pings.js';
 import { settingsOf } from '../dist/settings.js';
 
 function load(totem: Settings) {
@@ -51,6 +52,17 @@ describe('the settings of knet', () => {
       ],
     });
     assert.deepEqual(settings.compression, { model: 'zlib', threshold: 50, level: 6 });
-    assert.deepEqual(settings, deprecated);
+    const [derived, explicit] = deprecated!.links;
+    assert.deepEqual(settings, { ...deprecated, links: [{ ...derived, solePingInterval: 250 }, explicit] });
+  });
+
+  it('ping the only link to a member four times a second, unless it is down or an answer is late', () => {
+    const pings = new Pings(load({ token: 400 }).settings.links[0]!);
+    pings.sent(0);
+    assert.equal(pings.due(true), 100);
+    pings.up = true;
+    assert.deepEqual([pings.due(true), pings.due(false)], [250, 100]);
+    pings.judge(30, true);
+    assert.equal(pings.due(true), 25);
   });
 });

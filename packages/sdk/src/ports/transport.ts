@@ -276,6 +276,8 @@ export interface KnetLinkSettings {
   /** The link with the highest priority is used. */
   readonly priority: number;
   readonly pingInterval: number;
+  /** In place of {@link pingInterval} while the link is sound, and no other one reaches the member. */
+  readonly solePingInterval?: number;
   readonly pingTimeout: number;
   /** Number of measurements in the mean latency. */
   readonly pingPrecision: number;
