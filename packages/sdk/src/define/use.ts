@@ -49,6 +49,7 @@ export async function describeEngine(
 class SystemHost implements ClientHost {
   private connected = false;
   /** The one handle that keeps the program running. */
+  private callsUnderway = 0;
   private keepAlive: NodeJS.Timeout | undefined;
 
   constructor(
@@ -79,7 +80,9 @@ class SystemHost implements ClientHost {
 
   /** From a promise's continuation, that is after those of all calls that were answered with it. */
   soon(step: () => void): void {
-    queueMicrotask(() => process.nextTick(step));
+    // Under load, the calls of all requests in this turn of the event loop share a frame.
+    if (this.callsUnderway > 1) setImmediate(step);
+    else queueMicrotask(() => process.nextTick(step));
   }
 
   id(): string {
@@ -91,6 +94,7 @@ class SystemHost implements ClientHost {
   }
 
   waiting(calls: number, listening: boolean): void {
+    this.callsUnderway = calls;
     if (calls > 0 || listening) (this.keepAlive ??= setInterval(() => undefined, MAX_TIMER_MS)).ref();
     else this.keepAlive?.unref();
   }
