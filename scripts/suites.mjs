@@ -29,6 +29,7 @@ export const FIXED_PART = [
   { path: 'test/e2e/force.test.ts' },
   { path: 'test/e2e/http.test.ts' },
   { path: 'test/e2e/locks.test.ts' },
+  { path: 'test/e2e/manual.test.ts' },
   { path: 'test/e2e/version.test.ts' },
   { path: 'test/author/compositions.test.ts' },
   { path: 'test/author/containment-member.test.ts' },
