@@ -112,14 +112,15 @@ export class Coordinator {
     if (this.count('committed', from, vote) !== undefined) this.end(this.round.errors);
   }
 
-  ringChanged(members: readonly NodeId[]): void {
+  /** @param stayed not the members that have restarted meanwhile: they know nothing of the round */
+  ringChanged(stayed: readonly NodeId[]): void {
     const { change, phase, missing, number } = this.round;
     if (phase !== 'committed') {
       this.round.end();
       return change?.done(undefined);
     }
     const verdict = refused('it left the ring before it confirmed the installation');
-    for (const node of missing.filter((each) => !members.includes(each)))
+    for (const node of missing.filter((each) => !stayed.includes(each)))
       this.installed(node, { ...verdict, coordinator: this.ports.cluster.nodeId, round: number });
   }
 

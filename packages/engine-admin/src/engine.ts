@@ -206,11 +206,11 @@ export class AdminEngine implements Engine {
   private synchroniser(): Synchroniser {
     let told = false;
     return {
-      init: ({ members }) => {
+      init: ({ transitional }) => {
         told = false;
         this.abort();
         this.peers.clear();
-        this.coordinator.ringChanged(members);
+        this.coordinator.ringChanged([this.cluster.nodeId, ...transitional]);
         this.catchUpTimer.stop();
         this.database.set(CATCHING_UP, value.u8(1));
       },
