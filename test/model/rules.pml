@@ -29,6 +29,10 @@ bit durable;
 byte ring, voting, now, data;
 bit begun, writable, confirmed;
 
+/* Only traces set these, because the search has one history: members that cannot show their files, and members without any. */
+hidden byte suspended, bare, nodelist, forced;
+#define NO_VOTERS(set) ((set) & ~(cf[now].voters | cf[now].next))
+
 hidden byte i, j, tally, awaited, majority, everybody, knowsLastEpoch, hasLatest;
 
 /* EpochDecision.isMajority */
@@ -133,6 +137,9 @@ inline decide(listed) {
   majority = majority || MOST(voting, listed);
 #endif
   knowsLastEpoch = majority || (everybody && (!durable || MEETS_EACH_MAJORITY(voting)));
+  /* EpochDecision.mayBeForeign */
+  knowsLastEpoch = knowsLastEpoch &&
+    !(durable && !forced && NO_VOTERS(suspended) != 0 && !MOST(ring | NO_VOTERS(bare), nodelist));
   /* EpochDecision.hasAllCommits */
 #ifdef EMPTY_STORES_COUNT
   hasLatest = hasLatest || (durable && data > 0);

@@ -7,7 +7,7 @@ import { execute } from './spin.js';
 const internal = (name: string): Promise<unknown> =>
   import(new URL(`../../../packages/sdk/dist/replication/${name}.js`, import.meta.url).href);
 const { EpochDecision } = (await internal('epoch-decision')) as typeof decisions;
-const { Flag, has } = (await internal('report')) as typeof reporting;
+const { Flag, has, longestList } = (await internal('report')) as typeof reporting;
 const { Origin, compareConfigs } = (await internal('epoch')) as typeof epochs;
 
 export type Decision = decisions.EpochDecision;
@@ -101,6 +101,8 @@ function start(decision: Decision, reports: reporting.Reports): Transition | und
     membersOf(decision),
     `votes = ${saying(reports, Flag.votes)}; uninterrupted = ${saying(reports, Flag.uninterrupted)}`,
     `stored = ${saying(reports, Flag.stored)}; durable = ${Number(decision.some(Flag.durable))}`,
+    `suspended = ${mask(suspended)}; bare = ${mask(empty)}; nodelist = ${mask(longestList(decision.reports))}`,
+    `forced = ${Number(ids[0]!.generation > 0)}`,
     `listed = ${mask([...decision.reports.values()].flatMap(({ listed }) => listed)) & ~mask(empty)}`,
   ];
   const result = [

@@ -1,5 +1,5 @@
 import type { Setup } from './driver.js';
-import type { Step } from './schedule.js';
+import { CLUSTER, type Step } from './schedule.js';
 
 /** A fixed schedule that both drivers run as a test. */
 export interface Scenario {
@@ -31,6 +31,19 @@ export const SCENARIOS: readonly Scenario[] = [
       RECOVER,
       { do: 'folder', nodes: [3], fault: 'foreign' },
       { do: 'start', nodes: [3] },
+      PROBE,
+      RECOVER,
+    ],
+  },
+  {
+    title: 'the folder of a trial cluster with the same name, beside two full disks',
+    steps: [
+      { do: 'trial', node: 3, cluster: CLUSTER },
+      RECOVER,
+      { do: 'kill', nodes: ALL },
+      { do: 'disk', nodes: [1, 2], state: 'full' },
+      { do: 'folder', nodes: [3], fault: 'foreign' },
+      { do: 'start', nodes: ALL },
       PROBE,
       RECOVER,
     ],

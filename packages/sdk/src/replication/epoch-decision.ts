@@ -155,6 +155,7 @@ export class EpochDecision {
       const enough = trusted || most(listed, (node) => this.isPresent(node));
       return everybody || (timedOut && enough && version === undefined) ? 'founded' : undefined;
     }
+    if (durable && this.mayBeForeign(config, listed)) return undefined;
     const knowsLastEpoch =
       this.isMajority(voting) ||
       (trusted && voting.size > 0) ||
@@ -222,6 +223,15 @@ export class EpochDecision {
     const clocks = this.all.map(({ wall }) => wall).sort((a, b) => a - b);
     const founded = Math.max(BEFORE_EPOCHS.founded + 1, clocks[clocks.length >> 1]!);
     return { ...BEFORE_EPOCHS, founded, nonce: this.all[0]!.incarnation };
+  }
+
+  /**
+   * The folder of a trial cluster has a majority of its own voters. A member that is none of them, and cannot show its files, may have
+   * the real history. After a force, an operator has chosen this one.
+   */
+  private mayBeForeign({ id, voters, next }: EpochConfig, listed: readonly NodeId[]): boolean {
+    const hasStranger = this.round.suspended.some((node) => !voters.includes(node) && !next.includes(node));
+    return hasStranger && id.generation === 0 && !most(listed, (node) => this.isPresent(node));
   }
 
   /** Each acknowledged durable write is in one of the stores here, although none of them has seen the last epoch. */
