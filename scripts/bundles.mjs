@@ -10,7 +10,7 @@ import { root } from './ready.mjs';
 const UNBUNDLED = ['c-client', 'create-coterie', 'testkit'];
 /** The modules that are imported by their path, and that no package.json names. */
 const BY_PATH = {
-  cli: ['main.js', 'commands'],
+  cli: ['main.js', 'help.js', 'commands'],
   core: ['adapters/daemon.js'],
   member: ['worker.js', 'seat-here.js', 'plugin.js'],
 };
