@@ -5,7 +5,7 @@
  *
  * usage: npm run bench:transactions [-- --seconds 3 --rounds 3 --callers 64 --rows 1000000 --parts peers,size,operations --folder /var/tmp]
  */
-import { rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { cpus, loadavg, release } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -150,7 +150,12 @@ async function operations(cluster: Members): Promise<void> {
     backup(join(cluster.folder, 'backup'), { runDir: cluster.runDir(1) }),
   );
   await timed('restart of node 3', () => restart(3, 1));
-  await timed('node 3 joins with an empty folder', () => restart(3, 1, true));
+  await timed('node 3 joins with an empty folder', async () => {
+    await restart(3, 1, true);
+    // The node serves before it has stored what it has received.
+    const files = () => readdirSync(join(cluster.folder, '3'), { recursive: true, encoding: 'utf8' });
+    while (!files().some((name) => /(^|\/)bank[^/]*\.commit$/.test(name))) await sleep(100);
+  });
   await restart(1, 2);
   await timed('new index', () => clients[0]!.ownedBy(accountOf(0).owner));
   for (const node of [2, 3]) await restart(node, 2);

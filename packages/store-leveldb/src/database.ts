@@ -18,6 +18,14 @@ const LAST_KEY = Buffer.alloc(16, 0xff);
 
 export const LOST = 'its files were deleted or replaced';
 
+export function* slicesOf(changes: readonly Change[]): Generator<Change[], void> {
+  for (let from = 0, to = 0; from < changes.length; from = to) {
+    for (let cost = 0; cost < SLICE_BYTES && to < changes.length; to++)
+      cost += RECORD_BYTES + (changes[to]![1]?.length ?? 0);
+    yield changes.slice(from, to);
+  }
+}
+
 /** An open LevelDB database with a seal. */
 export class Database {
   private readonly files: FileCheck;
@@ -81,22 +89,29 @@ export class Database {
   }
 
   /** @param whole true: all other records are deleted */
-  async write(changes: readonly Change[], seal: Seal, whole: boolean): Promise<void> {
+  async write(
+    slices: Iterable<Change[]> | AsyncIterable<Change[]>,
+    seal: Seal,
+    whole: boolean,
+  ): Promise<void> {
     const batch = this.level.batch();
     if (whole) for await (const key of this.level.keys()) batch.del(key);
-    let cost = 0;
-    for (const [key, value] of changes) {
-      if (value === undefined) batch.del(key);
-      else batch.put(key, value);
-      cost += RECORD_BYTES + (value?.length ?? 0);
-      if (cost < SLICE_BYTES) continue;
-      cost = 0;
-      await new Promise(setImmediate);
+    for await (const slice of slices) {
+      if (batch.length > 0) await new Promise(setImmediate);
+      for (const [key, value] of slice) {
+        if (value === undefined) batch.del(key);
+        else batch.put(key, value);
+      }
     }
     batch.put(SEAL_KEY, encode(Seal, seal));
     if (!this.files.beforeWrite()) throw new Corruption(LOST);
     await batch.write({ sync: true });
     if (!this.files.afterWrite()) throw new Corruption(LOST);
+  }
+
+  /** Otherwise the next `open` would replay the log, with three copies of it in memory. Compacting any range does this. */
+  flushMemtable(): Promise<void> {
+    return this.level.compactRange(LAST_KEY, LAST_KEY);
   }
 
   /** By itself LevelDB frees the space of deleted records only when about as much has been written again. */

@@ -15,9 +15,10 @@ import { Backoff } from './backoff.js';
 import { pagesOf, writeBackup } from './backup-file.js';
 import { backupParts } from './backup-format.js';
 import { CommitMark } from './commit-mark.js';
-import { Database, LOST, type Change } from './database.js';
+import { Database, LOST, slicesOf, type Change } from './database.js';
 import { STAGING, makeFolders, namesIn, syncFolder } from './folders.js';
-import { FORMAT, keyBytes } from './format.js';
+import { FORMAT, keyBytes, type Seal } from './format.js';
+import { commitInWorker, isLarge } from './large-commit.js';
 import { Corruption, isCorruption, isLocked, reason } from './level-errors.js';
 import { DATA, checkReadable, checkUsable } from './level-files.js';
 import { runProbe } from './run-probe.js';
@@ -213,15 +214,32 @@ export class LevelStore implements DurableStore {
     if (!whole && this.needsWhole) throw new Error('only a whole batch can follow one that has failed');
     if (this.state === 'damaged' || (whole && this.lost())) await this.moveAside();
     if (this.state === 'absent') await this.create();
-    const database = this.database ?? (await this.reopen());
+    let database = this.database ?? (await this.reopen());
     const commit = ++this.attempted;
-    await database.write(changes, { format: FORMAT, sum: this.tally.sum, commit }, whole);
+    const seal = { format: FORMAT, sum: this.tally.sum, commit };
+    if (isLarge(changes)) database = await this.writeLarge(database, changes, seal, whole);
+    else await database.write(slicesOf(changes), seal, whole);
     if (this.state === 'lost') throw new Error(LOST);
     this.state = 'committed';
     this.needsWhole = false;
     this.committed = commit;
     this.mark.committed(commit);
     database.scheduleCompaction(this.tally.bytes);
+  }
+
+  /** Returns the database, opened again: only one thread can have it at a time. */
+  private async writeLarge(
+    database: Database,
+    changes: readonly Change[],
+    seal: Seal,
+    whole: boolean,
+  ): Promise<Database> {
+    if (!database.intact()) throw new Corruption(LOST);
+    const { commit: base } = await database.seal();
+    await this.release();
+    await commitInWorker({ path: this.path, base, seal, whole }, changes);
+    this.committed = seal.commit;
+    return this.reopen();
   }
 
   private async moveAside(): Promise<void> {

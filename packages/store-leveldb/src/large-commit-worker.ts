@@ -1,0 +1,32 @@
+/** The thread of `commitInWorker`. */
+import { once } from 'node:events';
+import { deserialize } from 'node:v8';
+import { parentPort, workerData } from 'node:worker_threads';
+import { Database, LOST, type Change } from './database.js';
+import type { LargeCommit, WorkerMessage } from './large-commit.js';
+import { Corruption, isCorruption, reason } from './level-errors.js';
+
+const { path, base, seal, whole } = workerData as LargeCommit;
+const send = (message: WorkerMessage): void => parentPort!.postMessage(message);
+
+async function* slices(): AsyncGenerator<Change[], void> {
+  for (;;) {
+    send('next');
+    const [bytes] = (await once(parentPort!, 'message')) as [Uint8Array];
+    const slice = deserialize(bytes) as Change[] | undefined;
+    if (slice === undefined) return;
+    yield slice;
+  }
+}
+
+let database: Database | undefined;
+try {
+  database = await Database.open(path, false);
+  if ((await database.seal()).commit !== base) throw new Corruption(LOST);
+  await database.write(slices(), seal, whole);
+  await database.flushMemtable();
+  send('committed');
+} catch (error) {
+  send({ error: reason(error), corruption: isCorruption(error) });
+}
+await database?.close();

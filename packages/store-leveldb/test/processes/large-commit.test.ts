@@ -1,0 +1,98 @@
+import assert from 'node:assert/strict';
+import { cpSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { join } from 'node:path';
+import { mock } from 'node:test';
+import type { Worker } from 'node:worker_threads';
+import { describeWith, root } from '@coterie/test-support';
+import { ClassicLevel } from 'classic-level';
+import { commit, life, onSmallDisk, storeIn, temporaryFolders } from '../folder.js';
+
+const WRITE_ERROR = { code: 'COTERIE_E_STATE_WRITE' };
+const intact = (records: Record<string, string>) => ({ records: Object.entries(records), damage: undefined });
+
+describe('a commit of 20 MB', function () {
+  this.timeout(90_000);
+  const newFolder = temporaryFolders();
+  const large = Object.fromEntries(
+    Array.from({ length: 200 }, (_, n) => [`k${1000 + n}`, `${1000 + n}`.repeat(25_000)]),
+  );
+  afterEach(() => mock.restoreAll());
+
+  async function withOneRecord(folder: string) {
+    const store = storeIn(folder);
+    await store.load();
+    await commit(store, { a: '1' });
+    return store;
+  }
+
+  it('builds no batch on the thread of the ring', async () => {
+    const batch = mock.method(ClassicLevel.prototype, 'batch');
+    const folder = newFolder();
+    await life(folder, large, { a: '1', b: '2' }, { ...large, a: undefined }, { z: '3' });
+    assert.equal(batch.mock.callCount(), 2);
+    assert.deepEqual(await life(folder), intact({ b: '2', ...large, z: '3' }));
+  });
+
+  it('replaces all records if it is whole', async () => {
+    const folder = newFolder();
+    const store = await withOneRecord(folder);
+    await commit(store, large, true);
+    await store.close();
+    assert.deepEqual(await life(folder), intact(large));
+  });
+
+  it('fails without a trace if its thread ends halfway', async () => {
+    const folder = newFolder();
+    const store = await withOneRecord(folder);
+    let slices = 0;
+    process.once('worker', (worker: Worker) =>
+      worker.on('message', () => ++slices === 5 && void worker.terminate()),
+    );
+    await assert.rejects(commit(store, large), WRITE_ERROR);
+    await store.close();
+    assert.deepEqual(await life(folder), intact({ a: '1' }));
+  });
+
+  it('fails if the log was truncated before', async () => {
+    const folder = newFolder();
+    const store = await withOneRecord(folder);
+    const path = join(folder, 'rows.store');
+    const log = join(
+      path,
+      readdirSync(path).find((name) => name.endsWith('.log'))!,
+    );
+    truncateSync(log, statSync(log).size - 1);
+    await assert.rejects(commit(store, large), WRITE_ERROR);
+    assert.equal(store.lost(), true);
+    await store.close();
+  });
+
+  it('fails if older files take the place of those that it has written', async () => {
+    const folder = newFolder();
+    const store = await withOneRecord(folder);
+    const [path, copy] = [join(folder, 'rows.store'), newFolder()];
+    cpSync(path, copy, { recursive: true });
+    process.once('worker', (worker: Worker) =>
+      worker.once('exit', () => {
+        rmSync(path, { recursive: true });
+        cpSync(copy, path, { recursive: true });
+      }),
+    );
+    await assert.rejects(commit(store, large), WRITE_ERROR);
+    assert.equal(store.lost(), true);
+    await store.close();
+  });
+
+  describeWith([root], 'on a disk that is too small', () => {
+    it('names the cause, and keeps the earlier records', () =>
+      onSmallDisk(newFolder(), async (folder) => {
+        const store = await withOneRecord(folder);
+        await assert.rejects(commit(store, large), { ...WRITE_ERROR, message: /No space left/ });
+        assert.equal(store.lost(), false);
+        await store.close();
+        const larger = newFolder();
+        cpSync(folder, larger, { recursive: true });
+        assert.deepEqual(await life(larger), intact({ a: '1' }));
+      }));
+  });
+});
