@@ -17,7 +17,7 @@ const SCRAPE_TIMEOUT_MS = 10_000;
 /** How a member reaches its node, in another thread or in this one. */
 export interface NodeHandle {
   readonly nodeId: NodeId;
-  connect(port: MessagePort, leases: boolean): void;
+  connect(port: MessagePort, leases: boolean | undefined): void;
   leave(reason: string): void;
   /** Resolves when the node has left: with the reason, unless it was asked to. */
   readonly left: Promise<CoterieError | undefined>;
@@ -161,7 +161,7 @@ export class Member implements AsyncDisposable {
       throw refused(`this member does not run the engine ${name}: add it to "engines" of join`);
   }
 
-  private connect(leases = false): PortStream {
+  private connect(leases?: boolean): PortStream {
     if (this.end !== undefined) throw this.end;
     const { port1, port2 } = new MessageChannel();
     this.node.connect(port2, leases);

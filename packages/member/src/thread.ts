@@ -12,7 +12,7 @@ export interface ThreadData {
 }
 
 export type ToThread =
-  | { readonly connect: MessagePort; readonly leases: boolean }
+  | { readonly connect: MessagePort; readonly leases: boolean | undefined }
   | { readonly leave: string }
   | { readonly pong: true };
 

@@ -3,6 +3,7 @@ import type { Log } from './log.js';
 import { NodeHost } from './node-host.js';
 import { EventLoopWatchdog } from './event-loop-watchdog.js';
 import type { FromThread, ThreadData, ToThread } from './thread.js';
+import { onUndeclaredLeases } from './undeclared-leases.js';
 
 /** The thread of a member. */
 const { options, running } = workerData as ThreadData;
@@ -27,6 +28,8 @@ program.on('message', (note: ToThread) => {
   if ('connect' in note) {
     const stream = host.connect(note.connect);
     if (note.leases) watchdog?.watch(stream);
+    else if (watchdog && note.leases === undefined)
+      onUndeclaredLeases(note.connect, () => watchdog.watch(stream));
   } else if ('leave' in note) host.leave(note.leave);
   else watchdog?.answered();
 });

@@ -8,6 +8,7 @@ import { until } from '@coterie/test-support';
 import { freePorts } from '../../dist/free-ports.js';
 
 const CPG = 2;
+const LOCKS = 80;
 const STALL_TIMEOUT_MS = 500;
 
 describe('a program whose event loop is blocked for longer than stallTimeout', function () {
@@ -16,7 +17,7 @@ describe('a program whose event loop is blocked for longer than stallTimeout', f
   before(() => void (runDir = mkdtempSync(path(tmpdir(), 'coterie-leases-'))));
   after(() => rmSync(runDir, { recursive: true, force: true }));
 
-  it('loses only the connections that declare leases, whether it runs the node or shares it', async () => {
+  it('loses only the connections with leases, whether it runs the node or shares it', async () => {
     const [port] = await freePorts(1);
     const members = [`127.0.0.1:${port}`];
     const options = {
@@ -31,15 +32,25 @@ describe('a program whose event loop is blocked for longer than stallTimeout', f
     await using secondary = await join({ ...options, key: false });
     const closed: string[] = [];
     for (const [role, { open }] of Object.entries({ primary, secondary })) {
-      for (const leases of [false, true]) {
-        const connection = await connect({ open, service: CPG, ...(leases && { leases }) });
-        void connection.closed.then(() => closed.push(`${role} ${leases}`));
+      const clients = {
+        'no leases': { open, service: CPG },
+        'opted out': { open, service: LOCKS, leases: false },
+        declared: { open, service: CPG, leases: true },
+        'earlier locks client': { open, service: LOCKS },
+        'earlier SDK': { open: () => open(), service: LOCKS },
+      };
+      for (const [name, client] of Object.entries(clients)) {
+        const connection = await connect(client);
+        void connection.closed.then(() => closed.push(`${role}: ${name}`));
       }
     }
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 6 * STALL_TIMEOUT_MS);
-    await until(() => closed.length >= 2, 'two closed connections');
+    const expected = ['primary', 'secondary'].flatMap((role) =>
+      ['declared', 'earlier SDK', 'earlier locks client'].map((name) => `${role}: ${name}`),
+    );
+    await until(() => closed.length >= expected.length, 'the closed connections');
     // Any further close would arrive before these answers.
     await Promise.all([primary.metrics(), secondary.metrics()]);
-    assert.deepEqual(closed.sort(), ['primary true', 'secondary true']);
+    assert.deepEqual(closed.sort(), expected);
   });
 });

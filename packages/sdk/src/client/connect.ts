@@ -23,7 +23,7 @@ export interface DaemonOptions {
   readonly open?: (options?: Pick<DaemonOptions, 'leases'>) => StreamSocket;
   /**
    * The connection holds something that other programs wait for, such as a lock. A member with a `stallTimeout` closes it when
-   * the program's event loop has been blocked for that long. A daemon does not. Default false.
+   * the program's event loop has been blocked for that long. A daemon does not. Default: only a connection to the locks engine.
    */
   readonly leases?: boolean;
   /** The daemon's run folder. Default: `defaultRunDir`, or `SYSTEM_RUN_DIR` if no daemon listens there. */
@@ -54,7 +54,7 @@ export interface ConnectOptions extends DaemonOptions, ServiceOptions {}
  * @throws CoterieError COTERIE_E_CLIENT_ABSENT (no daemon listens), _ACCESS, _LOST, _PROTOCOL.
  */
 export async function connect(options: ConnectOptions): Promise<Connection> {
-  const { service, requests, path, runDir, wait, signal, open, leases = false } = options;
+  const { service, requests, path, runDir, wait, signal, open, leases } = options;
   const named = open
     ? 'this process'
     : (path ?? (runDir === undefined ? undefined : join(runDir, SOCKET_NAME)));
@@ -66,7 +66,12 @@ export async function connect(options: ConnectOptions): Promise<Connection> {
     let at = '';
     try {
       const { inflow, reader, welcome } = await firstListening(sockets, (next) =>
-        shakeHands((at = next), service, signal, open && (() => open({ leases }))),
+        shakeHands(
+          (at = next),
+          service,
+          signal,
+          open && (() => open(leases === undefined ? {} : { leases })),
+        ),
       );
       if (named === undefined) rememberSocket(at);
       return new Connection(inflow, reader, welcome.nodeId, welcome.maxMessageSize, at, requests);
