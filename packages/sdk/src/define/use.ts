@@ -111,7 +111,10 @@ class SystemHost implements ClientHost {
       },
       start(milliseconds) {
         stop();
-        handle = setTimeout(() => (stop(), expire()), Math.min(milliseconds, MAX_TIMER_MS)).unref();
+        handle = setTimeout(
+          () => (stop(), expire()),
+          Math.min(Math.max(0, milliseconds), MAX_TIMER_MS),
+        ).unref();
       },
       stop,
     };
