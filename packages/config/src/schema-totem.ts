@@ -72,7 +72,7 @@ const counts: Record<string, SectionSchema> = {
   ),
   seqno_unchanged_const: whole(
     'uint32',
-    'After this many token rotations without a new message, the ring is idle: see hold. Between messages that are less than 10 ms apart, the token circulates up to 8 times as long. Default 30.',
+    'After this many token rotations without a new message, the ring is idle: see hold. Between messages that are less than 10 ms apart, the token circulates up to 8 times as long. Between rarer ones, a fast ring of Coterie nodes is idle sooner, unless this is raised. Default 30.',
   ),
   heartbeat_failures_allowed: whole(
     'uint32',
