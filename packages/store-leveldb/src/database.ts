@@ -88,7 +88,10 @@ export class Database {
     return records;
   }
 
-  /** @param whole true: all other records are deleted */
+  /**
+   * @param slices each is copied before the next is requested
+   * @param whole true: all other records are deleted
+   */
   async write(
     slices: Iterable<Change[]> | AsyncIterable<Change[]>,
     seal: Seal,

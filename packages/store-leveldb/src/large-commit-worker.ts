@@ -1,6 +1,5 @@
 /** The thread of `commitInWorker`. */
 import { once } from 'node:events';
-import { deserialize } from 'node:v8';
 import { parentPort, workerData } from 'node:worker_threads';
 import { Database, LOST, type Change } from './database.js';
 import type { LargeCommit, WorkerMessage } from './large-commit.js';
@@ -12,8 +11,7 @@ const send = (message: WorkerMessage): void => parentPort!.postMessage(message);
 async function* slices(): AsyncGenerator<Change[], void> {
   for (;;) {
     send('next');
-    const [bytes] = (await once(parentPort!, 'message')) as [Uint8Array];
-    const slice = deserialize(bytes) as Change[] | undefined;
+    const [slice] = (await once(parentPort!, 'message')) as [Change[] | undefined];
     if (slice === undefined) return;
     yield slice;
   }

@@ -1,4 +1,3 @@
-import { serialize } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { slicesOf, type Change } from './database.js';
 import type { Seal } from './format.js';
@@ -18,14 +17,12 @@ export interface LargeCommit {
 export type WorkerMessage = 'next' | 'committed' | { readonly error: string; readonly corruption: boolean };
 
 export function isLarge(changes: readonly Change[]): boolean {
-  let bytes = 0;
-  for (const [key, value] of changes) bytes += key.length + (value?.length ?? 0);
-  return bytes > LARGE_COMMIT_BYTES;
+  return bytesOf(changes) > LARGE_COMMIT_BYTES;
 }
 
 /** Writes one atomic batch from a worker thread. The database must be closed, and is closed again when this settles. */
 export function commitInWorker(commit: LargeCommit, changes: readonly Change[]): Promise<void> {
-  const slices = slicesOf(changes);
+  const slices = sharedSlicesOf(changes);
   const worker = new Worker(new URL('large-commit-worker.js', import.meta.url), {
     workerData: commit,
     execArgv: [],
@@ -34,10 +31,28 @@ export function commitInWorker(commit: LargeCommit, changes: readonly Change[]):
   let failure: Error | undefined = new Error('the thread that writes has ended early');
   worker.on('error', (error) => (failure = error));
   worker.on('message', (message: WorkerMessage) => {
-    // Unlike a structured clone, `serialize` does not copy the whole buffer behind each view.
-    if (message === 'next') worker.postMessage(serialize(slices.next().value));
+    if (message === 'next') worker.postMessage(slices.next().value);
     else if (message === 'committed') failure = undefined;
     else failure = message.corruption ? new Corruption(message.error) : new Error(message.error);
   });
   return new Promise((resolve, reject) => worker.once('exit', () => (failure ? reject(failure) : resolve())));
+}
+
+/** Each slice overwrites the one before. Cloned slices would pile up as garbage in both threads. */
+function* sharedSlicesOf(changes: readonly Change[]): Generator<Change[], void> {
+  let shared = new Uint8Array(new SharedArrayBuffer(0));
+  for (const slice of slicesOf(changes)) {
+    const bytes = bytesOf(slice);
+    if (bytes > shared.length) shared = new Uint8Array(new SharedArrayBuffer(2 * bytes));
+    let filled = 0;
+    const share = (part: Uint8Array): Uint8Array => {
+      shared.set(part, filled);
+      return shared.subarray(filled, (filled += part.length));
+    };
+    yield slice.map(([key, value]) => [share(key), value && share(value)]);
+  }
+}
+
+function bytesOf(changes: readonly Change[]): number {
+  return changes.reduce((sum, [key, value]) => sum + key.length + (value?.length ?? 0), 0);
 }
