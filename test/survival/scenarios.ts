@@ -49,6 +49,17 @@ export const SCENARIOS: readonly Scenario[] = [
     ],
   },
   {
+    title: 'a cloned folder in a cluster from which the engine is missing',
+    steps: [
+      RECOVER,
+      { do: 'crash', nodes: ALL },
+      { do: 'uninstall', nodes: ALL },
+      { do: 'folder', nodes: [2], fault: 'cloned' },
+      { do: 'start', nodes: ALL },
+      PROBE,
+    ],
+  },
+  {
     title: 'a restart on two full disks beside a stale node',
     steps: [
       ...STALE_THIRD,

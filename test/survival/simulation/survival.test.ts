@@ -5,7 +5,7 @@ import { generate } from '../generate.js';
 import type { Rule } from '../oracle.js';
 import { Run } from '../run.js';
 import { ALL, PROBE, RECOVER, SCENARIOS, THREE_DAEMONS } from '../scenarios.js';
-import type { Schedule, Step } from '../schedule.js';
+import { CLUSTER, type Schedule, type Step } from '../schedule.js';
 import { SimulatedDriver } from './driver.js';
 import { simulate } from './simulate.js';
 
@@ -54,6 +54,20 @@ describe('Acknowledged writes in the simulator survive', function () {
           await mustHold({ seed, incidents: [], setup: { ...THREE_DAEMONS, replication }, steps });
     });
   }
+
+  it('the folder of a trial cluster, while only unlisted nodes have the state in memory', () =>
+    mustHold({
+      seed: 8019,
+      incidents: [],
+      setup: { ...THREE_DAEMONS, size: 5, host: 'member', replication: 'entries', durable: false },
+      steps: [
+        { do: 'trial', node: 2, cluster: CLUSTER },
+        RECOVER,
+        { do: 'scale', size: 3 },
+        { do: 'folder', nodes: [2], fault: 'foreign' },
+        RECOVER,
+      ],
+    }));
 
   it(`the first ${SAMPLE} schedules of the campaign`, async () => {
     for (let seed = 1; seed <= SAMPLE; seed++) await mustHold(generate(seed));

@@ -13,7 +13,7 @@ import {
 import type { Peers } from '@coterie/sdk/host';
 import { attempt } from '@coterie/sdk/internal';
 import type { RunningEngine } from './running-engine.js';
-import { fileOf, stemOf, storesIn } from './state-folder.js';
+import { fileOf, hasUsedFolder, stemOf, storesIn } from './state-folder.js';
 
 export const RETIRED = 'quorum.retired_engines';
 const SEEN = 'seen';
@@ -59,12 +59,15 @@ export class Inventory {
 
   /** Reads the folder. True: it has stores without an engine. */
   findOrphans(): boolean {
-    const stores = storesIn(attempt(() => this.storage.list?.()) ?? []);
-    const own = stores.filter(
-      ({ engine, node = this.me }) => node === this.me && NAME.test(engine) && !this.has(engine),
+    const files = attempt(() => this.storage.list?.()) ?? [];
+    const ignored = storesIn(files).filter(
+      ({ engine, node = this.me }) =>
+        (node === this.me || !hasUsedFolder(files, engine, this.me)) &&
+        NAME.test(engine) &&
+        !this.has(engine),
     );
-    this.orphans = new Map(own.map(({ engine, file }) => [engine, file]));
-    return own.length > 0;
+    this.orphans = new Map(ignored.map(({ engine, file }) => [engine, file]));
+    return ignored.length > 0;
   }
 
   encode(): Uint8Array {

@@ -29,6 +29,11 @@ export function storesIn(files: readonly string[]): readonly StoreName[] {
   });
 }
 
+/** Nodes that have shared a folder from their first start on may go on doing so. */
+export function hasUsedFolder(files: readonly string[], engine: string, node: NodeId): boolean {
+  return ['standing', 'owner'].some((suffix) => files.includes(fileOf(engine, node, suffix)));
+}
+
 /** @throws CoterieError COTERIE_E_STATE_IO */
 export function readOrRetry<T>(read: () => T): T {
   try {
@@ -65,9 +70,7 @@ export class FolderClaim {
       );
     if (own && restored)
       throw this.foreign(restored, `would be ignored beside ${own.file}. Restore into an empty folder`);
-    // Nodes that have shared a folder from their first start on may go on doing so.
-    const isAtHome = ['standing', 'owner'].some((suffix) => files.includes(fileOf(engine, node, suffix)));
-    const [other] = usable || isAtHome ? [] : stores;
+    const [other] = usable || hasUsedFolder(files, engine, node) ? [] : stores;
     if (other)
       throw this.foreign(
         other,

@@ -77,9 +77,9 @@ export class EpochDecision {
 
   /** The nodes that may have a later state. Members of the last epoch may have it without being voters. */
   get absent(): readonly NodeId[] {
-    const { voters = [], next = [], members = [] } = this.config ?? {};
+    const { voters = [], next = [] } = this.config ?? {};
     const listed = this.all.flatMap((report) => report.listed);
-    const holders = voters.length > 0 && this.hasLastEpoch ? [] : members;
+    const holders = voters.length > 0 && this.hasLastEpoch ? [] : this.lastMembers;
     const all = new Set([...voters, ...next, ...listed, ...holders]);
     return [...all].filter((node) => !this.isPresent(node)).sort((a, b) => a - b);
   }
@@ -117,6 +117,14 @@ export class EpochDecision {
 
   protected get all(): readonly Report[] {
     return [...this.reports.values()];
+  }
+
+  /** Without a state, nothing tells which of several histories is the cluster's. So the members of each count. */
+  protected get lastMembers(): readonly NodeId[] {
+    const { config, version } = this;
+    const known = version === undefined ? this.all.flatMap((report) => report.config) : [];
+    const others = known.filter(({ id }) => !sameHistory(id, config?.id));
+    return [config, ...others].flatMap((each) => each?.members ?? []);
   }
 
   protected get hasLastEpoch(): boolean {
@@ -164,7 +172,7 @@ export class EpochDecision {
     // An absent node may still have in its memory what was not on the disks.
     if (this.hasLastEpoch || (durable && this.hasAllCommits(config, everybody, trusted)))
       return everybody || timedOut || version!.origin !== Origin.partialDisk ? 'continued' : undefined;
-    const gone = trusted && config.members.every((node) => this.isPresent(node));
+    const gone = trusted && this.lastMembers.every((node) => this.isPresent(node));
     return !durable && (everybody || (timedOut && (gone || !this.some(Flag.used)))) ? 'reset' : undefined;
   }
 

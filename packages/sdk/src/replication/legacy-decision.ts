@@ -18,6 +18,10 @@ import { Flag, has, longestList } from './report.js';
  * here may change. Each member without the engine votes as a quorum device does.
  */
 export class LegacyDecision extends EpochDecision {
+  protected override get lastMembers(): readonly NodeId[] {
+    return this.config?.members ?? [];
+  }
+
   override get withoutEpochs(): boolean {
     return this.round.speakers.some((node) => !this.reports.has(node));
   }

@@ -91,8 +91,10 @@ export class NodeState {
   }
 
   /** Takes over the configuration of a ring, and the role that this node has there. */
-  follow({ config, voting, writable }: EpochDecision, me: NodeId): void {
+  follow({ config, version, voting, writable }: EpochDecision, me: NodeId): void {
     if (config === undefined) return;
+    // A ring without a state may have picked the wrong history, and only this node may know who has the right one.
+    if (version === undefined && this.config !== undefined && !sameHistory(this.config.id, config.id)) return;
     this.config = config;
     if (this.role === 'delegated') return;
     if (!voting.has(me)) this.role = 'learner';
