@@ -29,8 +29,8 @@ export class Oracle {
   private readonly owed = new Set<string>();
   /** Values of trial clusters in the folders of this one. */
   private readonly foreign = new Set<string>();
-  /** For each value, the later writes that prove to a store that it was acknowledged. */
-  private readonly successors = new Map<string, readonly string[]>();
+  /** A later write has followed these, so the stores know that they were acknowledged. */
+  private readonly committed = new Set<string>();
   private readonly movedAside = new Set<string>();
   /** The highest fencing token so far. */
   fence = 0n;
@@ -57,7 +57,7 @@ export class Oracle {
 
   /** @param earlier the values that the node had returned before this write began */
   acknowledged(life: Life, value: string, earlier: readonly string[]): void {
-    for (const each of earlier) this.successors.set(each, [...(this.successors.get(each) ?? []), value]);
+    for (const each of earlier) this.committed.add(each);
     if (this.model.isEngineNew) this.doubt('no majority has ever had the engine');
     life.values.add(value);
     if (this.model.setup.durable || this.isInMemory(value)) this.owed.add(value);
@@ -162,7 +162,7 @@ export class Oracle {
   /** All nodes serve this state. From now on it is owed in full. */
   recovered(state: readonly string[]): void {
     const missing = this.missing(state);
-    const dropped = [...this.owed].filter((value) => this.isProven(value) && !state.includes(value));
+    const dropped = [...this.owed].filter((value) => this.committed.has(value) && !state.includes(value));
     if (missing.length > 0) this.violate('destroyed', `no state and no backup has ${missing.join(' ')}`);
     else if (this.model.setup.durable && dropped.length > 0 && !this.operatorActed)
       this.violate('replaced', `${dropped.join(' ')} went to a backup without force`);
@@ -171,11 +171,6 @@ export class Oracle {
     this.foreign.clear();
     for (const value of state) this.owed.add(value);
     this.inDoubt = this.operatorErred = this.operatorActed = false;
-  }
-
-  /** A store without any of its successors cannot tell a value from a write that was never acknowledged. */
-  private isProven(value: string): boolean {
-    return this.successors.get(value)?.some((later) => !this.inDoubt || this.owed.has(later)) ?? false;
   }
 
   private hasAll(node: NodeId): boolean {
