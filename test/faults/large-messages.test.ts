@@ -9,7 +9,7 @@ import type { Site } from './site.js';
 
 const MB = 1_000_000;
 /** Milliseconds for all messages. Many daemons share the processors. */
-const PATIENCE = 750_000;
+const PATIENCE = 400_000;
 
 interface Bulk {
   readonly senders: readonly number[];

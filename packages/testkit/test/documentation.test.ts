@@ -48,13 +48,7 @@ describe('docs/testing-an-engine.md', function () {
 
   it('has an engine and a test of it that pass as they stand there', () => {
     const lines = blocks.get('sum.test.ts')!.trim().split('\n').length;
-    const output = node(
-      folder,
-      'node_modules/mocha/bin/mocha.js',
-      '--timeout=20s',
-      '--reporter=json',
-      'sum.test.js',
-    );
+    const output = node(folder, 'node_modules/mocha/bin/mocha.js', '--reporter', 'json', 'sum.test.js');
     const { stats, tests } = JSON.parse(output) as Result;
     assert.equal(stats.passes, 1);
     console.log(`      its test has ${lines} lines and took ${tests[0]?.duration} ms`);
