@@ -20,7 +20,7 @@ async function connect(): Promise<CpgClient> {
   if (port !== undefined) {
     const { join } = await import('@coterie/member');
     const place = { ring0_addr: '127.0.0.1', ring0_port: Number(port) };
-    return CpgClient.connect(await join({ cluster: 'bench', members: { 1: place }, node: 1 }));
+    return CpgClient.connect(await join({ cluster: 'bench', members: { 1: place }, node: 1, key: false }));
   }
   for (;;) {
     try {
