@@ -98,9 +98,9 @@ inline synchronise() {
   assert(dataCurrent || (ring & current) == 0);
   EACH(i) { if :: IN(i, ring) && RANK(i) == top -> loaded = loaded | BIT(i) :: else fi }
   decide(wanted);
-  /* Durable state never goes back, and a majority with its disks recovers. */
+  /* Durable state never goes back, and a majority with its disks recovers. While the list changes, all nodes do. */
   assert(!durable || !begun || dataCurrent);
-  assert(!durable || begun || wipes > 0 || NEW != OLD || !MOST(ring, OLD))
+  assert(!durable || begun || wipes > 0 || (NEW == OLD -> !MOST(ring, OLD) : ring != ALL))
 }
 
 inline restart(n) {
@@ -129,6 +129,7 @@ inline commit(set) {
   stored = stored | set; diskCurrent = diskCurrent | set
 }
 
+#define CAUGHT_UP (ring & (filedVotes | ~FOLDERS) & (durable -> stored : ALL))
 #define SUPPORTED(list, configured) (MOST(voting & (configured), TARGET(list)) && MOST(ring, list))
 
 active proctype cluster() {
@@ -215,7 +216,7 @@ end:
      }
   :: atomic {
        confirmed && last < STEPS && (cf[now].next != 0 || (cf[now].voters != TARGET(NEW) && SUPPORTED(NEW, updated) &&
-         !(cf[now].voters == OLD && SUPPORTED(OLD, ~updated))));
+         !(cf[now].voters == OLD && SUPPORTED(OLD, ~updated)))) && MAY_CHANGE(NEW, CAUGHT_UP);
        some(live);
        d_step { changeVoters(NEW); follow() }
      }

@@ -7,6 +7,7 @@ const WITH_FOLDERS = 'STEPS=3 RESTARTS=1 FOLDERS=7';
 const GROWING = 'STEPS=4 RESTARTS=0 OLD=1 NEW=7';
 const DURABLE = 'DURABLE STEPS=3 RESTARTS=2';
 const WIPED = 'DURABLE STEPS=3 RESTARTS=2 WIPES=2 IN_STEP';
+const DURABLE_GROWING = 'DURABLE STEPS=4 RESTARTS=2 OLD=1 NEW=7 RELOADED IN_STEP';
 const SHRINKING = 'DURABLE STEPS=4 RESTARTS=1 RESTARTING=1 OLD=7 NEW=1 RELOADED IN_STEP';
 
 const configurations = {
@@ -15,6 +16,7 @@ const configurations = {
   'a list that grows from 1 to 3': GROWING,
   'durable state': DURABLE,
   'durable state on disks that are replaced': WIPED,
+  'durable state on a list that grows from 1 to 3': DURABLE_GROWING,
   'durable state on a list that shrinks from 3 to 1': SHRINKING,
 };
 
@@ -47,6 +49,9 @@ describeWith([program('spin'), program('gcc')], 'The model of replicated state',
 
   for (const [what, macros] of Object.entries(mutants))
     it(`loses one if ${what}`, () => assert.match(search(macros), /assertion violated/));
+
+  it('leaves all nodes waiting if the voters change before the next ones have caught up', () =>
+    assert.match(search(`NO_CATCH_UP ${DURABLE_GROWING}`), /assertion violated.*wipes/));
 
   it('leaves a majority with its disks waiting if a store has to know the last epoch', () =>
     assert.match(search(`DISKS_NEED_LAST_EPOCH ${DURABLE}`), /assertion violated.*wipes/));

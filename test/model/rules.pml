@@ -68,6 +68,12 @@ inline step() {
 
 /* EpochDecision.changeVoters. A learner does not become a voter. */
 #define TARGET(list) ((list) & (cf[now].voters | voting))
+/* `caughtUp` has the members that have saved their vote and the state. */
+#ifdef NO_CATCH_UP
+#define MAY_CHANGE(list, caughtUp) 1
+#else
+#define MAY_CHANGE(list, caughtUp) (cf[now].next != 0 || MOST(caughtUp, TARGET(list)))
+#endif
 inline changeVoters(list) {
   step();
   if

@@ -63,13 +63,14 @@ export function rejected(transitions: readonly Transition[]): readonly Transitio
 #define STEPS 7
 #include "rules.pml"
 int n;
-byte kind, listed, savers, matches;
+byte kind, listed, savers, caughtUp, matches;
 init {
   for (n : 0 .. ${transitions.length - 1}) {
     now = 0; data = 0; begun = 0; last = 5;
     if ${each(({ kind, given }) => `kind = ${KINDS.indexOf(kind)}; ${given}`)} fi;
     if :: kind == 0 -> decide(listed) :: else -> confirm(savers) fi;
-    if :: kind == 2 && confirmed -> voting = votes; changeVoters(listed) :: else fi;
+    if :: kind == 2 -> voting = votes :: else fi;
+    if :: kind == 2 && confirmed && MAY_CHANGE(listed, caughtUp) -> changeVoters(listed) :: else fi;
     if ${each(({ result }) => `matches = (${result})`)} fi;
     printf("transition %d: %d\\n", n, matches)
   }
@@ -120,11 +121,13 @@ function later(
   wasWritable: boolean,
 ): Transition | undefined {
   const { voters, next } = decision.config!;
-  const savers = [...decision.reports].filter(([, { saved }]) => saved >= before.step).map(([node]) => node);
+  const saversOf = (step: number): number =>
+    mask([...decision.reports].filter(([, { saved }]) => saved >= step).map(([node]) => node));
   const given = [
     ...fieldsOf(before, decision).map(([field, value]) => `cf[1].${field} = ${value}`),
     membersOf(decision),
-    `now = 1; voting = ${voting}; savers = ${mask(savers)}; votes = ${mask(decision.voting)}; listed = ${mask(next)}`,
+    `savers = ${saversOf(before.step)}; caughtUp = ${saversOf(2)}`,
+    `now = 1; voting = ${voting}; votes = ${mask(decision.voting)}; listed = ${mask(next)}`,
   ].join('; ');
   if (mask(voters) !== mask(before.voters) || mask(next) !== mask(before.next))
     return {

@@ -69,6 +69,57 @@ describe('Acknowledged writes in the simulator survive', function () {
       ],
     }));
 
+  it('in a backup, with a warning, if a majority is rolled back and the last disk has just failed', async () => {
+    const nodes = [1, 3];
+    const steps: Step[] = [
+      RECOVER,
+      { do: 'snapshot', nodes },
+      PROBE,
+      { do: 'disk', nodes: [2], state: 'read-only' },
+      PROBE,
+      { do: 'folder', nodes, fault: 'old' },
+      { do: 'start', nodes },
+      PROBE,
+      RECOVER,
+    ];
+    const setup = { ...THREE_DAEMONS, host: 'member', replication: 'snapshot' } as const;
+    const { violations, story } = await simulate({ seed: 13954, incidents: [], setup, steps }, true);
+    // A known limit: no file says that the writes were acknowledged, so the node does not wait for a force.
+    assert.deepEqual([...violations.keys()], ['replaced']);
+    assert.match(story.join('\n'), /\[2\] warn .*keep this backup: ledger_2\.truncated\.backup/);
+  });
+
+  describe('three new voters beside two', () => {
+    const [nodes, five] = [
+      [1, 2, 5],
+      [1, 2, 3, 4, 5],
+    ];
+    const setup = { ...THREE_DAEMONS, size: 5, replication: 'entries' } as const;
+    const install: Step[] = [
+      { do: 'uninstall', nodes },
+      { do: 'start', nodes: five },
+      PROBE,
+      { do: 'crash', nodes },
+      { do: 'install', nodes },
+    ];
+    const restart: Step[] = [{ do: 'crash', nodes: five }, RECOVER];
+
+    it('whose disks are full', () => {
+      const join: Step[] = [{ do: 'disk', nodes, state: 'full' }, { do: 'start', nodes }, PROBE];
+      return mustHold({ seed: 1, incidents: [], setup, steps: [...install, ...join, ...restart] });
+    });
+
+    it('with a crash of all after each disk write of the change', async () => {
+      for (let writes = 1; writes <= 12; writes++) {
+        const join: Step[] = [
+          { do: 'start', nodes },
+          { do: 'await-disk', node: 3, writes },
+        ];
+        await mustHold({ seed: writes, incidents: [], setup, steps: [...install, ...join, ...restart] });
+      }
+    });
+  });
+
   it(`the first ${SAMPLE} schedules of the campaign`, async () => {
     for (let seed = 1; seed <= SAMPLE; seed++) await mustHold(generate(seed));
   });

@@ -211,12 +211,14 @@ export class DurableState<T> implements Keeper, Disk {
     return !this.busy || this.failure !== undefined || this.commitsLeft <= 0;
   }
 
-  setAside(label: string): string | undefined {
+  setAside(label: string, warning?: string): string | undefined {
     const { data, writer } = this;
     if (!data.complete()) return this.backup;
     const [head, entries] = [this.head(), [...data.keyed()]];
     if (entries.length === 0) return undefined;
-    return (this.backup = writer?.setAside(label, () => backupRecords(head, entries, data.codec(head.wire))));
+    this.backup = writer?.setAside(label, () => backupRecords(head, entries, data.codec(head.wire)));
+    if (warning !== undefined && this.backup !== undefined) this.port.log.warn(`${warning}: ${this.backup}`);
+    return this.backup;
   }
 
   erase(then: () => void): void {

@@ -206,7 +206,10 @@ export class EpochDecision {
       if (target.join() === voters.join()) return;
       wanted ??= target;
     }
-    if (wanted !== undefined) this.step({ next: wanted });
+    if (wanted === undefined) return;
+    // The next voters catch up first. Otherwise a restart could not tell them from voters that have lost their files.
+    if (step === 1) this.step({});
+    else if (most(wanted, (node) => (this.reports.get(node)?.saved ?? 0) > 1)) this.step({ next: wanted });
   }
 
   protected leaveJointConsensus(): void {

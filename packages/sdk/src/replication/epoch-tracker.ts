@@ -310,13 +310,13 @@ export class EpochTracker implements Custodian, Ballots {
     this.custody!.save(fileOf(state), (saved) => {
       if (decision !== this.decision) return;
       if (saved) {
-        const { step, next } = state.config;
+        const { step } = state.config;
         const confirm = (): void => {
           this.saved = Math.max(this.saved, step);
           this.changed();
         };
         // A majority of the next voters must have what a majority of the present ones has acknowledged.
-        if (step > 1 && next.length > 0 && this.disk !== undefined) this.disk.flush(confirm);
+        if (step > 1 && this.disk !== undefined) this.disk.flush(confirm);
         else confirm();
       } else if (this.filed === state) {
         this.filed = undefined;

@@ -6,6 +6,8 @@ import { contains } from './log-summary.js';
 import type { Report } from './report.js';
 
 const SAVE_RETRY_MS = 1000;
+const TRUNCATED =
+  'the other members may lack its last writes. After a crash, those were never acknowledged. If the folders of the others were replaced by old copies, keep this backup';
 
 /** The state in memory, and the way in which it travels. */
 export interface Transfer {
@@ -34,7 +36,7 @@ export interface Disk {
   /** The node is leaving. False: a last commit is underway. */
   settle(): boolean;
   /** Writes a backup before the next commit, and returns its name. Undefined: there is nothing to write, or no store. */
-  setAside(label: string): string | undefined;
+  setAside(label: string, warning?: string): string | undefined;
   /** Empties the store, after any backup. */
   erase(then: () => void): void;
 }
@@ -54,7 +56,7 @@ export function preserve(replica: Replica, own: Report, winner: Report, changedI
     custody.recovery.restart('it loads its own state again');
     return false;
   }
-  if (why === undefined) disk?.setAside('truncated');
+  if (why === undefined) disk?.setAside('truncated', TRUNCATED);
   else discard(replica, why);
   return true;
 }
