@@ -8,6 +8,8 @@ import { fromTypedJson, toTypedJson } from './typed-json.js';
 const ATTEMPT_TIMEOUT_MS = 2000;
 /** The key of a call outlasts its timeout by so much, for clocks that differ. */
 const EXPIRY_MARGIN_MS = 30_000;
+/** A timer may fire early by less than this, which is no time for a retry. */
+const TIMER_SLACK_MS = 5;
 const MAX_TIMEOUT_MS = 12 * 3_600_000;
 
 /**
@@ -45,7 +47,7 @@ export class RemoteCalls {
           inDoubt,
           signal.reason,
         );
-      if (left <= 0)
+      if (left <= (failures > 0 ? TIMER_SLACK_MS : 0))
         throw new RemoteError(
           'COTERIE_E_CALL_TIMEOUT',
           `${name}: no answer within ${timeout / 1000} s: ${last}`,
