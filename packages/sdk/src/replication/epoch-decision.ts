@@ -207,6 +207,7 @@ export class EpochDecision {
       wanted ??= target;
     }
     if (wanted === undefined) return;
+    if (!this.all.every((report) => has(report, Flag.catchesUp))) return this.step({ next: wanted });
     // The next voters catch up first. Otherwise a restart could not tell them from voters that have lost their files.
     if (step === 1) this.step({});
     else if (most(wanted, (node) => (this.reports.get(node)?.saved ?? 0) > 1)) this.step({ next: wanted });

@@ -388,7 +388,8 @@ export class EpochTracker implements Custodian, Ballots {
     const custody = this.custody!;
     const { listed, quorate, byMajority } = custody;
     const leaving = this.leaving !== undefined;
-    const flags = node.flags | flagsOf({ quorate, lenient: !byMajority, timedOut, forces, leaving });
+    const flags =
+      node.flags | Flag.catchesUp | flagsOf({ quorate, lenient: !byMajority, timedOut, forces, leaving });
     const text = `${flags & REPORTED} ${saved} ${listed.join()}`;
     if (text === this.sent) return true;
     const report: Report = {

@@ -36,6 +36,8 @@ export const Flag = {
   restored: 4096,
   /** A ring has excluded it, and none has taken it in since. */
   excluded: 8192,
+  /** Its release lets the next voters catch up before joint consensus. All members have to decide alike. */
+  catchesUp: 16384,
 } as const;
 
 export const REPORT = 0xfff8;

@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { EpochDecision } from '../dist/replication/epoch-decision.js';
+import { BEFORE_EPOCHS, Origin } from '../dist/replication/epoch.js';
+import { Flag, type Report } from '../dist/replication/report.js';
+
+const ALL = [1, 2, 3];
+const ring = { representative: 1, sequence: 9 };
+const id = { ...BEFORE_EPOCHS, founded: 1000, epoch: 5 };
+const config = {
+  id,
+  source: 0,
+  fork: 0,
+  step: 1,
+  minority: 0,
+  members: [1],
+  voters: [1],
+  next: [],
+  delegations: [],
+};
+
+/** Nodes 2 and 3 join node 1. The result lets nodes save a step, and returns the next voters. */
+function grow(flagsOfFirst: number): (step: number, nodes: readonly number[]) => readonly number[] {
+  const empty: Report = {
+    ring,
+    incarnation: 1,
+    flags: Flag.quorate | Flag.catchesUp,
+    saved: 0,
+    wall: 0,
+    listed: ALL,
+    version: [],
+    config: [],
+  };
+  const first: Report = {
+    ...empty,
+    flags: Flag.quorate | Flag.votes | flagsOfFirst,
+    version: [{ id, origin: Origin.memory, position: 0 }],
+    config: [config],
+  };
+  const reports = new Map(ALL.map((node) => [node, node === 1 ? first : empty]));
+  const view = { ring, members: ALL, joined: [2, 3], left: [] };
+  const decision = new EpochDecision({
+    view,
+    speakers: ALL,
+    reports,
+    winner: { node: 1, quorateIn: 5 },
+    corosync: [],
+    suspended: [],
+    retired: [],
+  });
+  return (saved, nodes) => {
+    for (const node of nodes) decision.take(node, { ...reports.get(node)!, saved });
+    return decision.config!.next;
+  };
+}
+
+describe('joint consensus', () => {
+  it('begins when a majority of the next voters has caught up', () => {
+    const save = grow(Flag.catchesUp);
+    assert.deepEqual([save(1, ALL), save(2, [1]), save(2, [3])], [[], [], ALL]);
+  });
+
+  it('begins at once beside a member of release 0.1.1, which decides so', () =>
+    assert.deepEqual(grow(0)(1, [1]), ALL));
+});
