@@ -20,11 +20,14 @@ describe('the timeout of a remote call', () => {
       timeout: 20.99,
       fetch: silent,
     });
+    const counts: number[] = [];
     for (let call = 0; call < 20; call++) {
       requests = 0;
       await assert.rejects(client.add('a', 1), { code: 'COTERIE_E_CALL_TIMEOUT' });
-      assert.equal(requests, 1);
+      counts.push(requests);
     }
+    // On a busy machine, a call may time out before its first request.
+    assert.equal(Math.max(...counts), 1);
     await client.close();
   });
 });

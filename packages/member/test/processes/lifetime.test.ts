@@ -25,14 +25,20 @@ describe('a member that has been closed', function () {
   async function cycle(thread: 'worker' | 'program'): Promise<void> {
     const [port] = await freePorts(1);
     const members = { 1: { ring0_addr: '127.0.0.1', ring0_port: port! } };
-    await using _ = await join({ cluster: 'once', members, node: 1, thread });
+    await using _ = await join({ cluster: 'once', members, node: 1, key: false, thread });
   }
 
   /** Bytes that are in use after garbage collection. */
   async function used(): Promise<number> {
     await new Promise((resolve) => setTimeout(resolve, TIMEOUT_MS));
-    collectGarbage();
-    return process.memoryUsage().heapUsed;
+    // One collection does not free all garbage.
+    for (let least = Infinity; ;) {
+      collectGarbage();
+      const { heapUsed } = process.memoryUsage();
+      if (heapUsed >= least) return least;
+      least = heapUsed;
+      await new Promise((resolve) => setTimeout(resolve, 20));
+    }
   }
 
   for (const thread of ['program', 'worker'] as const) {
