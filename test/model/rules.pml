@@ -72,7 +72,7 @@ inline step() {
 #ifdef NO_CATCH_UP
 #define MAY_CHANGE(list, caughtUp) 1
 #else
-#define MAY_CHANGE(list, caughtUp) (cf[now].next != 0 || MOST(caughtUp, TARGET(list)))
+#define MAY_CHANGE(list, caughtUp) (cf[now].next != 0 || !durable || MOST(cf[now].voters, TARGET(list)) || MOST(caughtUp, TARGET(list)))
 #endif
 inline changeVoters(list) {
   step();

@@ -126,7 +126,7 @@ function later(
   const given = [
     ...fieldsOf(before, decision).map(([field, value]) => `cf[1].${field} = ${value}`),
     membersOf(decision),
-    `savers = ${saversOf(before.step)}; caughtUp = ${saversOf(2)}`,
+    `savers = ${saversOf(before.step)}; caughtUp = ${saversOf(2)}; durable = ${Number(decision.some(Flag.durable))}`,
     `now = 1; voting = ${voting}; votes = ${mask(decision.voting)}; listed = ${mask(next)}`,
   ].join('; ');
   if (mask(voters) !== mask(before.voters) || mask(next) !== mask(before.next))

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import type { Timer } from '../dist/ports/runtime.js';
+import { DurableAcks } from '../dist/replication/durable-acks.js';
 import { EpochDecision } from '../dist/replication/epoch-decision.js';
 import { BEFORE_EPOCHS, Origin } from '../dist/replication/epoch.js';
 import { Flag, type Report } from '../dist/replication/report.js';
@@ -32,7 +34,7 @@ function grow(flagsOfFirst: number): (step: number, nodes: readonly number[]) =>
   };
   const first: Report = {
     ...empty,
-    flags: Flag.quorate | Flag.votes | flagsOfFirst,
+    flags: Flag.quorate | Flag.votes | Flag.durable | flagsOfFirst,
     version: [{ id, origin: Origin.memory, position: 0 }],
     config: [config],
   };
@@ -57,6 +59,30 @@ describe('joint consensus', () => {
   it('begins when a majority of the next voters has caught up', () => {
     const save = grow(Flag.catchesUp);
     assert.deepEqual([save(1, ALL), save(2, [1]), save(2, [3])], [[], [], ALL]);
+  });
+
+  it('holds back an acknowledgement, which then needs no further report', () => {
+    const due = new Map<number, () => void>();
+    const timer = (expire: () => void): Timer => ({
+      running: false,
+      start: (ms) => void due.set(ms, expire),
+      stop() {},
+    });
+    let held = true;
+    const acks = new DurableAcks(
+      { timer },
+      () => [1],
+      () => true,
+      () => undefined,
+      () => held,
+    );
+    const told: boolean[] = [];
+    acks.wait(1, (stored) => told.push(stored));
+    acks.heard(1, 1);
+    assert.deepEqual(told, []);
+    held = false;
+    due.get(Math.min(...due.keys()))!();
+    assert.deepEqual(told, [true]);
   });
 
   it('begins at once beside a member of release 0.1.1, which decides so', () =>

@@ -89,6 +89,24 @@ describe('Acknowledged writes in the simulator survive', function () {
     assert.match(story.join('\n'), /\[2\] warn .*keep this backup: ledger_2\.truncated\.backup/);
   });
 
+  it('the loss of the first voter as soon as two new ones have acknowledged a write', async () => {
+    const nodes = [2, 3];
+    const steps: Step[] = [
+      { do: 'uninstall', nodes },
+      { do: 'start', nodes: ALL },
+      PROBE,
+      { do: 'crash', nodes },
+      { do: 'install', nodes },
+      { do: 'start', nodes },
+      PROBE,
+      { do: 'kill', nodes: [1] },
+      PROBE,
+    ];
+    for (let seed = 1; seed <= 10; seed++)
+      await mustHold({ seed, incidents: [], setup: THREE_DAEMONS, steps });
+    await mustHold(generate(263));
+  });
+
   describe('three new voters beside two', () => {
     const [nodes, five] = [
       [1, 2, 5],

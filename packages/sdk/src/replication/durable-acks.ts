@@ -26,17 +26,20 @@ export class DurableAcks {
   /**
    * @param suffice would a change survive a power loss if these members had it on their disks?
    * @param nack asks the members for their positions
+   * @param held true: nothing is acknowledged for now. It is asked again with each report and each `nack`
    */
   constructor(
     timers: Timers,
     private readonly members: () => readonly NodeId[],
     private readonly suffice: (nodes: ReadonlySet<NodeId>) => boolean,
     nack: () => void,
+    private readonly held: () => boolean,
   ) {
     this.timer = timers.timer(() => this.expire());
     this.nackTimer = timers.timer(() => {
       this.nackTimer.start(NACK_INTERVAL_MS);
       nack();
+      this.advance();
     });
   }
 
@@ -77,7 +80,16 @@ export class DurableAcks {
     // Direct reports overtake those in the ring's order.
     if (position < (this.positions.get(from) ?? 0)) return;
     this.positions.set(from, position);
-    if (position <= this.stored) return;
+    if (position > this.stored) this.advance();
+  }
+
+  /** The changes that are waited for may be lost. */
+  fail(): void {
+    this.release(() => true, false);
+  }
+
+  private advance(): void {
+    if (this.held()) return;
     const nodes = new Set<NodeId>();
     for (const [node, reached] of [...this.positions].sort(([, a], [, b]) => b - a)) {
       if (reached <= this.stored) return;
@@ -85,11 +97,6 @@ export class DurableAcks {
       this.stored = reached;
       return this.release((waiter) => waiter.position <= reached, true);
     }
-  }
-
-  /** The changes that are waited for may be lost. */
-  fail(): void {
-    this.release(() => true, false);
   }
 
   private expire(): void {

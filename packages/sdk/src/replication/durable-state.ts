@@ -130,6 +130,7 @@ export class DurableState<T> implements Keeper, Disk {
       () => this.epochs.members,
       (nodes) => this.suffice(nodes),
       () => this.reports.request(),
+      () => this.epochs.decision?.awaitsNewVoters === true,
     );
     this.reports.connect(cluster, port);
     const write = port.timer(() => {

@@ -50,6 +50,7 @@ export class EpochDecision {
   /** The members whose votes count. The others are learners. */
   readonly voting = new Set<NodeId>();
   readonly reports: Map<NodeId, Report>;
+  private catchingUp = false;
 
   constructor(readonly round: Round) {
     this.reports = round.reports;
@@ -93,6 +94,12 @@ export class EpochDecision {
   /** True: a member without a vote of its own can make a minority of the voters quorate. */
   get hasWitness(): boolean {
     return this.round.corosync.length > 0;
+  }
+
+  /** True: most of the next voters are new, and could not go on without the present ones yet. */
+  get awaitsNewVoters(): boolean {
+    const { next = [] } = this.config ?? {};
+    return next.length > 0 ? this.needsCatchUp(next) : this.catchingUp;
   }
 
   /** True: the quorum provider alone decides. */
@@ -192,6 +199,7 @@ export class EpochDecision {
   protected changeVoters({ voters, next, step }: EpochConfig): void {
     // Members confirm a later step only when their disks have the state, which the first step cannot wait for.
     if (next.length > 0) return step === 1 ? this.step({}) : this.leaveJointConsensus();
+    this.catchingUp = false;
     const { view, corosync, retired } = this.round;
     const isEligible = (node: NodeId): boolean =>
       this.voting.has(node) || (voters.includes(node) && !corosync.includes(node) && !retired.includes(node));
@@ -207,14 +215,15 @@ export class EpochDecision {
       wanted ??= target;
     }
     if (wanted === undefined) return;
-    if (!this.all.every((report) => has(report, Flag.catchesUp))) return this.step({ next: wanted });
-    // The next voters catch up first. Otherwise a restart could not tell them from voters that have lost their files.
+    this.catchingUp = this.needsCatchUp(wanted);
+    if (!this.catchingUp) return this.step({ next: wanted });
     if (step === 1) this.step({});
     else if (most(wanted, (node) => (this.reports.get(node)?.saved ?? 0) > 1)) this.step({ next: wanted });
   }
 
   protected leaveJointConsensus(): void {
     const { next, delegations } = this.config!;
+    this.catchingUp = false;
     this.step({
       voters: next,
       next: [],
@@ -244,6 +253,12 @@ export class EpochDecision {
   private mayBeForeign({ id, voters, next }: EpochConfig, listed: readonly NodeId[]): boolean {
     const hasStranger = this.round.suspended.some((node) => !voters.includes(node) && !next.includes(node));
     return hasStranger && id.generation === 0 && !most(listed, (node) => this.isPresent(node));
+  }
+
+  /** After a restart, new voters that have saved nothing look like voters that have lost their files. */
+  private needsCatchUp(next: readonly NodeId[]): boolean {
+    if (!this.some(Flag.durable) || !this.all.every((report) => has(report, Flag.catchesUp))) return false;
+    return !most(next, (node) => this.config!.voters.includes(node));
   }
 
   /** Each acknowledged durable write is in one of the stores here, although none of them has seen the last epoch. */
