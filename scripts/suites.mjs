@@ -55,15 +55,17 @@ export const FIXED_PART = [
  * @type {readonly Group[]}
  */
 export const GROUPS = [
+  // Hundreds of megabytes need a fast token, which corosync does not have beside the other scenarios.
+  { suite: 'faults', files: /^test\/faults\/large-messages\./, alone: true },
   { suite: 'faults', files: /^test\/faults\//, alone: true },
   { suite: 'faults', files: /^test\/survival\/processes\//, alone: true },
   { suite: 'interop', files: /^test\/interop\/(interop|knet|knet-tools|mixed-ring)\./, alone: true },
-  { suite: 'e2e', files: /^test\/e2e\/(?!(rings|tutorial)\.)/ },
+  { suite: 'e2e', files: /^test\/e2e\/rings\./, alone: true },
+  { suite: 'e2e', files: /^test\/e2e\/(?!tutorial\.)/ },
   { suite: 'interop', files: /^test\/interop\// },
   { suite: 'e2e', files: /^test\/author\// },
   { suite: 'e2e', files: /^test\/packaging\// },
   { suite: 'e2e', files: /\/test\/processes\// },
-  { suite: 'e2e', files: /^test\/e2e\/rings\./ },
   { suite: 'e2e', files: /^test\/e2e\/tutorial\./ },
   { suite: 'simulation', files: /^test\/survival\/simulation\// },
   { suite: 'simulation', files: /\/test\/simulation\// },

@@ -28,6 +28,13 @@ describe('a member that has been closed', function () {
     await using _ = await join({ cluster: 'once', members, node: 1, key: false, thread });
   }
 
+  /** What keeps the process alive once the pending immediates have run. One that repeats lets the test time out. */
+  async function handles(): Promise<string[]> {
+    do await new Promise((resolve) => setTimeout(resolve, 1));
+    while (process.getActiveResourcesInfo().includes('Immediate'));
+    return process.getActiveResourcesInfo().sort();
+  }
+
   /** Bytes that are in use after garbage collection. */
   async function used(): Promise<number> {
     await new Promise((resolve) => setTimeout(resolve, TIMEOUT_MS));
@@ -44,9 +51,9 @@ describe('a member that has been closed', function () {
   for (const thread of ['program', 'worker'] as const) {
     it(`leaves no handle behind (thread: ${thread})`, async () => {
       await cycle(thread);
-      const before = process.getActiveResourcesInfo().sort();
+      const before = await handles();
       await cycle(thread);
-      assert.deepEqual(process.getActiveResourcesInfo().sort(), before);
+      assert.deepEqual(await handles(), before);
     });
   }
 
