@@ -196,7 +196,15 @@ describeScenarios('Names', [
       const node = site.node(1);
       node.machine.write('/etc/hosts', `127.0.1.1 node1\n${site.hosts.address(2)} node2\n`);
       const warning = /"node1" resolves to the loopback address 127\.0\.1\.1/;
-      assert.match(await node.machine.must(...node.daemon, '-t'), warning);
+      // On a busy machine the resolver may miss its timeout, and then the command knows no address.
+      const mustWarn = (command: () => Promise<string>): Promise<void> =>
+        site.until('an answer of the resolver', async () => {
+          const output = await command();
+          if (output.includes('has not answered')) return output;
+          assert.match(output, warning);
+          return undefined;
+        });
+      await mustWarn(() => node.machine.must(...node.daemon, '-t'));
       node.machine.edit(CONF, (text) =>
         text.replace('logging {', '$&\nto_logfile: yes\nlogfile: /var/log/coterie.log'),
       );
@@ -204,7 +212,7 @@ describeScenarios('Names', [
       await site.until('the warning', () =>
         warning.test(node.machine.read('/var/log/coterie.log')) ? undefined : 'none',
       );
-      assert.match((await node.coterie('doctor', '-c', CONF, '--project', project)).output, warning);
+      await mustWarn(async () => (await node.coterie('doctor', '-c', CONF, '--project', project)).output);
       assert.match((await node.coterie('status')).output, /loopback address 127\.0\.1\.1/);
     },
   },
