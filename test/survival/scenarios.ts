@@ -23,6 +23,15 @@ export const RECOVER: Step = { do: 'recover' };
 /** Nodes 1 and 2 have writes that node 3, which is down, lacks. */
 export const STALE_THIRD: readonly Step[] = [RECOVER, { do: 'kill', nodes: [3] }, PROBE];
 
+/** Node 1 is the only voter. The others are down, and have the engine from their next start on. */
+export const SOLE_VOTER: readonly Step[] = [
+  { do: 'uninstall', nodes: [2, 3] },
+  { do: 'start', nodes: ALL },
+  PROBE,
+  { do: 'crash', nodes: [2, 3] },
+  { do: 'install', nodes: [2, 3] },
+];
+
 export const SCENARIOS: readonly Scenario[] = [
   {
     title: 'a node that starts with the folder of an older trial cluster',

@@ -159,18 +159,21 @@ describe('durable state in doubt', function () {
     });
   }
 
-  it('keeps a backup of writes that its store does not know as acknowledged', async () => {
+  it('keeps a backup each time that it drops writes which its store does not know as acknowledged', async () => {
     const d = await started();
-    await d.c.run(100);
-    for (const id of [2, 3]) d.c.disk(id).noSpace = true;
-    assert.equal(await d.write(1), false);
-    await crash(d, 1, 2, 3);
-    for (const id of [2, 3]) d.c.disk(id).noSpace = false;
-    d.c.start(2, 3);
-    await d.intact();
-    d.c.start(1);
-    await d.intact();
-    await assertSetAside(d, 1, /^checkpoints_1\.truncated\.backup$/, ['1.2']);
+    for (const count of [1, 2]) {
+      await d.c.run(100);
+      for (const id of [2, 3]) d.c.disk(id).noSpace = true;
+      assert.equal(await d.write(1), false);
+      await crash(d, 1, 2, 3);
+      for (const id of [2, 3]) d.c.disk(id).noSpace = false;
+      d.c.start(2, 3);
+      await d.intact();
+      d.c.start(1);
+      await d.intact();
+      assert.equal(d.c.disk(1).contents.backups.size, count);
+    }
+    await assertSetAside(d, 1, /^checkpoints_1\.truncated-[\d-]+\.backup,/, ['1.2']);
   });
 
   it('waits for full disks instead of going back to a stale node, and recovers by itself', async () => {

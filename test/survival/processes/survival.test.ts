@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { mkdirSync, rmdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { describeWith } from '@coterie/test-support';
-import { ALL, PROBE, RECOVER, SCENARIOS, STALE_THIRD } from '../scenarios.js';
+import { ALL, PROBE, RECOVER, SCENARIOS, SOLE_VOTER, STALE_THIRD } from '../scenarios.js';
 import { NEEDS } from './driver.js';
 import { TEST_TIMEOUT_MS, Trial } from './trial.js';
 
@@ -37,6 +39,29 @@ describeWith(NEEDS, 'Acknowledged writes in real processes survive', function ()
       assert.deepEqual([ready, Object.keys(problems)], [false, ['failed']]);
       assert.match((await driver.coterie(1, 'status')).output, /The engine ledger is suspended/);
       for (const node of [2, 3]) await trial.mustHave(node, values);
+    }));
+
+  it('the loss of the first voter, because two new ones are ready only when they have caught up', () =>
+    Trial.of({}, async (trial) => {
+      const { driver } = trial;
+      const nodes = [2, 3];
+      await trial.play(...SOLE_VOTER);
+      // A folder in the place of the spare file keeps a node from saving its vote, while its store works.
+      const obstacles = nodes.map((node) =>
+        join(driver.at(node).volume.folder, `ledger_${node}.standing.spare`),
+      );
+      for (const path of obstacles) mkdirSync(path);
+      await trial.play({ do: 'start', nodes });
+      for (const node of nodes)
+        await trial.until(`the catch-up of node ${node}`, async () =>
+          (await driver.status(node)).reason.includes('ledger waits until its new voters'),
+        );
+      assert.deepEqual(await trial.run.fleet.ready(nodes), []);
+      for (const path of obstacles) rmdirSync(path);
+      await trial.until('readiness', () => trial.run.fleet.areReady(nodes));
+      await trial.play({ do: 'kill', nodes: [1] });
+      await trial.write(2);
+      await trial.play(PROBE);
     }));
 
   it('the deletion of the files of a running single node', () =>

@@ -4,7 +4,7 @@ import { DOWN, type Status } from '../driver.js';
 import { generate } from '../generate.js';
 import type { Rule } from '../oracle.js';
 import { Run } from '../run.js';
-import { ALL, PROBE, RECOVER, SCENARIOS, THREE_DAEMONS } from '../scenarios.js';
+import { ALL, PROBE, RECOVER, SCENARIOS, SOLE_VOTER, THREE_DAEMONS } from '../scenarios.js';
 import { CLUSTER, type Schedule, type Step } from '../schedule.js';
 import { SimulatedDriver } from './driver.js';
 import { simulate } from './simulate.js';
@@ -86,18 +86,13 @@ describe('Acknowledged writes in the simulator survive', function () {
     const { violations, story } = await simulate({ seed: 13954, incidents: [], setup, steps }, true);
     // A known limit: no file says that the writes were acknowledged, so the node does not wait for a force.
     assert.deepEqual([...violations.keys()], ['replaced']);
-    assert.match(story.join('\n'), /\[2\] warn .*keep this backup: ledger_2\.truncated\.backup/);
+    assert.match(story.join('\n'), /\[2\] warn .*keep this backup: ledger_2\.truncated-[\d-]+\.backup/);
   });
 
   it('the loss of the first voter as soon as two new ones have acknowledged a write', async () => {
-    const nodes = [2, 3];
     const steps: Step[] = [
-      { do: 'uninstall', nodes },
-      { do: 'start', nodes: ALL },
-      PROBE,
-      { do: 'crash', nodes },
-      { do: 'install', nodes },
-      { do: 'start', nodes },
+      ...SOLE_VOTER,
+      { do: 'start', nodes: [2, 3] },
       PROBE,
       { do: 'kill', nodes: [1] },
       PROBE,
@@ -105,6 +100,24 @@ describe('Acknowledged writes in the simulator survive', function () {
     for (let seed = 1; seed <= 10; seed++)
       await mustHold({ seed, incidents: [], setup: THREE_DAEMONS, steps });
     await mustHold(generate(263));
+  });
+
+  it('the loss of the first voter as soon as two new ones are ready', async () => {
+    const nodes = [2, 3];
+    for (let seed = 1; seed <= 5; seed++) {
+      const driver = new SimulatedDriver(THREE_DAEMONS, seed);
+      const run = new Run(driver, THREE_DAEMONS);
+      const rollOut = async (): Promise<void> => {
+        await run.play([...SOLE_VOTER, { do: 'start', nodes }]);
+        const deadline = driver.now() + driver.timing.deadlineMs;
+        // A probe looks too seldom to see the change of voters.
+        while (!(await run.fleet.areReady(nodes)) && driver.now() < deadline) await driver.sleep(1);
+        await run.play([{ do: 'kill', nodes: [1] }]);
+        assert.deepEqual(await run.workload.probe(), new Set(nodes), run.story.join('\n'));
+        assert.deepEqual([...run.fleet.oracle.violations], []);
+      };
+      await driver.time.run(rollOut());
+    }
   });
 
   describe('three new voters beside two', () => {

@@ -121,9 +121,9 @@ export class EngineCustody implements Custody, RingFollower {
   tell(verdict: CustodyVerdict): void {
     const { participation, guard } = this.instance;
     const before = participation.verdict;
-    const { kind, reason, voters } = verdict;
+    const { kind, reason, unready, voters } = verdict;
     const sameVoters = before?.voters.join() === voters.join();
-    if (before?.kind === kind && before.reason === reason && sameVoters) return;
+    if (before?.kind === kind && before.reason === reason && before.unready === unready && sameVoters) return;
     participation.verdict = verdict;
     const matters = participation.custodian?.dormant !== true;
     if (matters && kind === 'waiting' && participation.excluded === undefined)

@@ -24,7 +24,8 @@ export function readinessOf({ identity: { name }, engine, participation }: Runni
   const reason =
     (verdict?.kind === 'writable' ? undefined : verdict?.reason) ??
     (backlog && 'still gets its state from the other members') ??
-    problems.find(({ serves }) => !serves)?.text;
+    problems.find(({ serves }) => !serves)?.text ??
+    verdict?.unready;
   return { name, waiting: reason && `${name} ${reason}`, problems };
 }
 

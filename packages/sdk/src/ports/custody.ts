@@ -10,6 +10,8 @@ export interface CustodyVerdict {
   readonly code?: 'absentNodes' | 'lostFiles' | 'conflict';
   /** What a force would do. */
   readonly force?: string;
+  /** Why this node is not ready, although the state is writable. Unlike the `kind`, it may differ between members. */
+  readonly unready?: string;
   /** The voters on which the members have agreed. */
   readonly voters: readonly NodeId[];
 }

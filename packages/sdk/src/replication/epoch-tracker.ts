@@ -407,7 +407,7 @@ export class EpochTracker implements Custodian, Ballots {
   }
 
   private verdict(decision: EpochDecision): Verdict {
-    return verdictOf(decision, this.disksAreLate);
+    return verdictOf(decision, this.cluster.nodeId, this.disksAreLate);
   }
 }
 

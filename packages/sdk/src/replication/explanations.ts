@@ -8,7 +8,14 @@ import { Flag, has, historyOf, longestList, type Report } from './report.js';
 
 export type Verdict = Omit<CustodyVerdict, 'voters'>;
 
-export function verdictOf(decision: EpochDecision, disksAreLate: boolean): Verdict {
+export function verdictOf(decision: EpochDecision, self: NodeId, disksAreLate: boolean): Verdict {
+  // A rollout must not take a new voter for a replacement of the present ones yet.
+  if (decision.writable && decision.awaitsNewVoters && !decision.config!.voters.includes(self))
+    return {
+      kind: 'writable',
+      reason: '',
+      unready: 'waits until its new voters have saved their votes and the state',
+    };
   if (decision.writable || decision.withoutEpochs) return { kind: 'writable', reason: '' };
   if (decision.reason !== undefined) {
     const reason = `waits for the disk of ${named(decision.unsaved)}`;

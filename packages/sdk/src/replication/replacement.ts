@@ -2,7 +2,7 @@ import type { Custody } from '../ports/custody.js';
 import type { NodeId } from '../ring.js';
 import { Origin } from './epoch.js';
 import { whyDiscarded } from './explanations.js';
-import { contains } from './log-summary.js';
+import { contains, type LogSummary } from './log-summary.js';
 import type { Report } from './report.js';
 
 const SAVE_RETRY_MS = 1000;
@@ -56,7 +56,7 @@ export function preserve(replica: Replica, own: Report, winner: Report, changedI
     custody.recovery.restart('it loads its own state again');
     return false;
   }
-  if (why === undefined) disk?.setAside('truncated', TRUNCATED);
+  if (why === undefined) disk?.setAside(truncatedLabel(own.log!), TRUNCATED);
   else discard(replica, why);
   return true;
 }
@@ -79,6 +79,11 @@ function discard({ custody, transfer, disk }: Replica, why: string): void {
   if (backup !== undefined) custody.recovery?.setAside(why, backup);
   if (backup === undefined || custody.recovery === undefined || !disk!.hasEverything)
     custody.discarded(why, transfer.copy());
+}
+
+/** Named by the last write: a later truncation keeps this backup, and a node in a crash loop writes only one. */
+function truncatedLabel({ lastWrite: { ring, index, nonce } }: LogSummary): string {
+  return `truncated-${ring}-${index}-${nonce}`;
 }
 
 /** A store does not know whether its last writes were acknowledged, and a log may not reach back to them. */
