@@ -300,7 +300,7 @@ describeScenarios('The life of a formed cluster', [
       const other = (char: string): string => (char === 'A' ? 'B' : 'A');
       for (const damaged of [token.slice(0, -1), token.slice(0, 52) + other(token[52]!) + token.slice(53)])
         await refused(two.coterie('cluster', 'join', damaged), /not a whole token/);
-      await cluster(two, 'join', `"${token.slice(0, 30)}`, `${token.slice(30)}".`);
+      await cluster(two, 'join', `"${token.slice(0, 30)}`, ...`${token.slice(30)}".`.split(/(?=-)/));
 
       const mail = `\ufeff\r\n> coterie cluster join ${(await invitation(one)).replace(/.{60}/, '$&\r\n> ')}\r\n> Bye`;
       three.machine.write('/run/token.txt', Buffer.from(mail, 'utf16le'));

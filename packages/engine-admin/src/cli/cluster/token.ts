@@ -61,14 +61,32 @@ export function formatToken({ id, secret, fingerprint, port, address }: Token): 
  * @throws CoterieError COTERIE_E_INVITATION
  */
 export function parseToken(pasted: string): Token {
+  if (!pasted.includes(PREFIX)) throw invalid(`this is not a token: copy all of it, from "${PREFIX}" on`);
+  const token = tokenIn(pasted);
+  if (token !== undefined) return token;
+  throw invalid('this is not a whole token: its end is missing, or a character has changed. Copy it again');
+}
+
+/** Makes one argument of a token that was wrapped, because a part that begins with "-" would pass for a flag. */
+export function unwrapToken(argv: readonly string[]): string[] {
+  const first = argv.findIndex((word) => word.includes(PREFIX));
+  if (first < 0) return [...argv];
+  let text = '';
+  for (let last = first; last < argv.length && text.length < LONGEST; last++) {
+    text += argv[last]!;
+    if (tokenIn(text) !== undefined) return argv.toSpliced(first, last - first + 1, text);
+  }
+  return [...argv];
+}
+
+function tokenIn(pasted: string): Token | undefined {
   const start = pasted.indexOf(PREFIX);
-  if (start < 0) throw invalid(`this is not a token: copy all of it, from "${PREFIX}" on`);
   let text = '';
   for (const [piece] of pasted.slice(start + PREFIX.length, start + LONGEST).matchAll(/[\w-]+/g)) {
     const token = decoded((text += piece));
     if (token !== undefined && isIntact(token)) return token;
   }
-  throw invalid('this is not a whole token: its end is missing, or a character has changed. Copy it again');
+  return undefined;
 }
 
 function decoded(text: string): Token | undefined {

@@ -9,7 +9,7 @@ import { nodeView } from '../../cluster/node-view.js';
 import { refusal } from '../../cluster/refusal.js';
 import { Service } from '../../cluster/service.js';
 import { readToken } from '../../cluster/token-input.js';
-import { fingerprintOf } from '../../cluster/token.js';
+import { fingerprintOf, unwrapToken } from '../../cluster/token.js';
 
 /** Milliseconds for an answer of the inviting node, which admits one machine at a time. */
 const TIMEOUT = 600_000;
@@ -38,7 +38,7 @@ export default class Join extends Command {
   };
 
   async run(): Promise<{ node: number; file: string; service: string }> {
-    const { argv, flags } = await this.parse(Join);
+    const { argv, flags } = await this.parse(Join, unwrapToken(this.argv));
     const token = await readToken(argv as string[]);
     const service = await Service.find(this.config.root, (line) => this.log(line));
     const result = (node: number) => ({ node, file: CONF, service: service.kind });

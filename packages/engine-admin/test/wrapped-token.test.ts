@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { formatToken, newToken, unwrapToken } from '../dist/cli/cluster/token.js';
+
+describe('The arguments of "cluster join"', () => {
+  // This fingerprint is "--------" in base64url.
+  const token = formatToken(newToken('192.0.2.1', 5405, '0000fbefbefbefbe'));
+
+  it('have a token in one piece wherever it was wrapped, and keep the flags', () => {
+    assert.ok(token.includes('--------'));
+    for (let at = 'cot1_'.length; at < token.length; at++) {
+      const argv = ['--json', token.slice(0, at), token.slice(at), '--force'];
+      assert.deepEqual(unwrapToken(argv), ['--json', token, '--force']);
+    }
+  });
+
+  it('stay as they are without a whole token', () => {
+    for (const argv of [[], ['--force'], [token.slice(0, 30), '--force']])
+      assert.deepEqual(unwrapToken(argv), argv);
+  });
+});
