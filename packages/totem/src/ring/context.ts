@@ -164,6 +164,8 @@ export class FlowState {
 export class Recovery {
   /** Old messages that this node still has to send, each wrapped into a message of the new ring. */
   readonly unsent = new PacketQueue(SORT_QUEUE_SIZE);
+  /** So many at the end of {@link unsent} are from other survivors, which send them too. */
+  redundant = 0;
   /** 1 for each message of {@link old} that has come on the new ring, by its number modulo the size. No member needs to retransmit it. */
   readonly recovered = new Uint8Array(SORT_QUEUE_SIZE);
   /** The representative has sent the first token of the new ring (originated_orf_token). */

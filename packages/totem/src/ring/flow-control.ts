@@ -1,11 +1,21 @@
 import type { PacketQueue } from '../packets/packet-queue.js';
 import { SORT_QUEUE_SIZE } from '../packets/sort-queue.js';
 import type { OrfToken } from '../wire/orf-token.js';
+import { seqLt } from '../wire/sequence.js';
 import type { RingContext } from './context.js';
 
 /** Where the packets come from that this node sends at a visit of the token. */
 export function sendQueueOf(r: RingContext): PacketQueue {
   return r.recovery === undefined ? r.groups.sendQueue : r.recovery.unsent;
+}
+
+/**
+ * Packets at the end of that queue that wait for a later visit. A recovering node with a gap does not know which old messages have
+ * been sent. Under loss, it and many others would add a copy of each, and all members would have to receive all copies.
+ */
+export function withheld({ recovery, order }: RingContext, token: OrfToken): number {
+  if (recovery === undefined || !seqLt(order.aru, token.seq)) return 0;
+  return Math.min(recovery.redundant, recovery.unsent.length);
 }
 
 /**
@@ -24,7 +34,7 @@ export function transmitsAllowed(r: RingContext, token: OrfToken): number {
   // Unsigned like totemsrp: a count above the window does not stop the ring.
   const free = (windowSize - token.fcc) >>> 0;
   let allowed = Math.min(maxMessages, free);
-  flow.currentBacklog = sendQueueOf(r).length;
+  flow.currentBacklog = sendQueueOf(r).length - withheld(r, token);
   // The window still has room for a node that begins to send.
   if (alone && r.recovery === undefined && maxMessagesAlone > maxMessages) return maxMessagesAlone;
   const backlog = (token.backlog + flow.currentBacklog - flow.previousBacklog) >>> 0;

@@ -1,6 +1,7 @@
 import type { PacketRef } from '../packets/packet-queue.js';
 import { SORT_QUEUE_SIZE } from '../packets/sort-queue.js';
 import type { CommitEntry, CommitToken } from '../wire/commit-token.js';
+import { headerNodeId } from '../wire/header.js';
 import { decodeMcastHeader, MCAST_SIZE } from '../wire/mcast.js';
 import type { OrfToken } from '../wire/orf-token.js';
 import { encodeOrfToken, orfTokenSize } from '../wire/orf-token.js';
@@ -44,7 +45,8 @@ function isFromOldRing(r: RingContext, entry: CommitEntry): boolean {
 }
 
 /** Queues every old message that a survivor of the old ring may lack, wrapped for the new ring. */
-function queueOldMessages(r: RingContext, { old, survivors, unsent }: Recovery, token: CommitToken): void {
+function queueOldMessages(r: RingContext, recovery: Recovery, token: CommitToken): void {
+  const { old, survivors } = recovery;
   let low = old.highSeqReceived;
   token.entries.forEach((entry, i) => {
     if (survivors.includes(token.members[i]!) && isFromOldRing(r, entry) && seqLt(entry.aru, low))
@@ -54,17 +56,25 @@ function queueOldMessages(r: RingContext, { old, survivors, unsent }: Recovery, 
   // No ring holds more messages than the queue, so a member that claims to lack more is wrong. It gets what there is.
   let seq = range < SORT_QUEUE_SIZE ? low : (old.highSeqReceived - SORT_QUEUE_SIZE + 1) >>> 0;
   const { packet } = r.scratch;
+  const redundant: number[] = [];
   while (seq !== old.highSeqReceived) {
     seq = (seq + 1) >>> 0;
     if (!old.queue.get(seq, packet)) continue;
-    const { slab, offset, length } = packet;
-    // The header in front of the old message is written when the token comes.
-    r.arena.reserve(MCAST_SIZE + length);
-    const target = r.arena.slab;
-    target.bytes.set(slab!.bytes.subarray(offset, offset + length), r.arena.offset + MCAST_SIZE);
-    target.retain();
-    if (!unsent.push(target, r.arena.offset, MCAST_SIZE + length)) target.release();
+    const origin = headerNodeId(packet.slab!.view, packet.offset);
+    if (origin !== r.me && survivors.includes(origin)) redundant.push(seq);
+    else queueWrapped(r, recovery, packet);
   }
+  for (seq of redundant) if (old.queue.get(seq, packet)) queueWrapped(r, recovery, packet);
+  recovery.redundant = redundant.length;
+}
+
+function queueWrapped(r: RingContext, { unsent }: Recovery, { slab, offset, length }: PacketRef): void {
+  // The header in front of the old message is written when the token comes.
+  r.arena.reserve(MCAST_SIZE + length);
+  const target = r.arena.slab;
+  target.bytes.set(slab!.bytes.subarray(offset, offset + length), r.arena.offset + MCAST_SIZE);
+  target.retain();
+  if (!unsent.push(target, r.arena.offset, MCAST_SIZE + length)) target.release();
 }
 
 /**

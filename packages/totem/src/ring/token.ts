@@ -4,7 +4,7 @@ import type { OrfToken } from '../wire/orf-token.js';
 import { decodeOrfToken, encodeOrfToken, MAX_RTR, orfTokenSize } from '../wire/orf-token.js';
 import { seqLt, seqLte } from '../wire/sequence.js';
 import type { MessageOrder, RingContext } from './context.js';
-import { accountSent, sendQueueOf, transmitsAllowed, withinSortQueue } from './flow-control.js';
+import { accountSent, sendQueueOf, transmitsAllowed, withheld, withinSortQueue } from './flow-control.js';
 import { union } from './node-set.js';
 import { deliver } from './operational.js';
 import { isRecovered, nextMember, recoveryFinished, recoveryIsTooLarge } from './recovery.js';
@@ -192,8 +192,9 @@ function sendMessages(r: RingContext, token: OrfToken, allowed: number, tokenLas
   header.ringSequence = r.ring.sequence;
   header.encapsulated = recovery === undefined ? MCAST_PLAIN : MCAST_ENCAPSULATED;
   const ahead = tokenLast ? allowed : aheadOfToken(r, Math.min(allowed, source.length));
+  const waiting = withheld(r, token);
   let sent = 0;
-  while (sent < allowed && source.shift(packet)) {
+  while (sent < allowed && source.length > waiting && source.shift(packet)) {
     const { offset, length } = packet;
     const slab = packet.slab!;
     if (recovery !== undefined && isRecovered(r, recovery, packet)) {
