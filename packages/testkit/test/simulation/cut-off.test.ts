@@ -241,6 +241,38 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       await trial.goesOnWithout([2], 'node 2');
     });
 
+    it('does so if the only one that it hears commits before its delayed join has left', async () => {
+      for (let seed = 1; seed <= 8; seed++) {
+        for (const after of [20, 4300]) {
+          const config = { totem: { send_join: 20 } };
+          const trial = await new Watched({ nodes: 3, seed, config, ...wiring }).form();
+          const { world } = trial;
+          world.network.mute(1);
+          assert.ok(await world.runUntil(() => world.node(1).state === 'commit'));
+          await world.run(after);
+          world.network.cut(1, 3);
+          await trial.goesOnWithout([1], `seed ${seed}, after ${after} ms`);
+        }
+      }
+    });
+
+    it('does so if it hears only one of the others, and misses the join that gives it up', async () => {
+      for (const id of [1, 2, 3]) {
+        for (const unheard of [1, 2, 3].filter((other) => other !== id)) {
+          const trial = await new Watched({ nodes: 3, ...wiring }).form();
+          const { world } = trial;
+          trial.talk(unheard);
+          await world.run(100);
+          world.network.mute(id);
+          await world.run(trial.token + 100);
+          world.network.cut(id, unheard);
+          await world.run(1.2 * trial.token - 150);
+          world.network.losses.push({ rate: 1, kinds: ['join'], to: id });
+          await trial.goesOnWithout([id], `node ${id}, deaf to ${unheard}`);
+        }
+      }
+    });
+
     it('does so with a tie-breaker, and with dynamic voting', async () => {
       for (const quorum of [{ auto_tie_breaker: 1 }, { provider: 'corosync_ykd' }]) {
         for (const cut of [cuts['cannot send']!, cuts['is unplugged']!]) {
@@ -266,6 +298,13 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
         world.crash(5);
         await world.run(1.9 * token);
         for (const id of [3, 4]) world.node(id).process.pause(1000);
+      },
+      'the return of a crashed node while a pause delays the ring without it': async (world, token) => {
+        world.crash(5);
+        assert.ok(await world.runUntil(() => world.node(4).state === 'commit'));
+        world.node(1).process.pause(token / 4);
+        await world.run(token / 8);
+        world.start(5);
       },
       'a broken connection on the way of the token': (world) => world.network.cutOneWay(4, 5),
       'the restart of the majority, one after the other': async (world) => {

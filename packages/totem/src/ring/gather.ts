@@ -97,8 +97,11 @@ export function processJoin(r: RingContext, join: Join): void {
         membership.failed = [];
         return r.transitions.commit(createCommitToken(r, [r.me]));
       }
-      if (without(membership.proc, membership.failed)[0] === r.me && !r.lease.holdsBack)
+      if (without(membership.proc, membership.failed)[0] === r.me && !r.lease.holdsBack) {
+        // The commit cancels a delayed join, which may be the only one that tells a member of its eviction.
+        if (r.timers.joinDelay.running && membership.failed.length > 0) broadcastJoin(r);
         return proposeRing(r);
+      }
     }
   } else if (
     !(isSubset(proc, membership.proc) && isSubset(failed, membership.failed)) &&

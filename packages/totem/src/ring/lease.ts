@@ -130,10 +130,24 @@ export class Lease {
     if (this.movedOn.get(from) === theirs) return;
     this.movedOn.set(from, theirs);
     const heard = membership.members.filter((id) => this.movedOn.get(id) === theirs);
-    const gone = union(heard, this.proposals.get(from) ?? []);
+    const gone = union(heard, this.proposals.get(from) ?? this.unaccounted(from));
     const left = without(this.alive, gone);
     // A member that has restarted is on a ring of its own for a moment, and comes back.
     if (this.possible(gone) && !this.possible(left)) this.resign(left);
+  }
+
+  /** Once the lease has ended, any member that does not gather with this node may be on the ring of `from`. */
+  private unaccounted(from: NodeId): NodeSet {
+    const { membership, me, ports } = this.r;
+    // An evicted node has returned. The others are silent because they commit to the ring without it.
+    if (membership.failed.includes(from)) return [];
+    const now = ports.clock.now();
+    return this.hasEnded(now) ? this.silence.silent(without(membership.members, [me]), now) : [];
+  }
+
+  private hasEnded(now: number): boolean {
+    const ends = this.confirmedAt + this.duration - MARGIN * this.interval;
+    return this.r.state !== 'recovery' && now >= Math.max(ends, this.listensUntil);
   }
 
   private check(): void {
@@ -150,9 +164,8 @@ export class Lease {
       return;
     }
     this.hopeless = false;
+    if (!this.hasEnded(now)) return;
     const margin = MARGIN * this.interval;
-    const ends = this.confirmedAt + this.duration - margin;
-    if (r.state === 'recovery' || now < Math.max(ends, this.listensUntil)) return;
     const patience = Math.max(r.settings.consensus - margin, r.settings.token + margin);
     const lost = this.silence.unreached(without(alive, [r.me]), now, patience);
     if (lost.length === 0 || this.possible(without(alive, lost))) return;

@@ -34,6 +34,11 @@ export class Silence {
     return this.r.disturbances.isHeard(id, now, Math.min(within, now - this.gatheringSince));
   }
 
+  /** Those that send no joins at present. */
+  silent(nodes: NodeSet, now: number): NodeSet {
+    return nodes.filter((id) => !this.hasGathered(id, now, this.gap));
+  }
+
   /**
    * Those that are silent, and those that do not answer the transport: joins alone do not show that their sender hears this node.
    * @param patience for how long a node may be silent that waits for a commit token to come round
