@@ -294,8 +294,11 @@ async function lossInRecovery(): Promise<void> {
     const c = await started({ nodes: 4, seed, config: { totem: { fail_recv_const: 200 } } });
     const all = await programs(c);
     const watch = { open: 0, visits: 0 };
+    // Node 2 has nothing to send for others, so only the aru shows that it lags for many rotations.
+    let burst = seed % 2 === 0 ? 600 : 0;
     c.network.filter = (_, to, bytes) => {
       const recovering = c.nodes.some(({ state }) => state === 'recovery');
+      if (recovering && to === 2 && typeOf(bytes) === PacketType.mcast && burst-- > 0) return false;
       if (recovering) return typeOf(bytes) !== PacketType.mcast || !c.random.chance(0.4);
       const token = to === 1 ? tokenIn(bytes) : undefined;
       if (token !== undefined) {
