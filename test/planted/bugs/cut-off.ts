@@ -8,7 +8,7 @@ export const cutOffBugs: readonly PlantedBug[] = [
     name: 'lease-never-ends',
     what: 'a node that is cut off waits for its own consensus timeout',
     file: lease,
-    find: 'this.confirmedAt + this.duration',
+    find: 'this.confirmedAt + this.r.tokenLossTimeout',
     replace: 'Infinity',
   },
   {

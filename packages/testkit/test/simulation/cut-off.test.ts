@@ -45,6 +45,20 @@ class Watched {
     say();
   }
 
+  /** Unplugs the node while it stalls. A message has set the token moving, so the token is what it reads next. */
+  async unplugInStall(id: NodeId, milliseconds: number): Promise<void> {
+    const { world } = this;
+    const program = new CpgProgram(world, world.node(id), 'g', 1000);
+    await world.run(100);
+    program.say(10);
+    await world.run(2);
+    const { process } = world.node(id);
+    process.stall(milliseconds);
+    world.network.mute(id);
+    assert.ok(await world.runUntil(() => process.paused));
+    world.network.deafen(id);
+  }
+
   /** Waits until the others are quorate without these nodes, which must have lost quorum by then. */
   async goesOnWithout(out: readonly NodeId[], what: string, timeouts = 2.3): Promise<void> {
     const acts = ({ verdict }: QuorumProgram): boolean =>
@@ -156,6 +170,31 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
         await trial.world.run(100);
         trial.world.network.mute(id);
         await trial.goesOnWithout([id], `node ${id}`);
+      }
+    });
+
+    it('does so if it reads a stale token after a stall, before its timers run', async () => {
+      for (const id of [1, 2, 3]) {
+        for (const timeouts of [0.9, 1.25, 1.6, 2]) {
+          const trial = await new Watched({ nodes: 3, ...wiring }).form();
+          await trial.unplugInStall(id, timeouts * trial.token);
+          await trial.goesOnWithout([id], `node ${id}, stalled for ${timeouts} token timeouts`);
+        }
+      }
+    });
+
+    it('does so after a pause that ends within its lease', async () => {
+      for (const id of [1, 2, 3]) {
+        for (const from of [0, 0.6, 1.1]) {
+          const trial = await new Watched({ nodes: 3, ...wiring }).form();
+          const { world, token } = trial;
+          trial.talk(2);
+          await world.run(100);
+          cuts['is unplugged']!(world, id);
+          await world.run(from * token);
+          world.node(id).process.pause((2 - from) * token);
+          await trial.goesOnWithout([id], `node ${id}, paused after ${from} token timeouts`);
+        }
       }
     });
 
@@ -334,6 +373,16 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
         assert.equal(trial.losses(nodes.filter(({ life }) => life === 1).map(({ id }) => id)), 0);
       });
     }
+
+    it('survives a pause of all nodes that ends at any time around the end of their leases', async () => {
+      for (let percent = 150; percent <= 230; percent += 2) {
+        const trial = await new Watched({ nodes: 3, ...wiring }).form();
+        const { world, token } = trial;
+        for (const { id, process } of world.nodes) process.pause((percent / 100) * token + 50 * id);
+        await world.run(5 * token);
+        assert.equal(trial.losses(world.ids), 0, `${percent} % of the token timeout`);
+      }
+    });
 
     it('is lost with one event, which has the new ring, when the network splits', async () => {
       const trial = await new Watched({ nodes: 5, ...wiring }).form();

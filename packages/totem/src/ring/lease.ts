@@ -24,6 +24,8 @@ export class Lease {
   private lostSequence = 0;
   /** Every member has had the token at this time or later. All times are milliseconds of the clock. */
   private confirmedAt = -Infinity;
+  /** The token of that ring counts as lost after this time. */
+  private tokenDueAt = Infinity;
   /** Until then silence means nothing, because this node has not listened for long enough. */
   private listensUntil = 0;
   private checkedAt = 0;
@@ -45,9 +47,18 @@ export class Lease {
   }
 
   /** The token has come. It proves that all members have had it since its visit before, at `lastAt`. */
-  renew(lastAt: number): void {
+  renew(lastAt: number, now: number): void {
     if (this.ring === this.r.ring) this.confirmedAt = lastAt;
     else this.ring = this.r.ring;
+    this.tokenDueAt = now + this.r.tokenLossTimeout;
+  }
+
+  /**
+   * A process that was paused may read a stale token before its timers run. If it took that token, it would wait for the next one
+   * beyond the end of its lease.
+   */
+  get tokenIsOverdue(): boolean {
+    return this.ring === this.r.ring && this.r.ports.clock.now() > this.tokenDueAt && this.applies;
   }
 
   /** Milliseconds until this node may give up these nodes; 0 or less: now. */
@@ -90,7 +101,7 @@ export class Lease {
   /** This node has lost the token, or given it up. */
   begin(): void {
     const { r } = this;
-    if (this.quorum === undefined || r.membership.members.length < 2) return;
+    if (!this.applies) return;
     const now = r.ports.clock.now();
     const { join, sendJoin, consensus, token } = r.settings;
     // After a failed recovery the last token is old anyway. Then only a late check shows a pause.
@@ -99,7 +110,7 @@ export class Lease {
     this.checkedAt = now;
     this.lostSequence = r.ring.sequence;
     this.silence.begin(now);
-    const until = now + (paused ? consensus : Math.min(consensus, 2 * join + sendJoin));
+    const until = paused ? this.graceAfterPause(now) : now + Math.min(consensus, 2 * join + sendJoin);
     this.listensUntil = again ? Math.max(until, this.listensUntil) : until;
     this.timer.start(this.interval);
   }
@@ -146,15 +157,21 @@ export class Lease {
   }
 
   private hasEnded(now: number): boolean {
-    const ends = this.confirmedAt + this.duration - MARGIN * this.interval;
-    return this.r.state !== 'recovery' && now >= Math.max(ends, this.listensUntil);
+    return this.r.state !== 'recovery' && now >= Math.max(this.endsAt, this.listensUntil);
+  }
+
+  /**
+   * Until when this node listens after its own pause. The lease binds if enough of it is left to hear the others. Otherwise it is
+   * too late to resign first, and all nodes may have been paused, so they get time to resume.
+   */
+  private graceAfterPause(now: number): number {
+    return this.endsAt - now >= this.silence.gap ? this.endsAt : now + this.r.settings.consensus;
   }
 
   private check(): void {
     const { r, alive } = this;
     const now = r.ports.clock.now();
-    // If all nodes were paused, none of them is cut off.
-    if (now - this.checkedAt > r.settings.token / 2) this.listensUntil = now + r.settings.consensus;
+    if (now - this.checkedAt > r.settings.token / 2) this.listensUntil = this.graceAfterPause(now);
     this.checkedAt = now;
     this.timer.start(this.interval);
     if (!this.possible(alive)) {
@@ -187,6 +204,10 @@ export class Lease {
     this.quorum?.resign(left);
   }
 
+  private get applies(): boolean {
+    return this.quorum !== undefined && this.r.membership.members.length > 1;
+  }
+
   private get quorum(): QuorumForecast | undefined {
     return this.r.upcalls.quorum?.();
   }
@@ -197,8 +218,8 @@ export class Lease {
     return union(without(membership.proc, membership.failed), [me]);
   }
 
-  private get duration(): number {
-    return this.r.tokenLossTimeout + this.r.settings.consensus;
+  private get endsAt(): number {
+    return this.confirmedAt + this.r.tokenLossTimeout + this.r.settings.consensus - MARGIN * this.interval;
   }
 
   /** Milliseconds between two checks. */

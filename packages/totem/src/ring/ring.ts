@@ -111,6 +111,7 @@ export class Ring {
     switch (type) {
       case PacketType.orfToken:
         if (ignoresTokens(r)) return;
+        if (r.lease.tokenIsOverdue) return tokenLost(r);
         this.handlingToken = true;
         receiveToken(r, view, offset, length);
         this.handlingToken = false;

@@ -65,7 +65,8 @@ export class Silence {
     return disturbances.isHeard(id, now, now - calmSince) && !disturbances.isHeard(id, now, this.gap);
   }
 
-  private get gap(): number {
+  /** Milliseconds without a join after which a node counts as silent. */
+  get gap(): number {
     return MISSED_JOINS * this.r.joinPace.longest + this.r.settings.sendJoin;
   }
 }

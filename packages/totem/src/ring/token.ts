@@ -90,7 +90,7 @@ function noteRotation(r: RingContext, token: OrfToken): void {
       r.flow.congestion.rotated(rotation, token.fcc);
     }
   }
-  r.lease.renew(state.lastAt);
+  r.lease.renew(state.lastAt, now);
   state.lastAt = now;
   r.lateToken.came(now);
 }
