@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { describeScenarios } from './scenario.js';
 import type { Site } from './site.js';
 
@@ -6,7 +7,7 @@ import type { Site } from './site.js';
 const RACE = 1500;
 
 /** From now on the packets of a node vanish without an error, and it still receives. Checks who learns that first. */
-async function mute(site: Site, id: number): Promise<void> {
+async function mute(site: Site, id: number, furtherFault?: () => Promise<void>): Promise<void> {
   const others = site.ids.filter((each) => each !== id);
   await site.boot();
   site.load(others);
@@ -19,6 +20,7 @@ async function mute(site: Site, id: number): Promise<void> {
   await site
     .node(id)
     .machine.must('iptables', '-w', '-t', 'mangle', '-A', 'POSTROUTING', '-o', 'eth0', '-j', 'DROP');
+  await furtherFault?.();
   await site.formed(others);
   await site.until('the loss of quorum', () => (told(id, false) ? undefined : `node ${id} is quorate`));
   const late = told(id, false)! - Math.min(...others.map((node) => told(node, true)!));
@@ -27,6 +29,17 @@ async function mute(site: Site, id: number): Promise<void> {
     `node ${id} lost quorum ${Math.round(late)} ms late`,
   );
   await site.delivers(others);
+}
+
+/** The pause outlasts the token timeout and ends within the lease. Nothing reaches the node any more. */
+async function pauseAndDeafen(site: Site, id: number): Promise<void> {
+  const node = site.node(id);
+  node.signal('SIGSTOP');
+  await Promise.all([
+    sleep(1.6 * site.token),
+    node.machine.must('iptables', '-w', '-A', 'INPUT', '-i', 'eth0', '-j', 'DROP'),
+  ]);
+  node.signal('SIGCONT');
 }
 
 describeScenarios('A node that receives but cannot send', [
@@ -38,6 +51,12 @@ describeScenarios('A node that receives but cannot send', [
     corosyncOn: [1, 2, 4, 5],
     corosync: 'cannot',
     run: (site) => mute(site, 3),
+  },
+  {
+    title: 'loses quorum first if it also turns deaf during a pause',
+    nodes: 5,
+    corosync: /ms late/,
+    run: (site) => mute(site, 3, () => pauseAndDeafen(site, 3)),
   },
   ...(['udpu', 'udp'] as const).map((transport) => ({
     title: `loses quorum first as the representative on ${transport}`,

@@ -258,7 +258,12 @@ async function leave(): Promise<void> {
   }
 }
 
+/** After a leave, the node gathers while the token is not overdue yet. */
 async function tokenInGather(): Promise<void> {
+  for (const end of ['crash', 'leave'] as const) await tokenInGatherAfter(end);
+}
+
+async function tokenInGatherAfter(end: 'crash' | 'leave'): Promise<void> {
   const c = await started({ nodes: 3 });
   let last: Uint8Array | undefined;
   c.network.filter = (_, to, bytes) => {
@@ -267,7 +272,7 @@ async function tokenInGather(): Promise<void> {
   };
   await c.run(1000);
   c.crash(1);
-  c.crash(3);
+  c[end](3);
   const from = c.trace.events.length;
   assert.ok(await c.runUntil(() => gathers(c, 2, from).length > 0, 2000));
   const next = last!.slice();
