@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
 import { droppedField } from '../dist/define/dropped-fields.js';
 import { drain, flatten, unflatten } from '../dist/define/state/snapshot.js';
@@ -199,5 +201,18 @@ describe('the time limit of transactions', () => {
     assert.throws(() => {
       for (;;) limit.run(() => (limit.begin('busy'), /(a+)+$/.test(`${'a'.repeat(60)}b`)));
     }, /stopped after 100 ms/);
+  });
+
+  it('does not charge a job for other threads, such as those of the garbage collector', async () => {
+    const busy = new Worker('for (;;);', { eval: true, execArgv: [] });
+    try {
+      await once(busy, 'online');
+      const limit = new TimeLimit(100);
+      const never = new Int32Array(new SharedArrayBuffer(4));
+      for (let attempt = 0; attempt < 5; attempt++)
+        assert.ok(!limit.run(() => (limit.begin('paused'), Atomics.wait(never, 0, 0))));
+    } finally {
+      await busy.terminate();
+    }
   });
 });

@@ -1,4 +1,5 @@
 import { Script, createContext } from 'node:vm';
+import { threadCpuMs } from './thread-cpu.js';
 
 /** A job has exceeded its limit with this share of it in CPU time. The rest allows for the noise of the measurement. */
 const EXCEEDED_SHARE = 0.8;
@@ -24,7 +25,7 @@ export class TimeLimit {
   run(work: () => void): boolean {
     if (this.limitMs === Infinity) return (work(), true);
     const { context, script } = (sandbox ??= { context: createContext({}), script: new Script('work()') });
-    const cpuBefore = cpuMs();
+    const cpuBefore = threadCpuMs();
     let began = 0;
     let finished = false;
     this.job = '';
@@ -37,7 +38,7 @@ export class TimeLimit {
       script.runInContext(context, { timeout: Math.ceil(this.limitMs), displayErrors: false });
     } catch (error) {
       if ((error as { code?: unknown } | undefined)?.code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
-      if (!finished) this.charge(cpuMs() - cpuBefore - (this.jobBegan - began));
+      if (!finished) this.charge(threadCpuMs() - cpuBefore - (this.jobBegan - began));
     } finally {
       context.work = undefined;
     }
@@ -57,11 +58,4 @@ export class TimeLimit {
     usedMs.set(job, (usedMs.get(job) ?? 0) + Math.min(this.limitMs, Math.max(0, milliseconds)));
     if (usedMs.size > MAX_REMEMBERED_JOBS) usedMs.delete(usedMs.keys().next().value!);
   }
-}
-
-/** Of this thread, where Node.js can tell. */
-function cpuMs(): number {
-  const { user, system } =
-    (process as { threadCpuUsage?(): NodeJS.CpuUsage }).threadCpuUsage?.() ?? process.cpuUsage();
-  return (user + system) / 1000;
 }
