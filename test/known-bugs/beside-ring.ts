@@ -14,7 +14,7 @@ import {
   type CommitToken,
 } from '@coterie/totem/internal';
 import type { KnownBug } from './known-bug.js';
-import { fullPackets } from './membership.js';
+import { fullPackets } from './recovery.js';
 import { tokensOnly } from './ordering.js';
 import { counted, holds, programs, settle, started, tokenIn } from './ring.js';
 
