@@ -28,6 +28,8 @@ export class Lineage {
   private readonly writes: Written[] = [];
   private readonly rings = new Map<string, Map<NodeId, Arrival>>();
   private readonly judged = new Set<string>();
+  /** The ring that each node has synchronised last. */
+  private readonly synchronised = new Map<CheckpointsEngine, string>();
   /** For each node, the ring on which it has got its state, and when that state had had quorum last. */
   private readonly origins = new Map<
     CheckpointsEngine,
@@ -55,6 +57,7 @@ export class Lineage {
         onSynchronised.call(engine);
         this.judge(engine);
         const { ring } = clusterOf(engine).view;
+        this.synchronised.set(engine, formatRing(ring));
         const quorateIn = this.lasts.get(formatRing(ring)) ?? 0;
         this.origins.set(engine, { since: ring.sequence, quorateIn });
       },
@@ -64,9 +67,17 @@ export class Lineage {
 
   /** A program beside the node has got its answer. */
   answered(id: NodeId, key: string, version: number): void {
-    const { ring } = clusterOf(this.c.node(id).engine(CheckpointsEngine)).view;
+    const answering = this.c.node(id).engine(CheckpointsEngine);
+    const {
+      view: { ring },
+      synchronising,
+    } = clusterOf(answering);
+    // No answer leaves during a synchronisation: this one was in flight, and says nothing about processes that have just joined.
+    const decidedOn = synchronising ? this.synchronised.get(answering)! : formatRing(ring);
+    const members = [...this.rings.get(decidedOn)!.values()].map(({ engine }) => engine);
     const owners = this.c.nodes
       .map((node) => node.engine(CheckpointsEngine))
+      .filter((engine) => members.includes(engine))
       .filter((engine) => isComplete(engine) && formatRing(clusterOf(engine).view.ring) === formatRing(ring));
     this.writes.push({ key, version, owners: new Set(owners) });
   }
