@@ -258,6 +258,7 @@ export class NodeParts {
 
   private ringChanged(change: RingConfiguration): void {
     const { state, log } = this;
+    state.transitional = change.kind === 'transitional';
     this.stable.configuration(change);
     this.observations.emit(change);
     if (change.kind === 'regular') {

@@ -16,6 +16,8 @@ export class ClusterState implements QuorumControl {
   view: View;
   /** The nodes of the nodelist. */
   nodes: readonly NodeId[] = [];
+  /** True from a transitional configuration to the regular one. */
+  transitional = false;
   /** True from the installation of a regular configuration to the end of its synchronisation. */
   synchronising = false;
   /** True: clients may connect. That is from the end of the first synchronisation until the node leaves. */

@@ -39,6 +39,11 @@ export class EngineCustody implements Custody, RingFollower {
     return this.instance.participation.speakers;
   }
 
+  get regular(): boolean {
+    const { transitional, synchronising } = this.instance.state;
+    return !transitional && !synchronising;
+  }
+
   get quorate(): boolean {
     return this.instance.state.foundQuorate;
   }

@@ -14,6 +14,13 @@ describe('checkpoints under random faults', function () {
       assert.deepEqual(await runSchedule(seed), [], `seed ${seed}`);
   });
 
+  for (const [seed, what] of [
+    [13_313, 'minorities of four nodes merge'],
+    [16_386, 'minorities of five nodes merge'],
+    [16_693, 'an answer arrives as the ring changes'],
+  ] as const)
+    it(`keep every answered change when ${what}`, async () => assert.deepEqual(await runSchedule(seed), []));
+
   for (const plant of Object.keys(plants) as Plant[]) {
     it(`would show ${plant}`, async () => {
       let seed = 1;

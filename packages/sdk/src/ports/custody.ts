@@ -65,6 +65,8 @@ export interface Custody {
   readonly listed: readonly NodeId[];
   /** The members of the present ring that run the engine. */
   readonly speakers: readonly NodeId[];
+  /** False from a transitional configuration until the next ring is synchronised. Undefined in an earlier release. */
+  readonly regular?: boolean;
   /** The verdict of the quorum provider about the present ring. */
   readonly quorate: boolean;
   /** True: the provider requires a majority of the listed nodes. False: it may accept fewer, as with `two_node` or a quorum device. */

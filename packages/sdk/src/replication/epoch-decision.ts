@@ -9,6 +9,7 @@ import {
   compareEpochs,
   compareVersions,
   sameHistory,
+  withoutMessageCount,
   type EpochConfig,
   type EpochId,
   type StateVersion,
@@ -60,7 +61,8 @@ export class EpochDecision {
     const config = (this.config = best(own, compareConfigs));
     for (const [node, report] of this.reports)
       if (has(report, Flag.votes) && sameHistory(report.config[0]?.id, config?.id)) this.voting.add(node);
-    if (config && version && this.neverWritten(config, version)) version = { ...version, id: config.id };
+    if (config && version && this.neverWritten(config, version))
+      version = { ...withoutMessageCount(version), id: config.id };
     this.source = this.version = version;
     this.advance();
   }
@@ -105,6 +107,18 @@ export class EpochDecision {
   /** True: the quorum provider alone decides. */
   get withoutEpochs(): boolean {
     return false;
+  }
+
+  /**
+   * The version of a member's state after so many messages of this ring. The next epoch may acknowledge the last ones, so the
+   * members that it leaves out must not drop them when they meet.
+   */
+  versionAfter(messages: number): StateVersion | undefined {
+    // That takes three members. The two halves of a smaller cluster are ranked by their logs, which earlier releases report too.
+    if (this.reason === undefined || this.reports.size < 3) return this.version;
+    // A member of an earlier release would always seem to lag.
+    const counts = this.all.every((report) => has(report, Flag.countsMessages));
+    return counts ? { ...this.version!, position: messages } : this.version;
   }
 
   some(flag: number): boolean {

@@ -5,7 +5,7 @@ import { sameRing, type NodeId, type View } from '../ring.js';
 import type { Ballots, Outcome } from './election.js';
 import { EpochDecision, type Round } from './epoch-decision.js';
 import { fileOf, hardStateOf, type HardState } from './epoch-file.js';
-import { Origin } from './epoch.js';
+import { Origin, withoutMessageCount } from './epoch.js';
 import { lossOf, verdictOf, verdictOfConflict, type Verdict } from './explanations.js';
 import { HandOver } from './hand-over.js';
 import { LegacyDecision } from './legacy-decision.js';
@@ -59,6 +59,8 @@ export class EpochTracker implements Custodian, Ballots {
   private wasWithoutEpochs = false;
   /** Messages since the last look, without housekeeping. */
   private writes = 0;
+  /** Of the ring's regular configuration. Those of the transitional one may follow a gap. */
+  private messages = 0;
   /** The state has changed in a ring without a majority, and no majority has taken it over since. */
   private changedInMinority = false;
   /** The last report on this ring, as text. */
@@ -145,7 +147,7 @@ export class EpochTracker implements Custodian, Ballots {
     if (node.version === undefined) return undefined;
     const parts = transfer.changed() ? [...transfer.copy()] : undefined;
     // A member that has stayed on the ring may have delivered more.
-    const version = { ...node.version, origin: Origin.disk };
+    const version = { ...withoutMessageCount(node.version), origin: Origin.disk };
     return {
       config: node.config,
       version,
@@ -166,6 +168,7 @@ export class EpochTracker implements Custodian, Ballots {
   /** A message is about to change the state. */
   delivered(): void {
     this.log.delivered();
+    if (this.custody?.regular === true) this.messages++;
     if (this.writes++ === 0 && !this.node.used && this.custody !== undefined) this.timers.writes.start(0);
   }
 
@@ -177,6 +180,9 @@ export class EpochTracker implements Custodian, Ballots {
   init(view: View): void {
     if (this.custody === undefined) return;
     this.countWrites();
+    const { node, decision } = this;
+    // A node that is still loading has the state of an earlier ring.
+    if (decision !== undefined && node.log === this.log) node.version = decision.versionAfter(this.messages);
     this.view = view;
     this.reports = new Map();
     this.decision = undefined;
@@ -233,6 +239,7 @@ export class EpochTracker implements Custodian, Ballots {
     const peers = custody.recovery?.peers;
     const suspended = [...(peers?.suspended ?? []), ...custody.speakers.filter((node) => !reports.has(node))];
     this.log = logOf(round);
+    this.messages = 0;
     this.decision = peers
       ? new EpochDecision({ ...round, ...peers, suspended, speakers: [...reports.keys()] })
       : new LegacyDecision({ ...round, ...NO_PEERS, speakers: custody.speakers });
@@ -388,8 +395,11 @@ export class EpochTracker implements Custodian, Ballots {
     const custody = this.custody!;
     const { listed, quorate, byMajority } = custody;
     const leaving = this.leaving !== undefined;
+    const countsMessages = custody.regular !== undefined;
     const flags =
-      node.flags | Flag.catchesUp | flagsOf({ quorate, lenient: !byMajority, timedOut, forces, leaving });
+      node.flags |
+      Flag.catchesUp |
+      flagsOf({ quorate, lenient: !byMajority, timedOut, forces, leaving, countsMessages });
     const text = `${flags & REPORTED} ${saved} ${listed.join()}`;
     if (text === this.sent) return true;
     const report: Report = {

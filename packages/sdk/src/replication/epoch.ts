@@ -58,9 +58,17 @@ export function compareConfigs(a: EpochConfig, b: EpochConfig): number {
 /** Where the state of a node comes from. Within an epoch the higher one wins. `partialDisk` lacks what was in memory only. */
 export const Origin = { partialDisk: 0, disk: 1, memory: 2 } as const;
 
-/** The complete state that a node has. `position` orders states of one epoch that were loaded from disks. */
+/**
+ * The complete state that a node has. `position` orders the states of one epoch and origin: it counts the changes of a store, or the
+ * messages of a state in memory.
+ */
 export const StateVersion = struct({ id: EpochId, position: safeU64, origin: u32 });
 export type StateVersion = Infer<typeof StateVersion>;
+
+/** For a state that gets another epoch or origin, in which its count of messages means nothing. */
+export function withoutMessageCount(version: StateVersion): StateVersion {
+  return version.origin === Origin.memory ? { ...version, position: 0 } : version;
+}
 
 export function compareVersions(a: StateVersion | undefined, b: StateVersion | undefined): number {
   if (a === undefined || b === undefined) return Number(a !== undefined) - Number(b !== undefined);

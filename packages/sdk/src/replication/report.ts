@@ -38,6 +38,8 @@ export const Flag = {
   excluded: 8192,
   /** Its release lets the next voters catch up before joint consensus. All members have to decide alike. */
   catchesUp: 16384,
+  /** Its release reports the position of a state in memory. */
+  countsMessages: 32768,
 } as const;
 
 export const REPORT = 0xfff8;
