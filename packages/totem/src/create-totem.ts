@@ -7,9 +7,10 @@ import type { TotemSettings } from './settings.js';
 import type { BrokenConnection, Obstacle, Totem, TotemPorts } from './totem.js';
 import { MCAST_SIZE } from './wire/mcast.js';
 
-/** Bytes of the blocks of memory that packets are built in, and how many free blocks are kept. */
+/** Bytes of the blocks of memory that packets are built in. */
 const SLAB_SIZE = 256 * 1024;
-const FREE_SLABS = 16;
+/** Enough for a full send queue and two windows of the largest frames. With fewer, each burst allocates, which causes major GCs. */
+const FREE_SLABS = 64;
 
 /** The ring with its process-group layer on top. */
 export function createTotem(settings: TotemSettings, ports: TotemPorts, upcalls: TotemUpcalls): Totem {

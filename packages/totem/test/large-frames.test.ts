@@ -1,9 +1,32 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { SlabPool } from '@coterie/sdk';
 import { PacketType } from '@coterie/totem/internal';
 import { violations } from './evs-check.js';
 import { World } from './simulation.js';
 
 describe('the ring over a transport with large frames', () => {
+  it('sends a second burst in the memory of the first', () => {
+    const world = new World(1, [1, 2], { netmtu: 65_536 });
+    world.startAll();
+    assert.ok(world.schedule.runUntil(() => world.stable(), 20_000));
+    const take = mock.method(SlabPool.prototype, 'take').mock;
+    const slabsAfterBurst = (): number => {
+      while (world.nodes.get(1)!.send(64_000));
+      world.schedule.runFor(1000);
+      // The slabs of the simulated network hold one frame.
+      return new Set(take.calls.map(({ result }) => result!).filter(({ bytes }) => bytes.length > 65_536))
+        .size;
+    };
+    try {
+      const [first, second] = [slabsAfterBurst(), slabsAfterBurst()];
+      // A burst may begin in a slab that is partly filled, and the first slab was taken before the count.
+      assert.ok(first > 16 && second <= first + 2, `${first} slabs, then ${second}`);
+    } finally {
+      take.restore();
+    }
+  });
+
   it('recovers frames as large as those of corosync over knet', () => {
     const world = new World(1, [1, 2, 3], { netmtu: 65_536 });
     world.startAll();
