@@ -83,6 +83,12 @@ export class Hosts extends Namespaces implements Network {
     await this.iptables(node, '-A', 'INPUT', '-i', 'eth+', ...match, '-j', 'DROP');
   }
 
+  /** The node gets no packets of more than so many bytes. */
+  async loseLarge(node: number, bytes: number): Promise<void> {
+    const match = ['-m', 'length', '!', '--length', `0:${bytes}`];
+    await this.iptables(node, '-A', 'INPUT', '-i', 'eth+', ...match, '-j', 'DROP');
+  }
+
   async heal(): Promise<void> {
     const cables = this.cables.flatMap((link) => [...link.values()]);
     await Promise.all([

@@ -32,6 +32,9 @@
 #ifndef RELOADED
 #define RELOADED 0
 #endif
+#ifndef IN_FLIGHT
+#define IN_FLIGHT 0
+#endif
 #include "rules.pml"
 
 /* The folders: the hard state, and the epoch of the store. */
@@ -44,6 +47,10 @@ byte updated, fromDisk, restarts, wipes;
 /* The members that have got all messages of the ring so far, and those with its state. */
 byte live, loaded, pick;
 bit dataCurrent, dataFromDisk;
+
+/* One write is in flight when its ring ends: the nodes whose memory, and whose store, has it, and those where a caller waits. */
+byte pending, diskPending, waiting;
+bit submitted, storedInItsEpoch, dataPending;
 
 hidden byte wanted, from, top;
 
@@ -77,19 +84,25 @@ inline follow() {
     fi
   }
   fromDisk = (dataFromDisk && !begun -> fromDisk | (live & loaded) : fromDisk & ~(live & loaded));
+  pending = (dataPending -> pending | (live & loaded) : pending & ~(live & loaded));
+  waiting = waiting & pending;
   votes = votes | (live & voting);
   if :: writable -> uninterrupted = uninterrupted | (live & voting) :: else fi
 }
 
-/* compareVersions. Of two stores of one epoch, that with all acknowledged writes has the higher position. */
-#define RANK(n) (3 * holds[n] + (IN(n, fromDisk) -> IN(n, current) : 2))
+/* compareVersions. Of two stores of one epoch, that with all acknowledged writes has the higher position. The write in flight adds one. */
+#define RANK(n) (2 * (3 * holds[n] + (IN(n, fromDisk) -> IN(n, current) : 2)) + IN(n, pending))
 
 inline synchronise() {
   ring = pick; pick = 0; wanted = 0; top = 0;
   EACH(i) {
     if
     :: IN(i, ring) ->
-       if :: RANK(i) > top -> top = RANK(i); dataCurrent = IN(i, current); dataFromDisk = IN(i, fromDisk) :: else fi;
+       if
+       :: RANK(i) > top ->
+          top = RANK(i); dataCurrent = IN(i, current); dataFromDisk = IN(i, fromDisk); dataPending = IN(i, pending)
+       :: else
+       fi;
        wanted = wanted | (IN(i, updated) -> NEW : OLD)
     :: else
     fi
@@ -106,6 +119,7 @@ inline synchronise() {
 inline restart(n) {
   holds[n] = disk[n]; known[n] = filed[n];
   current = (current & ~BIT(n)) | (diskCurrent & BIT(n));
+  pending = (pending & ~BIT(n)) | (diskPending & BIT(n)); waiting = waiting & ~BIT(n);
   fromDisk = (fromDisk & ~BIT(n)) | (stored & BIT(n));
   uninterrupted = uninterrupted & ~BIT(n); delegated = delegated & ~BIT(n);
   votes = (votes & ~BIT(n)) | (filedVotes & BIT(n));
@@ -116,7 +130,8 @@ inline restart(n) {
 
 inline wipe(n) {
   filed[n] = 0; disk[n] = 0;
-  filedVotes = filedVotes & ~BIT(n); stored = stored & ~BIT(n); diskCurrent = diskCurrent & ~BIT(n)
+  filedVotes = filedVotes & ~BIT(n); stored = stored & ~BIT(n);
+  diskCurrent = diskCurrent & ~BIT(n); diskPending = diskPending & ~BIT(n)
 }
 
 inline save(set) {
@@ -126,7 +141,13 @@ inline save(set) {
 
 inline commit(set) {
   EACH(i) { if :: IN(i, set) -> disk[i] = data :: else fi }
-  stored = stored | set; diskCurrent = diskCurrent | set
+  stored = stored | set; diskCurrent = diskCurrent | set;
+  diskPending = (dataPending -> diskPending | set : diskPending & ~set)
+}
+
+inline endRing() {
+  ring = 0; live = 0; loaded = 0; voting = 0; now = 0; data = 0;
+  dataCurrent = 0; dataFromDisk = 0; dataPending = 0; begun = 0; writable = 0; confirmed = 0
 }
 
 #define CAUGHT_UP (ring & (filedVotes | ~FOLDERS) & (durable -> stored : ALL))
@@ -214,6 +235,34 @@ end:
          pick = 0
        }
      }
+  /* The ring ends while a write is in flight. Some members have it, and some of these on their disks. */
+  :: atomic {
+       IN_FLIGHT && writable && dataCurrent && !submitted;
+       choose(live & loaded); pending = pick;
+       choose(durable * pending);
+       d_step {
+         submitted = 1; waiting = pending; dataPending = 1;
+         commit(pick); count(pick); storedInItsEpoch = majority;
+         pick = 0; endRing()
+       }
+     }
+  /* EngineStability: a later epoch acknowledges that write, on the conditions of a write of its own. */
+  :: atomic {
+       writable && dataPending && (waiting & live) != 0;
+       choose(durable * (live & loaded));
+       d_step {
+         commit(pick); count(pick);
+         majority = majority || pick == ring || !durable;
+#ifdef DISKS_OF_AN_EARLIER_EPOCH
+         majority = majority || storedInItsEpoch;
+#endif
+#ifndef STABLE_WHEN_WRITABLE
+         majority = majority && live == ring;
+#endif
+         if :: majority -> current = current & pending; diskCurrent = diskCurrent & diskPending; waiting = 0 :: else fi;
+         pick = 0
+       }
+     }
   :: atomic {
        confirmed && last < STEPS && (cf[now].next != 0 || (cf[now].voters != TARGET(NEW) && SUPPORTED(NEW, updated) &&
          !(cf[now].voters == OLD && SUPPORTED(OLD, ~updated)))) && MAY_CHANGE(NEW, CAUGHT_UP);
@@ -241,10 +290,6 @@ end:
        :: else -> pick = 0
        fi
      }
-  :: d_step {
-       ring != 0;
-       ring = 0; live = 0; loaded = 0; voting = 0; now = 0; data = 0;
-       dataCurrent = 0; dataFromDisk = 0; begun = 0; writable = 0; confirmed = 0
-     }
+  :: d_step { ring != 0; endRing() }
   od
 }

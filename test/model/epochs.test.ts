@@ -6,6 +6,7 @@ const WITHOUT_FOLDERS = 'STEPS=4 RESTARTS=1 RESTARTING=1';
 const WITH_FOLDERS = 'STEPS=3 RESTARTS=1 FOLDERS=7';
 const GROWING = 'STEPS=4 RESTARTS=0 OLD=1 NEW=7';
 const DURABLE = 'DURABLE STEPS=3 RESTARTS=2';
+const DURABLE_IN_FLIGHT = `${DURABLE} IN_FLIGHT IN_STEP`;
 const WIPED = 'DURABLE STEPS=3 RESTARTS=2 WIPES=2 IN_STEP';
 const DURABLE_GROWING = 'DURABLE STEPS=4 RESTARTS=2 OLD=1 NEW=7 RELOADED IN_STEP';
 const SHRINKING = 'DURABLE STEPS=4 RESTARTS=1 RESTARTING=1 OLD=7 NEW=1 RELOADED IN_STEP';
@@ -15,6 +16,8 @@ const configurations = {
   'restarts with folders': WITH_FOLDERS,
   'a list that grows from 1 to 3': GROWING,
   'durable state': DURABLE,
+  'a write in flight at the end of an epoch': `${WITH_FOLDERS} IN_FLIGHT`,
+  'a durable write in flight at the end of an epoch': DURABLE_IN_FLIGHT,
   'durable state on disks that are replaced': WIPED,
   'durable state on a list that grows from 1 to 3': DURABLE_GROWING,
   'durable state on a list that shrinks from 3 to 1': SHRINKING,
@@ -25,6 +28,8 @@ const mutants = {
   'durable state goes on with what is left when all nodes are present': `DURABLE_STATE_RESETS ${WIPED}`,
   'a replaced disk counts before its first commit': `EMPTY_STORES_COUNT ${WIPED}`,
   'the voters change before their disks have the state': `VOTERS_CHANGE_BEFORE_COMMIT ${SHRINKING}`,
+  'the disks of one epoch count for an acknowledgement in the next': `DISKS_OF_AN_EARLIER_EPOCH ${DURABLE_IN_FLIGHT}`,
+  'the next epoch acknowledges a write before all members have seen it begin': `STABLE_WHEN_WRITABLE ${WITH_FOLDERS} IN_FLIGHT`,
   'learners vote': `LEARNERS_VOTE ${WITHOUT_FOLDERS}`,
   'a node keeps the vote that it has delegated': `LEAVER_KEEPS_VOTE ${WITHOUT_FOLDERS}`,
   'a majority goes on without the latest state': `ANY_STATE_WILL_DO ${WITH_FOLDERS}`,

@@ -37,7 +37,7 @@ export class ProcessDriver implements Driver {
   private isCut = false;
 
   private constructor(
-    private readonly hosts: Hosts,
+    readonly hosts: Hosts,
     setup: Setup,
     tuning: Tuning,
     readonly timing: Timing,

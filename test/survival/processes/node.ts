@@ -35,6 +35,8 @@ const DEADLINE_MS = 90_000;
 export class ProcessNode {
   /** The built checkout that the next start runs. */
   checkout = CHECKOUT;
+  /** Further variables for the next start. */
+  env: NodeJS.ProcessEnv = {};
   readonly volume = new Volume();
   readonly calls: Calls;
   private child: ChildProcess | undefined;
@@ -65,7 +67,11 @@ export class ProcessNode {
     const args = this.setup.host === 'daemon' ? this.daemon(project) : this.member(launch);
     const [file, ...rest] = this.hosts.on(this.id, process.execPath, ...args);
     const log = openSync(`${this.folder}.log`, 'a');
-    this.child = spawn(file, rest, { cwd: project, stdio: ['ignore', log, log] });
+    this.child = spawn(file, rest, {
+      cwd: project,
+      env: { ...process.env, ...this.env },
+      stdio: ['ignore', log, log],
+    });
     closeSync(log);
   }
 

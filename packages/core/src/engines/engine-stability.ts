@@ -1,68 +1,86 @@
 import type { Stability } from '@coterie/sdk';
+import type { Keeper } from '@coterie/sdk/host';
 import type { Instance } from './instance.js';
 import type { RingFollower } from './ring-follower.js';
 
 type Listener = Parameters<Stability['reached']>[0];
 
-/** The SDK's `Stability` for one instance of an engine. */
+interface Waiter {
+  readonly listener: Listener;
+  /** Undefined: it does not wait for disks. */
+  readonly keeper: Keeper | undefined;
+}
+
+/**
+ * The SDK's `Stability` for one instance of an engine. A message is stable when the members and the disks have confirmed it on one
+ * and the same writable ring. So a new ring asks both again: a copy on a disk of the old epoch ranks below the memory of a member
+ * that was cut off, and may lack the message (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, figure 8).
+ */
 export class EngineStability implements Stability, RingFollower {
-  /** Those whose ring has changed: the synchronisation of the new one decides. */
-  private undecided: Listener[] = [];
-  /** Those that are stable if the ring turns out to be writable. */
-  private early: Listener[] = [];
+  /** In the order of their messages. */
+  private readonly waiters = new Set<Waiter>();
+  /** Counts the rings, so that confirmations of an earlier one are ignored. */
+  private ring = 0;
+  /** True: the members have not decided yet whether this ring is writable, so no confirmation was asked for. */
+  private deferred = false;
   /** All synchronisations since the last complete one have kept the state of this node. Undefined: none has agreed on a state. */
   private kept: boolean | undefined;
 
   constructor(private readonly instance: Instance) {}
 
   reached(listener: Listener, options?: { readonly durable: boolean }): void {
-    const keeper = options?.durable === false ? undefined : this.instance.participation.keeper;
-    if (keeper === undefined) return this.inMemory(listener);
-    let missing = 2;
-    const heard: Listener = (stable) => {
-      missing = stable || missing <= 0 ? missing - 1 : 0;
-      if (missing === 0) listener(stable);
-    };
-    this.inMemory(heard);
-    keeper.stored((stored) => this.tell(heard, stored));
-  }
-
-  private inMemory(listener: Listener): void {
-    this.instance.stable.wait((stable) => {
-      if (!stable || this.instance.cluster.synchronising) this.undecided.push(listener);
-      else this.tell(listener, true);
-    });
+    const { participation, cluster } = this.instance;
+    const waiter = { listener, keeper: options?.durable === false ? undefined : participation.keeper };
+    this.waiters.add(waiter);
+    this.deferred ||= cluster.synchronising || cluster.undecided;
+    if (!this.deferred) this.confirm(waiter);
   }
 
   agreed(kept: boolean): void {
     this.kept = this.kept !== false && kept;
   }
 
-  synchronised(): void {
-    const { undecided, kept } = this;
-    this.undecided = [];
-    this.kept = undefined;
-    for (const listener of undecided) this.tell(listener, kept === true);
+  viewChanged(): void {
+    this.ring++;
+    this.deferred = true;
   }
 
-  viewChanged(): void {
-    this.undecided = [...this.early, ...this.undecided];
-    this.early = [];
+  synchronised(): void {
+    const { kept } = this;
+    this.kept = undefined;
+    if (kept !== true) for (const waiter of [...this.waiters]) this.tell(waiter, false);
+    this.judged();
   }
 
   judged(): void {
-    if (!this.instance.cluster.undecided)
-      for (const listener of this.early.splice(0)) this.tell(listener, true);
+    const { cluster, stable } = this.instance;
+    if (!this.deferred || cluster.synchronising || cluster.undecided) return;
+    this.deferred = false;
+    for (const waiter of [...this.waiters]) {
+      if (cluster.quorate) this.confirm(waiter);
+      else this.tell(waiter, false);
+    }
+    // Outside a delivery, the last message may be stable already.
+    stable.release();
   }
 
   end(): void {
-    this.undecided = [];
-    this.early = [];
+    this.waiters.clear();
   }
 
-  private tell(listener: Listener, stable: boolean): void {
-    if (stable && this.instance.cluster.undecided) return void this.early.push(listener);
-    const final = stable && this.instance.cluster.quorate;
-    this.instance.guard.runLocal('a listener of stability', () => listener(final), undefined);
+  private confirm(waiter: Waiter): void {
+    const { ring } = this;
+    let missing = waiter.keeper === undefined ? 1 : 2;
+    const confirmed = (): void => {
+      if (ring === this.ring && --missing === 0) this.tell(waiter, this.instance.cluster.quorate);
+    };
+    // False comes only when the ring has ended.
+    this.instance.stable.wait((stable) => stable && confirmed());
+    waiter.keeper?.stored((stored) => (stored ? confirmed() : this.tell(waiter, false)));
+  }
+
+  private tell(waiter: Waiter, stable: boolean): void {
+    if (this.waiters.delete(waiter))
+      this.instance.guard.runLocal('a listener of stability', () => waiter.listener(stable), undefined);
   }
 }

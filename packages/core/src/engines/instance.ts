@@ -28,7 +28,7 @@ export interface Instance extends ExecutivePorts {
   readonly outboxes: Set<EngineOutbox>;
   readonly tokenHooks: Set<() => void>;
   readonly containers: Pick<PluginContainers, 'provided'>;
-  readonly stable: Pick<StableMessages, 'wait'>;
+  readonly stable: Pick<StableMessages, 'wait' | 'release'>;
   readonly totem: Pick<Totem, 'deliversSafe' | 'requestToken' | 'reportStored'>;
   readonly engineRouter: { deliverKept(message: KeptMessage): void };
   readonly clientRouter: { resume(): void };

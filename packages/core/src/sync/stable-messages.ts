@@ -49,7 +49,7 @@ export class StableMessages {
   /** The ring knows that every member has its messages up to this one. */
   reached(seq: number): void {
     this.line = seq;
-    if (this.silent.size === 0) this.release();
+    this.release();
   }
 
   /** What this node has to tell the members of the new ring. Undefined: nothing. */
@@ -93,9 +93,10 @@ export class StableMessages {
     this.release();
   }
 
-  private release(): void {
+  /** Tells those whose messages are known to be stable. */
+  release(): void {
     const { line } = this;
-    if (line === undefined) return;
+    if (line === undefined || this.silent.size > 0) return;
     // One splice: `shift` copies a long array each time, and one message can grant 50,000 locks.
     const unstable = this.waiting.findIndex(({ seq }) => seq === undefined || isBefore(line, seq));
     if (unstable === 0 || this.waiting.length === 0) return;

@@ -22,6 +22,8 @@ export class SimulatedDisk implements Storage {
   syncFails = false;
   /** Milliseconds that the ring waits until the disk has its next id, and that a commit of durable state takes. */
   latency = 0;
+  /** Whether a commit survives a power loss before its sync. Undefined: by chance. */
+  keepsUnsynced: boolean | undefined;
   /** The lines of the node's history, oldest first. */
   readonly history: string[] = [];
   /** Damages the file with the ring sequence. Ring ids may repeat afterwards. */

@@ -60,7 +60,9 @@ export class SimulatedStore {
 
   /** Decides whether the commit that was underway has reached the disk. @internal */
   losePower(): void {
-    if (this.unsynced !== undefined && this.random.chance(0.5) && !this.lost) this.apply(this.unsynced);
+    const { unsynced, disk, random } = this;
+    if (unsynced !== undefined && (disk.keepsUnsynced ?? random.chance(0.5)) && !this.lost)
+      this.apply(unsynced);
     this.unsynced = undefined;
   }
 
