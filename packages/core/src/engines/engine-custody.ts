@@ -22,6 +22,8 @@ export class EngineCustody implements Custody, RingFollower {
   private readonly removers: (() => void)[] = [];
   private ended = false;
   private handedOver: () => void = () => undefined;
+  /** What is asked when the node wants to leave. */
+  private leaver: Pick<Custodian, 'handOver'> | undefined;
 
   constructor(
     private readonly instance: Instance,
@@ -110,7 +112,7 @@ export class EngineCustody implements Custody, RingFollower {
 
   follow(custodian: Custodian): void {
     const { state, nodelist, stateKeys, participation } = this.instance;
-    participation.custodian = custodian;
+    participation.custodian = this.leaver = custodian;
     participation.verdict = undecided([]);
     state.onSet(() => {
       if (this.ended) return;
@@ -121,6 +123,10 @@ export class EngineCustody implements Custody, RingFollower {
       nodelist.onReload(() => this.ask('changed')),
       stateKeys.onForce(() => this.ask('force')),
     );
+  }
+
+  delayLeave(mayLeave: () => boolean): void {
+    this.leaver = { handOver: mayLeave };
   }
 
   tell(verdict: CustodyVerdict): void {
@@ -209,12 +215,9 @@ export class EngineCustody implements Custody, RingFollower {
   private ask(what: 'changed' | 'force' | 'handOver'): boolean {
     const { custodian, suspended, excluded } = this.instance.participation;
     const takesPart = what === 'force' ? suspended === excluded : (suspended ?? excluded) === undefined;
-    if (custodian === undefined || this.ended || !takesPart) return true;
-    return this.instance.guard.runReplicated(
-      `replication (${what})`,
-      () => custodian[what]() !== false,
-      true,
-    );
+    const asked: Partial<Custodian> | undefined = what === 'handOver' ? this.leaver : custodian;
+    if (asked === undefined || this.ended || !takesPart) return true;
+    return this.instance.guard.runReplicated(`replication (${what})`, () => asked[what]!() !== false, true);
   }
 
   private read(): Uint8Array | undefined {

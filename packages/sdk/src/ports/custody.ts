@@ -86,6 +86,8 @@ export interface Custody {
   save(bytes: Uint8Array, then: (saved: boolean) => void): void;
   /** From now on `Cluster.quorate` of the engine is true only after the verdict `writable` about the present ring. */
   follow(custodian: Custodian): void;
+  /** For a state without epochs, in place of `Custodian.handOver`. Undefined in an earlier release. */
+  delayLeave?(mayLeave: () => boolean): void;
   tell(verdict: CustodyVerdict): void;
   /** The ring goes on without the latest state. */
   lost(reason: string): void;

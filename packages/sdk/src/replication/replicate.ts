@@ -12,6 +12,7 @@ import { durably, type ReplicationOptions, type StateSynchroniser } from './dura
 import { Election, RANKINGS, included, type Candidate } from './election.js';
 import { encoded } from './entry-messages.js';
 import { EpochTracker } from './epoch-tracker.js';
+import { MergedHandOver } from './merged-hand-over.js';
 import { Ring, SNAPSHOT_LIMIT, Side, SideState, sameSide } from './sides.js';
 import { agreedCodec, storedWire, type StateCodec } from './state-codec.js';
 import { on } from './sync-delivery.js';
@@ -81,6 +82,7 @@ class SnapshotTransfer<T> implements Synchroniser {
   readonly deliveries: readonly SyncDelivery[];
   private readonly epochs: EpochTracker;
   private readonly comparison: Comparison<T>;
+  private readonly handOver: MergedHandOver;
   private cluster!: Cluster;
   private election!: Election<Candidate>;
   private own!: Side;
@@ -115,8 +117,12 @@ class SnapshotTransfer<T> implements Synchroniser {
       { codec, complete: () => true, parts: () => [state.snapshot()], whole: true },
       options.compare,
     );
+    this.handOver = new MergedHandOver(
+      () => this.election.changed && options.ephemeral !== true && this.durable?.hasEverything !== true,
+    );
     this.deliveries = [
       this.epochs.delivery,
+      this.handOver.delivery,
       on(ANNOUNCE, Announcement, (message, from) => this.announced(message, from)),
       on(PIECE, Piece, (message, from) => this.piece(message, from)),
       ...this.comparison.deliveries,
@@ -143,6 +149,7 @@ class SnapshotTransfer<T> implements Synchroniser {
     this.comparison.connect(cluster);
     this.election = new Election(cluster.nodeId, this.epochs);
     this.epochs.connect(cluster, this.state.merge === undefined);
+    this.handOver.connect(cluster, this.state.merge !== undefined);
   }
 
   delivered(): void {
@@ -161,6 +168,7 @@ class SnapshotTransfer<T> implements Synchroniser {
     this.own = this.election.side;
     this.quorateIn = Math.max(this.inherited, this.epochs.quorateIn);
     this.epochs.init(view);
+    this.handOver.init();
   }
 
   process(): 'done' | 'again' {
