@@ -9,7 +9,14 @@ export { createAjv, notPrecompiled, precompiled, schemaKey, validatorOf } from '
 export { checkValue, integerRange, isDatabaseKey, sameValue, stepped } from './database-values.js';
 export { defaultStateDir } from './state-dir.js';
 export type { ByteStream, ByteStreamEvents, StreamListener } from './ports/stream.js';
-export { LOOP, type Enclose, type Handler, type Supervised, type Supervisor } from './ports/supervisor.js';
+export {
+  INVARIANT,
+  LOOP,
+  type Enclose,
+  type Handler,
+  type Supervised,
+  type Supervisor,
+} from './ports/supervisor.js';
 export { removalIn, withRemovalMark } from './removal-mark.js';
 export { listedNodes, settingDifferences } from './setting-differences.js';
 export { mayHaveWrites } from './replication/epoch-file.js';

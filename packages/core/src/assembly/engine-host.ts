@@ -12,13 +12,14 @@ import {
   type Timer,
 } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
+import { INVARIANT } from '@coterie/sdk/internal';
 import { FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
 import type { EngineOffer } from './offer.js';
 import type { PluginContainer } from '../plugins/container.js';
 import { Callers } from '../engines/callers.js';
 import { EngineCluster } from '../engines/engine-cluster.js';
 import { EngineTimers } from '../engines/engine-timers.js';
-import { Guard } from '../engines/guard.js';
+import { Guard, type Failure } from '../engines/guard.js';
 import {
   closeFollowers,
   loadFollowers,
@@ -37,6 +38,11 @@ const HANDLER_TIMEOUT = 10_000;
 const MOST_RESTARTS = 3;
 const RESTART_PERIOD = 60_000;
 const LOAD_RETRY_MS = 1000;
+const CAUSES: Readonly<Record<Failure, string>> = {
+  threw: 'threw',
+  looped: 'exceeded its timeout',
+  violated: `has found an invariant of replication violated (${INVARIANT})`,
+};
 /** The errors of a load that an operator can mend while the node runs. */
 const UNLOADED: Readonly<Record<string, Participation['unloaded']>> = {
   COTERIE_E_STATE_FOREIGN: 'foreign',
@@ -73,7 +79,7 @@ export class EngineHost {
       logs(identity.name),
       counter('failures'),
       counter('slow_handlers'),
-      (where, looped) => this.running && this.suspect(this.running, where, looped),
+      (where, failure) => this.running && this.suspect(this.running, where, failure),
       (failure) => describeBug(offer.database, identity, 'failure', failure),
     );
     if (identity.service < FIRST_FREE_SERVICE || offer.supervisor === undefined) return;
@@ -135,13 +141,14 @@ export class EngineHost {
   }
 
   /** The engine threw in `where`, so its state may differ from that of the other members. One that has `looped` cannot continue: it was stopped halfway. */
-  private suspect(running: RunningEngine, where: string, looped: boolean): void {
+  private suspect(running: RunningEngine, where: string, failure: Failure): void {
     const { identity, policy, participation } = running;
-    if ((policy === 'continue' && !looped) || participation.disabled) return;
-    const cause = `${where} ${looped ? 'exceeded its timeout' : 'threw'}`;
+    if ((policy === 'continue' && failure === 'threw') || participation.disabled) return;
+    const cause = `${where} ${CAUSES[failure]}`;
     if (policy === 'stop')
       return this.offer.fail(new CoterieError('COTERIE_E_ENGINE_FAILED', `${identity.name}: ${cause}`));
-    if (policy !== 'restart') return this.disable(running, cause);
+    // A new instance would not know what this one has found, and might replace the files.
+    if (policy !== 'restart' || failure === 'violated') return this.disable(running, cause);
     const now = this.offer.clock.now();
     const lately = this.restarts.filter((at) => now - at < RESTART_PERIOD);
     if (lately.length >= MOST_RESTARTS)

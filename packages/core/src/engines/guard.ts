@@ -1,5 +1,8 @@
 import { CoterieError, type Counter, type Logger } from '@coterie/sdk';
-import { LOOP, type Enclose, attempt } from '@coterie/sdk/internal';
+import { INVARIANT, LOOP, type Enclose, attempt } from '@coterie/sdk/internal';
+
+/** `violated`: replication has found one of its invariants violated. */
+export type Failure = 'threw' | 'looped' | 'violated';
 
 /**
  * Calls the code of one engine and catches what it throws. The failure is logged under the engine's name and counted,
@@ -21,7 +24,7 @@ export class Guard {
     readonly failures: Counter,
     /** Counts handlers that took too long. */
     readonly slow: Counter,
-    private readonly reportFailure: (where: string, looped: boolean) => void,
+    private readonly reportFailure: (where: string, failure: Failure) => void,
     readonly show: (failure: string) => void = () => undefined,
   ) {}
 
@@ -54,13 +57,13 @@ export class Guard {
     this.failures.value++;
     this.log.error(`${where} threw: ${(error instanceof Error && error.stack) || textOf(error)}`);
     this.show(summary(where, error));
-    if (isLoop(error)) this.reportFailure(where, true);
+    if (isLoop(error)) this.reportFailure(where, 'looped');
   }
 
   /** Logs and counts a failure of replicated code, and reports it to the executive. */
   failedReplicated(where: string, error: unknown): void {
     this.failedLocally(where, error);
-    if (!isLoop(error)) this.reportFailure(where, false);
+    if (!isLoop(error)) this.reportFailure(where, hasCode(error, INVARIANT) ? 'violated' : 'threw');
   }
 }
 
@@ -70,7 +73,11 @@ export function summary(where: string, error: unknown): string {
 }
 
 function isLoop(error: unknown): error is CoterieError {
-  return error instanceof CoterieError && error.code === LOOP;
+  return hasCode(error, LOOP);
+}
+
+function hasCode(error: unknown, code: string): boolean {
+  return error instanceof CoterieError && error.code === code;
 }
 
 /** Anything can be thrown, also an object that has no string form. */

@@ -6,6 +6,8 @@ export type Handler = (value?: unknown, about?: unknown, stable?: boolean) => un
 
 /** The code of the error that ends a handler which has exceeded its timeout. */
 export const LOOP = 'COTERIE_E_ENGINE_LOOP';
+/** The code of the error that replication throws when it finds one of its invariants violated. */
+export const INVARIANT = 'COTERIE_E_STATE_INVARIANT';
 
 /** An engine, as its supervisor sees it. */
 export interface Supervised {

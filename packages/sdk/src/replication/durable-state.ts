@@ -11,6 +11,7 @@ import type { Keyed } from './durable-diff.js';
 import { ENTRY, FORMAT, backupRecords, entryOf, headOf, type Head } from './durable-format.js';
 import type { EpochTracker } from './epoch-tracker.js';
 import { BEFORE_EPOCHS } from './epoch.js';
+import { assertCommittable, assertNotEarlier } from './invariants.js';
 import { isAfter, type LogPoint } from './log-summary.js';
 import type { Disk } from './replacement.js';
 import { StoreWriter, WRITE_RETRY_MS } from './store-writer.js';
@@ -341,7 +342,7 @@ export class DurableState<T> implements Keeper, Disk {
       if (!acknowledged) return;
       node.log.acknowledged(lastWrite);
       if (node.durable || this.store === undefined) return;
-      node.used = node.durable = true;
+      node.wrote(true);
       this.epochs.save();
     });
   }
@@ -380,6 +381,10 @@ export class DurableState<T> implements Keeper, Disk {
     const entries = this.replaced || data.track === undefined ? [...data.keyed()] : changes;
     this.replaced = false;
     let head = this.head();
+    if (epochs.decision?.isChecked === true) {
+      assertCommittable(head.id, epochs.decision);
+      assertNotEarlier(head.id, epochs.node.stored, 'its store');
+    }
     // On a single member, this commit is all that an acknowledgement waits for.
     if (head.log?.lastWrite.ring && epochs.members.length === 1)
       head = { ...head, log: { ...head.log, commit: head.log.lastWrite } };

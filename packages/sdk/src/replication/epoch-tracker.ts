@@ -8,10 +8,11 @@ import { fileOf, hardStateOf, type HardState } from './epoch-file.js';
 import { Origin, withoutMessageCount } from './epoch.js';
 import { lossOf, verdictOf, verdictOfConflict, type Verdict } from './explanations.js';
 import { HandOver } from './hand-over.js';
+import { assertConfirmed, assertKeepsCommit } from './invariants.js';
 import { LegacyDecision } from './legacy-decision.js';
 import { RingLog, unknownLog } from './log-summary.js';
 import { most } from './majority.js';
-import { NodeState } from './node-state.js';
+import { NodeState, type Knowledge } from './node-state.js';
 import { giveUp, preserve, type Disk, type Transfer } from './replacement.js';
 import { Flag, REPORT, Report, flagsOf } from './report.js';
 import { on } from './sync-delivery.js';
@@ -25,7 +26,7 @@ const REPORTED = Flag.quorate | Flag.lenient | Flag.timedOut | Flag.forces | Fla
 const NO_PEERS: Peers = { corosync: [], suspended: [], retired: [] };
 
 /** The state of a node that goes on under another id. */
-interface Carried extends Pick<NodeState, 'config' | 'version' | 'used'> {
+interface Carried extends Knowledge {
   /** Undefined: it has never changed. */
   readonly parts: readonly Uint8Array[] | undefined;
   readonly wire: number;
@@ -38,7 +39,7 @@ interface Carried extends Pick<NodeState, 'config' | 'version' | 'used'> {
  */
 export class EpochTracker implements Custodian, Ballots {
   readonly delivery: SyncDelivery = on(REPORT, Report, (message, from) => this.reported(message, from));
-  readonly node: NodeState;
+  readonly node: Readonly<NodeState>;
   /** Of the state that this node has or is getting. */
   log: RingLog;
   /** Undefined: the state is not durable. */
@@ -162,7 +163,7 @@ export class EpochTracker implements Custodian, Ballots {
     const { parts, wire, time, ...known } = state as Carried;
     this.cluster.agreement!.reached(false, time);
     if (parts !== undefined) this.transfer.load(parts, wire);
-    Object.assign(this.node, known);
+    this.node.import(known);
   }
 
   /** A message is about to change the state. */
@@ -182,7 +183,8 @@ export class EpochTracker implements Custodian, Ballots {
     this.countWrites();
     const { node, decision } = this;
     // A node that is still loading has the state of an earlier ring.
-    if (decision !== undefined && node.log === this.log) node.version = decision.versionAfter(this.messages);
+    if (decision !== undefined && node.log === this.log)
+      node.adopt(decision.versionAfter(this.messages), this.log);
     this.view = view;
     this.reports = new Map();
     this.decision = undefined;
@@ -210,8 +212,10 @@ export class EpochTracker implements Custodian, Ballots {
     const own = this.reports.get(this.cluster.nodeId);
     if (this.view === undefined || custody === undefined || own === undefined) return true;
     const theirs = kept ? undefined : this.reports.get(winner?.node ?? 0);
-    if (conflict?.excluded.includes(this.cluster.nodeId))
-      this.exclude(verdictOfConflict(conflict, this.cluster.nodeId, own));
+    const isExcluded = conflict?.excluded.includes(this.cluster.nodeId) === true;
+    if (theirs !== undefined && !isExcluded && this.matchesLogs && transfer.changed())
+      assertKeepsCommit(theirs, node.version?.id, node.log.summary);
+    if (isExcluded) this.exclude(verdictOfConflict(conflict, this.cluster.nodeId, own));
     else if (this.exclusion === 'givingUp') custody.recovery!.exclude('it sets its state aside');
     else if (
       theirs === undefined ||
@@ -219,7 +223,7 @@ export class EpochTracker implements Custodian, Ballots {
     ) {
       this.changedInMinority &&= kept;
       // Alone, this node learns nothing about its conflict.
-      node.excluded &&= kept && !this.hasMajorityOfList(own);
+      node.setExcluded(node.excluded && kept && !this.hasMajorityOfList(own));
       this.exclusion = 'none';
       custody.recovery?.exclude(undefined);
       return true;
@@ -250,11 +254,7 @@ export class EpochTracker implements Custodian, Ballots {
 
   /** This node has the state of the ring. */
   completed(): void {
-    const { node, decision } = this;
-    if (decision === undefined) return;
-    node.version = decision.version;
-    node.log = this.log;
-    node.damaged &&= node.version === undefined;
+    if (this.decision !== undefined) this.node.adopt(this.decision.version, this.log);
   }
 
   changed(): void {
@@ -298,7 +298,7 @@ export class EpochTracker implements Custodian, Ballots {
     if (losesWrites && recovery?.carriesOver !== true && leaving.isLastCopy(decision)) return false;
     const staying = leaving.staying(decision);
     if (staying.length === 0 || decision.reason === undefined || !volatile) return true;
-    if (losesVote && decision.writable) node.role = 'delegated';
+    if (losesVote && decision.writable) node.delegate();
     this.changed();
     const heard = decision.says(cluster.nodeId, Flag.delegates);
     return this.disksAreLate || (heard && staying.some((member) => !decision.unsaved.includes(member)));
@@ -341,14 +341,14 @@ export class EpochTracker implements Custodian, Ballots {
     this.writes = 0;
     this.changedInMinority ||= this.node.config?.minority === 1;
     // A state that is durable as a whole counts as used from its first commit on.
-    this.node.used ||= this.decision?.writable === true && this.disk?.isWhole !== true;
+    if (this.decision?.writable === true && this.disk?.isWhole !== true) this.node.wrote(false);
   }
 
   private exclude(verdict: Verdict): void {
     const { node, voters } = this;
     const custody = this.custody!;
     const isNew = !node.excluded;
-    node.excluded = true;
+    node.setExcluded(true);
     if (this.exclusion !== 'givingUp') this.exclusion = verdict.code ? 'excluded' : 'none';
     if (isNew && node.hardState) custody.save(fileOf(node.hardState), () => undefined);
     custody.recovery!.exclude(`it ${verdict.reason}`);
@@ -373,6 +373,7 @@ export class EpochTracker implements Custodian, Ballots {
   private follow(decision: EpochDecision, before: Pick<EpochDecision, 'reason' | 'writable'>): void {
     const { nodeId } = this.cluster;
     const custody = this.custody!;
+    if (decision.writable && !before.writable && decision.isChecked) assertConfirmed(decision);
     this.node.follow(decision, nodeId);
     if (decision.reason !== before.reason) {
       const loss = lossOf(decision);

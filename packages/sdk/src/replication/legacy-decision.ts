@@ -22,6 +22,10 @@ export class LegacyDecision extends EpochDecision {
     return this.config?.members ?? [];
   }
 
+  override get isChecked(): boolean {
+    return false;
+  }
+
   override get withoutEpochs(): boolean {
     return this.round.speakers.some((node) => !this.reports.has(node));
   }

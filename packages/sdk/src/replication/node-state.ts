@@ -10,6 +10,7 @@ import {
   type EpochId,
   type StateVersion,
 } from './epoch.js';
+import { assertNotEarlier } from './invariants.js';
 import { EMPTY_LOG, RingLog, unknownLog } from './log-summary.js';
 import { Flag, flagsOf, has, historyOf, type Report } from './report.js';
 
@@ -18,7 +19,13 @@ export type Role = 'learner' | 'recovered' | 'voter' | 'delegated';
 
 const PERSISTENT = Flag.votes | Flag.used | Flag.durable | Flag.excluded;
 
-/** What one node knows about the history of an engine's state, from ring to ring. See {@link Flag} for the booleans. */
+/** What a node takes along when it goes on under another id. */
+export type Knowledge = Pick<NodeState, 'config' | 'version' | 'used'>;
+
+/**
+ * What one node knows about the history of an engine's state, from ring to ring. Only its methods change it. See {@link Flag} for
+ * the booleans.
+ */
 export class NodeState {
   role: Role = 'learner';
   config: EpochConfig | undefined;
@@ -64,6 +71,31 @@ export class NodeState {
     this.excluded = has(state, Flag.excluded);
   }
 
+  import({ config, version, used }: Knowledge): void {
+    Object.assign(this, { config, version, used });
+  }
+
+  /** This node has the complete state of a ring. */
+  adopt(version: StateVersion | undefined, log: RingLog): void {
+    this.version = version;
+    this.log = log;
+    this.damaged &&= version === undefined;
+  }
+
+  /** The state was written to. @param durable true: the write is acknowledged, and in the stores */
+  wrote(durable: boolean): void {
+    this.used = true;
+    this.durable ||= durable;
+  }
+
+  delegate(): void {
+    this.role = 'delegated';
+  }
+
+  setExcluded(excluded: boolean): void {
+    this.excluded = excluded;
+  }
+
   /** Is a store with this head older than the one that this node has committed to? */
   isRolledBack(head: Head | undefined): boolean {
     const { stored } = this;
@@ -91,8 +123,10 @@ export class NodeState {
   }
 
   /** Takes over the configuration of a ring, and the role that this node has there. */
-  follow({ config, version, voting, writable }: EpochDecision, me: NodeId): void {
+  follow(decision: EpochDecision, me: NodeId): void {
+    const { config, version, voting, writable } = decision;
     if (config === undefined) return;
+    if (decision.isChecked) assertNotEarlier(config.id, this.config?.id, 'its hard state');
     // A ring without a state may have picked the wrong history, and only this node may know who has the right one.
     if (version === undefined && this.config !== undefined && !sameHistory(this.config.id, config.id)) return;
     this.config = config;
