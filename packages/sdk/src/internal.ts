@@ -17,4 +17,7 @@ export { BlockPool } from './client/block-pool.js';
 export { shown } from './configuration/shown.js';
 export { type Inflow, SocketInflow, streamInflow } from './client/inflow.js';
 export { WriteBuffer } from './client/write-buffer.js';
+export { TimeLimits, type TimeLimit } from './ports/time-limits.js';
+export { runTerminable, timeLimitExceeded } from './define/tables/terminable.js';
+export { threadCpuMs } from './define/tables/thread-cpu.js';
 export { ActionFakes, type ActionFunction } from './define/actions/action.js';

@@ -8,7 +8,7 @@ import { decodeKey, encodeKey } from '../dist/define/storage/keys.js';
 import { writeLine, type Keyspace } from '../dist/define/storage/keyspace.js';
 import { PagedStore } from '../dist/define/storage/paged-store.js';
 import { WriteSet } from '../dist/define/storage/write-set.js';
-import { TimeLimit } from '../dist/define/tables/time-limit.js';
+import { RealTimeLimit } from '../dist/define/tables/time-limit.js';
 import { addTimer, deleteTimer, firstTimer } from '../dist/define/timer-queue.js';
 import { readState, writeState } from '../dist/define/values.js';
 
@@ -189,7 +189,7 @@ describe('a field that a schema leaves out', () => {
 
 describe('the time limit of transactions', () => {
   it('blames a job that computes, and not one whose process was paused', () => {
-    const limit = new TimeLimit(100);
+    const limit = new RealTimeLimit(100);
     assert.equal(
       limit.run(() => (limit.begin('paused'), Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0))),
       false,
@@ -207,7 +207,7 @@ describe('the time limit of transactions', () => {
     const busy = new Worker('for (;;);', { eval: true, execArgv: [] });
     try {
       await once(busy, 'online');
-      const limit = new TimeLimit(100);
+      const limit = new RealTimeLimit(100);
       const never = new Int32Array(new SharedArrayBuffer(4));
       for (let attempt = 0; attempt < 5; attempt++)
         assert.ok(!limit.run(() => (limit.begin('paused'), Atomics.wait(never, 0, 0))));

@@ -6,9 +6,11 @@ import { Outbox } from '../ports/outbox.js';
 import { Clock, Counters, Logger, Random, Timers } from '../ports/runtime.js';
 import { Sessions } from '../ports/sessions.js';
 import { Stability } from '../ports/stability.js';
+import { TimeLimits, type TimeLimit } from '../ports/time-limits.js';
 import type { TokenOutbox } from '../ports/token-hook.js';
 import { ActionFakes } from './actions/action.js';
 import type { Injected } from './definition.js';
+import { RealTimeLimit } from './tables/time-limit.js';
 
 /** What every defined engine injects. */
 export const PORTS = {
@@ -24,12 +26,16 @@ export const PORTS = {
   Counters,
   ClientRouter,
 };
-export const OPTIONAL_PORTS = { ActionFakes };
+export const OPTIONAL_PORTS = { ActionFakes, TimeLimits };
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;
 
 /** 128 random bits in hexadecimal. */
 export function randomId({ Random }: Ports): string {
   return Array.from({ length: 4 }, () => Random.below(0xffffffff).toString(16).padStart(8, '0')).join('');
+}
+
+export function timeLimitOf(ports: Ports, limitMs: number): TimeLimit {
+  return ports.TimeLimits?.(limitMs) ?? new RealTimeLimit(limitMs);
 }
 
 export function auditOf(ports: Ports): Audit | undefined {

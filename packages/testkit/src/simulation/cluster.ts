@@ -12,7 +12,7 @@ import { SimulatedNetwork } from './network.js';
 import { SimulatedNode } from './node.js';
 import { withClassicPlugins, type SimulatedPlugin } from './plugins.js';
 import { Prng } from './prng.js';
-import { SimulatedProcess } from './process.js';
+import { SimulatedProcess, WALL_START } from './process.js';
 import { ProgramHost } from './program-host.js';
 import { SimulatedPrograms } from './programs.js';
 import { SimulatedActions } from './actions.js';
@@ -72,6 +72,7 @@ export class SimulatedCluster {
   private readonly running = new Map<NodeId, SimulatedNode>();
   private readonly lives = new Map<NodeId, number>();
   private readonly disks = new Map<NodeId, SimulatedDisk>();
+  private readonly clockErrors = new Map<NodeId, number>();
   private readonly machines = new Map<NodeId, SimulatedPrograms>();
   private readonly sockets = new Map<NodeId, Socket>();
   private readonly bound = new BoundSockets();
@@ -110,6 +111,11 @@ export class SimulatedCluster {
   /** Virtual milliseconds since the beginning. */
   get now(): number {
     return this.schedule.now;
+  }
+
+  /** What a correct wall clock shows, in milliseconds since the Unix epoch. */
+  get wall(): number {
+    return WALL_START + this.now;
   }
 
   /** The nodes that are alive, in the order of their ids. */
@@ -170,6 +176,17 @@ export class SimulatedCluster {
   /** Starts these nodes, or all. They must be down. */
   start(...ids: readonly NodeId[]): void {
     for (const id of ids.length > 0 ? ids : this.ids) this.startOne(id);
+  }
+
+  /** Sets a node's wall clock to so many milliseconds ahead of {@link wall}. The node may be down, and keeps it over restarts. */
+  setClock(id: NodeId, errorMs: number): void {
+    this.note(`clock of ${id} is off by ${errorMs} ms`);
+    this.clockErrors.set(id, errorMs);
+  }
+
+  /** As {@link setClock}, but relative to what the clock shows. */
+  stepClock(id: NodeId, milliseconds: number): void {
+    this.setClock(id, (this.clockErrors.get(id) ?? 0) + milliseconds);
   }
 
   /** Splits the network: only nodes in the same group hear each other. See {@link network} for finer cuts. */
@@ -319,7 +336,11 @@ export class SimulatedCluster {
     if (typeof this.options.plugins === 'function') this.configurations.delete(id);
     const life = (this.lives.get(id) ?? 0) + 1;
     this.lives.set(id, life);
-    const process = new SimulatedProcess(this.schedule, this.options.uptime ?? 0);
+    const process = new SimulatedProcess(
+      this.schedule,
+      this.options.uptime ?? 0,
+      () => this.clockErrors.get(id) ?? 0,
+    );
     const socket = new Socket(id, process, this.network);
     this.sockets.set(id, socket);
     const node = new SimulatedNode({

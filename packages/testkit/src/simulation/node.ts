@@ -21,7 +21,7 @@ import {
   type View,
 } from '@coterie/sdk';
 import { loggerOf } from '@coterie/sdk/internal';
-import { ActionFakes } from '@coterie/sdk/internal';
+import { ActionFakes, TimeLimits } from '@coterie/sdk/internal';
 import type { RingIdStore, RingState } from '@coterie/totem';
 import type { Coverage } from '../trace/coverage.js';
 import type { Happening } from '../trace/event.js';
@@ -36,6 +36,7 @@ import { SimulatedConfigurationFile } from './configuration-file.js';
 import { SimulatedHttp } from './http.js';
 import { SimulatedClient } from './client.js';
 import { copyRecords, storesPlugin } from './stores.js';
+import { SimulatedTimeLimit } from './time-limit.js';
 import { simulatedPlugin, type Socket } from './transport.js';
 
 /** The parts of a node. */
@@ -125,6 +126,7 @@ export class SimulatedNode {
       hostPorts: new Map<symbol, unknown>([
         [HistoryStore, historyOn(disk)],
         [ActionFakes, parts.actions],
+        [TimeLimits, (limitMs: number) => new SimulatedTimeLimit(limitMs, random)],
       ]),
       recentLog: this.recent,
       logs: () => log,

@@ -31,6 +31,12 @@ export class Prng implements Random {
     return from[this.below(from.length)] as T;
   }
 
+  /** Returns the function that takes the generator back to its present state. */
+  mark(): () => void {
+    const { state } = this;
+    return () => void (this.state = state);
+  }
+
   /** A separate generator for one part of the simulation, so that it does not change the numbers of the others. */
   fork(): Prng {
     return new Prng(this.below(0x100000000));

@@ -3,14 +3,15 @@ import type { EventQueue } from './event-queue.js';
 
 /** Bytes that a socket keeps for a process that does not read: net.core.rmem_default of Linux. */
 const SOCKET_BUFFER = 212_992;
-const WALL_START = 1_700_000_000_000;
+/** The true time at the start of each simulation, in milliseconds since the Unix epoch. */
+export const WALL_START = 1_700_000_000_000;
 
 /** An operating-system process in virtual time: it can be paused, stalled and killed. */
 export class SimulatedProcess implements Clock, Timers {
   alive = true;
   /** Number of callbacks run: packets, requests of clients and timers. */
   runs = 0;
-  /** Error of the wall clock in milliseconds. */
+  /** Error of the wall clock in milliseconds, in addition to that of the machine. It ends with the process. */
   wallOffset = 0;
   /** When the last pause or stall ended, or will end, in virtual milliseconds. */
   pausedUntil = -Infinity;
@@ -21,10 +22,14 @@ export class SimulatedProcess implements Clock, Timers {
   /** While a callback stalls: by how many milliseconds the process is ahead of the event queue. */
   private ahead = 0;
 
-  /** @param start milliseconds that the monotonic clock shows at the start of the simulation */
+  /**
+   * @param start milliseconds that the monotonic clock shows at the start of the simulation
+   * @param clockError of the machine's wall clock, in milliseconds
+   */
   constructor(
     readonly schedule: EventQueue,
     private readonly start: number,
+    private readonly clockError: () => number = () => 0,
   ) {}
 
   now(): number {
@@ -32,7 +37,7 @@ export class SimulatedProcess implements Clock, Timers {
   }
 
   wall(): number {
-    return WALL_START + this.schedule.now + this.ahead + this.wallOffset;
+    return WALL_START + this.schedule.now + this.ahead + this.wallOffset + this.clockError();
   }
 
   get paused(): boolean {

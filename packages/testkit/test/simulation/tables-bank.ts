@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Random } from '@coterie/sdk';
 import { defineEngine, table } from '@coterie/sdk/define';
 
 export const ACCOUNTS = ['a', 'b', 'c', 'd', 'e'];
@@ -20,17 +21,18 @@ export function bankOf(version: 1 | 2, durable: boolean) {
     name: 'bank',
     durable,
     handlerTimeout: 100,
+    inject: { prng: Random },
     tables: {
       accounts: table<Account>({ indexes: version === 2 ? ['balance'] : [] }),
       blobs: table<string>(),
     },
     commands: {
       /** It only reads `witness`, which would show write skew. */
-      transfer({ accounts, blobs }, id: number, from: string, to: string, witness: string, bug: Bug) {
+      transfer({ accounts, blobs, prng }, id: number, from: string, to: string, witness: string, bug: Bug) {
         const seen: Seen = Object.fromEntries(
           [from, to, witness].map((name) => [name, structuredClone(accounts.get(name) ?? opened())]),
         );
-        const amount = version * Math.ceil(4 * Math.random());
+        const amount = version * (1 + prng.below(4));
         for (const name of [from, to]) {
           if (!accounts.has(name)) accounts.set(name, opened());
           const account = accounts.get(name)!;

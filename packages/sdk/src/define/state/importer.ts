@@ -2,7 +2,7 @@ import type { Timer } from '../../ports/runtime.js';
 import type { NodeId } from '../../ring.js';
 import { describe, failed, invalid, synchronous } from '../invocation.js';
 import { notOnAllNodes, type Peers } from '../peers.js';
-import type { Ports } from '../ports.js';
+import { timeLimitOf, type Ports } from '../ports.js';
 import type { Machine } from './machine.js';
 import { flatten, unflatten } from './snapshot.js';
 import { encodeKey } from '../storage/keys.js';
@@ -16,7 +16,6 @@ import type { StepSender } from '../form.js';
 import { TableMachine } from '../tables/machine.js';
 import type { Runtime } from '../tables/runtime.js';
 import { SchemaChanges } from '../tables/schema-changes.js';
-import { TimeLimit } from '../tables/time-limit.js';
 
 /** `first` of an `import` step. */
 const Phase = { begin: 0, writes: 1, commit: 2, abort: 3 } as const;
@@ -96,7 +95,7 @@ export class Importer {
     const batch = new Batch(this.staging!.machine, this.runtime, this.ports.Clock, this.sender.now());
     let phase: number = Phase.writes;
     try {
-      const finished = new TimeLimit(SLICE_TIMEOUT_MS).run(() => {
+      const finished = timeLimitOf(this.ports, SLICE_TIMEOUT_MS).runOnce(() => {
         for (batch.beginPhase(1); batch.hasRoom;) {
           const { done, value } = this.work!.next();
           if (done === true) phase = Phase.commit;

@@ -20,6 +20,7 @@ export function evaluate(
   const reads: (ReadSet | undefined)[] = [];
   const errors: (readonly [line: string, error: unknown])[] = [];
   runtime.limited(() => {
+    answers.length = errors.length = 0;
     const until = clock.now() + SLICE_MS;
     for (const { client, number, line, watcher } of queries) {
       const read = (reads[answers.length] = watcher && new ReadSet(store));

@@ -122,10 +122,14 @@ export class Executor {
 
   private execute(): void {
     const { runtime, calls, schemaChanges } = this;
-    const batch = new Batch(this.machine(), runtime, this.ports.Clock, this.sender.now(), this.maxCount);
+    const now = this.sender.now();
+    const newBatch = (): Batch => new Batch(this.machine(), runtime, this.ports.Clock, now, this.maxCount);
+    let batch = newBatch();
+    let runs = 0;
     let taken: Taken[] = [];
     let plan: ActionPlan = { leased: [], reported: [] };
     const finished = runtime.limited(() => {
+      if (runs++ > 0) batch = newBatch();
       schemaChanges.declare(batch);
       batch.beginPhase(1 / 4);
       plan = this.actions.run(batch);

@@ -5,7 +5,7 @@ import { CallStatistics } from '../call-statistics.js';
 import type { EngineDescription, SettingValues } from '../definition.js';
 import type { Applied, Form, StepSender } from '../form.js';
 import { unusable, type HandlerEnvironment } from '../invocation.js';
-import type { Ports } from '../ports.js';
+import { timeLimitOf, type Ports } from '../ports.js';
 import type { Query } from '../queries.js';
 import type { Replica } from '../replica.js';
 import { reply } from '../replies.js';
@@ -36,8 +36,11 @@ export class TablesForm implements Form {
     private readonly ports: Ports,
     private readonly sender: StepSender,
   ) {
-    this.runtime = new Runtime(version, environment, () =>
-      replica.tables.started ? replica.tables.settings : (ports.Config.section as SettingValues),
+    this.runtime = new Runtime(
+      version,
+      environment,
+      (limitMs) => timeLimitOf(ports, limitMs),
+      () => (replica.tables.started ? replica.tables.settings : (ports.Config.section as SettingValues)),
     );
     const loopback = (this.loopback = new Loopback(ports));
     const statistics = new CallStatistics(version, ports);

@@ -1,3 +1,4 @@
+import type { TimeLimit, TimeLimits } from '../../ports/time-limits.js';
 import type { SettingValues } from '../definition.js';
 import { effectsContext, invoke, type Invocation, type HandlerEnvironment } from '../invocation.js';
 import { writeValue } from '../values.js';
@@ -5,7 +6,6 @@ import type { Version } from '../version.js';
 import { VALUE } from '../wire.js';
 import type { TableSchema } from './schema.js';
 import { TableView } from './table-view.js';
-import { TimeLimit } from './time-limit.js';
 import type { Transaction } from './transaction.js';
 
 /** Below the shortest token timeout, that of a member. */
@@ -25,11 +25,12 @@ export class Runtime {
   constructor(
     readonly version: Version,
     readonly environment: HandlerEnvironment,
+    timeLimits: TimeLimits,
     settings: () => SettingValues,
   ) {
     const { spec } = version;
     this.schemas = version.tables!;
-    this.timeLimit = new TimeLimit(spec.handlerTimeout ?? HANDLER_TIMEOUT_MS);
+    this.timeLimit = timeLimits(spec.handlerTimeout ?? HANDLER_TIMEOUT_MS);
     this.maxBytes = spec.maxBytes ?? MAX_BYTES;
     const merged = (this.settings = () => ({ ...spec.settings, ...settings() }));
     const running = (): Transaction => {
@@ -57,7 +58,7 @@ export class Runtime {
     });
   }
 
-  /** Runs transactions under the time limit. False: the work was terminated. */
+  /** Runs transactions under the time limit, which may call `work` again. False: the work was terminated. */
   limited(work: () => void): boolean {
     try {
       return this.timeLimit.run(work);

@@ -1,56 +1,44 @@
-import { Script, createContext } from 'node:vm';
+import type { TimeLimit } from '../../ports/time-limits.js';
+import { runTerminable, timeLimitExceeded } from './terminable.js';
 import { threadCpuMs } from './thread-cpu.js';
 
 /** A job has exceeded its limit with this share of it in CPU time. The rest allows for the noise of the measurement. */
 const EXCEEDED_SHARE = 0.8;
 const MAX_REMEMBERED_JOBS = 4096;
 
-let sandbox: { readonly context: { work?: (() => void) | undefined }; readonly script: Script } | undefined;
-
 /**
- * Stops endless loops. V8 terminates the work after a time on the wall clock, so the token never waits longer. That also hits
- * innocent jobs on a paused or starved node: so a job is run again until its attempts have used the limit in CPU time.
- *
- * A termination runs no `finally`, so the work may change only what its caller can drop. Each `run` starts a thread, which takes
- * some 0.1 ms: give it many jobs.
+ * Terminates the work after a span of real time, so the token never waits longer. That also hits innocent jobs on a paused or
+ * starved node: so a job is run again until its attempts have used the limit in CPU time. Give each `run` many jobs.
  */
-export class TimeLimit {
+export class RealTimeLimit implements TimeLimit {
   private readonly usedMs = new Map<string, number>();
   private job = '';
   private jobBegan = 0;
 
   constructor(private readonly limitMs: number) {}
 
-  /** False: the work was terminated. */
   run(work: () => void): boolean {
     if (this.limitMs === Infinity) return (work(), true);
-    const { context, script } = (sandbox ??= { context: createContext({}), script: new Script('work()') });
     const cpuBefore = threadCpuMs();
     let began = 0;
-    let finished = false;
     this.job = '';
-    context.work = () => {
+    const finished = runTerminable(() => {
       began = performance.now();
       work();
-      finished = true;
-    };
-    try {
-      script.runInContext(context, { timeout: Math.ceil(this.limitMs), displayErrors: false });
-    } catch (error) {
-      if ((error as { code?: unknown } | undefined)?.code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
-      if (!finished) this.charge(threadCpuMs() - cpuBefore - (this.jobBegan - began));
-    } finally {
-      context.work = undefined;
-    }
+    }, this.limitMs);
+    if (!finished) this.charge(threadCpuMs() - cpuBefore - (this.jobBegan - began));
     return finished;
   }
 
-  /** The work goes on with this job. @throws RangeError if that has exceeded the limit so many times */
+  runOnce(work: () => void): boolean {
+    return this.run(work);
+  }
+
   begin(job: string, attempts = 1): void {
     this.job = job;
     this.jobBegan = performance.now();
     if (this.usedMs.size > 0 && (this.usedMs.get(job) ?? 0) >= attempts * this.limitMs * EXCEEDED_SHARE)
-      throw new RangeError(`it was stopped after ${this.limitMs} ms (handlerTimeout)`);
+      throw timeLimitExceeded(this.limitMs);
   }
 
   private charge(milliseconds: number): void {
