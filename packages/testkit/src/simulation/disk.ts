@@ -31,6 +31,8 @@ export class SimulatedDisk implements Storage {
   /** What the folder has now. A test may change it, also under a running node. */
   contents: SimulatedFolder = emptyFolder();
   private readonly stores = new Map<string, SimulatedStore>();
+  /** What waits for a disk that hangs. Undefined: it does not hang. */
+  private stalled: (() => void)[] | undefined;
   private readonly earlier = new Map<string, Uint8Array>();
 
   constructor(
@@ -70,7 +72,29 @@ export class SimulatedDisk implements Storage {
   }
 
   async save(name: string, bytes: Uint8Array): Promise<void> {
+    if (this.isHung) await new Promise<void>((resolve) => this.whenResponsive(resolve));
     this.write(name, bytes);
+  }
+
+  get isHung(): boolean {
+    return this.stalled !== undefined;
+  }
+
+  /** No {@link save} and no commit of a store ends until {@link resume}. */
+  hang(): void {
+    this.stalled ??= [];
+  }
+
+  resume(): void {
+    const { stalled = [] } = this;
+    this.stalled = undefined;
+    for (const proceed of stalled) proceed();
+  }
+
+  /** The end of the node cancels `proceed`. @internal */
+  whenResponsive(proceed: () => void): void {
+    if (this.stalled === undefined) proceed();
+    else this.stalled.push(proceed);
   }
 
   /** The durable state of the engine with this name. */
@@ -108,6 +132,7 @@ export class SimulatedDisk implements Storage {
 
   /** The node has ended. @internal */
   losePower(): void {
+    this.stalled?.splice(0);
     for (const store of this.stores.values()) store.losePower();
   }
 

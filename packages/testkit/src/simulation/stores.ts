@@ -127,7 +127,9 @@ export class SimulatedStore {
   }
 
   private afterSync(timers: Timers, run: () => void): void {
-    timers.timer(run).start(FSYNC_MS + this.disk.latency);
+    const { disk } = this;
+    const timer = timers.timer(() => (disk.isHung ? disk.whenResponsive(() => timer.start(0)) : run()));
+    timer.start(FSYNC_MS + disk.latency);
   }
 
   private apply({ whole, changes }: Commit): void {
