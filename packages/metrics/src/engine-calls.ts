@@ -1,14 +1,15 @@
 import { counter, gauge, type Buckets, type Give, type Metric } from './metric.js';
 import type { Reading } from './reading.js';
 
-/* What the SDK counts for an engine with tables: `stats.ENGINE.call.NAME.*`, `table.NAME.rows` and `data.*`. */
+/* What the SDK counts for an engine with tables: `stats.ENGINE.call.NAME.*`, `table.NAME.rows` and `data.*`. Both forms have `clock.*`. */
 
 const CALL = /^call\.([\w-]+)\.(count|errors|microseconds|ms_\d+)$/;
 const ROWS = /^table\.(\w+)\.rows$/;
 const DATA = /^data\.(bytes|failing_actions)$/;
+const CLOCK = /^clock\.(?:node\.(\d+)|engine)\.(ahead|behind)_ms$/;
 
 export function isOfDefinedEngine(name: string): boolean {
-  return CALL.test(name) || ROWS.test(name) || DATA.test(name);
+  return CALL.test(name) || ROWS.test(name) || DATA.test(name) || CLOCK.test(name);
 }
 
 /** The numbers of each command and action. */
@@ -85,5 +86,17 @@ export const engineCalls: readonly Metric[] = [
     ['engine'],
     'Actions whose last attempt has failed',
     ofEachEngine('data.failing_actions'),
+  ),
+  gauge(
+    'coterie_clock_error_seconds',
+    ['engine', 'clock'],
+    "By how much a node's clock, or the `engine`'s time, is ahead of most clocks. Only present while it is wrong",
+    ({ plugins }, give) => {
+      for (const { plugin, name, value } of plugins) {
+        const [, node = 'engine', direction] = CLOCK.exec(name) ?? [];
+        if (direction !== undefined && value > 0)
+          give((direction === 'ahead' ? value : -value) / 1000, plugin, node);
+      }
+    },
   ),
 ];

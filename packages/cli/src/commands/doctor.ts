@@ -3,7 +3,6 @@ import { DaemonCommand, paint, printable, unlessHung, type Examined } from '@cot
 import { machineService, outputWritten, withCause } from '@coterie/cli-kit/internal';
 import type { Configuration } from '@coterie/config';
 import type { PluginPlan } from '@coterie/core';
-import { readKeys } from '@coterie/engine-confdb/internal';
 import { readRing } from '@coterie/engine-quorum/internal';
 import { CoterieError, describeError } from '@coterie/sdk';
 import { defaultStateDir } from '@coterie/sdk/internal';
@@ -20,7 +19,8 @@ import { installedPlugins } from '../plugins/installed.js';
 import { planOf, pluginProject, projectFlag } from '../plugins/project.js';
 import { findings, type Finding } from '../status/findings.js';
 import { nodeTable } from '../status/node-table.js';
-import { SETTINGS, snapshot, type LinkStatus, type Snapshot } from '../status/snapshot.js';
+import { readStatusKeys } from '../status/read-status-keys.js';
+import { snapshot, type LinkStatus, type Snapshot } from '../status/snapshot.js';
 
 const OF_A_RUNNING_DAEMON: readonly string[] = [
   'COTERIE_E_CLIENT_TIMEOUT',
@@ -121,7 +121,7 @@ async function readDaemon(
 ): Promise<{ now?: Snapshot; key?: string | undefined; found: Finding[] }> {
   try {
     return await unlessHung(runDir, async () => {
-      const keys = await readKeys(runDir, [...SETTINGS, 'stats.srp.']);
+      const keys = await readStatusKeys(runDir);
       const now = snapshot(keys, await readRing(runDir));
       return { now, key: keys.get('runtime.ring.key_fingerprint')?.value.toString(), found: findings(now) };
     });

@@ -1,10 +1,10 @@
-import { createInterface } from 'node:readline/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DaemonCommand, Flags, NOT_QUORATE, printable } from '@coterie/cli-kit';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { readRing } from '@coterie/engine-quorum/internal';
 import { value } from '@coterie/sdk';
 import { explainRefusal } from '@coterie/engine-confdb/internal';
+import { confirmed } from '../confirmed.js';
 
 const FORCE = 'runtime.force_state';
 const WAITING = 'runtime.state.waiting';
@@ -82,13 +82,4 @@ function howToGetQuorum(absent: readonly number[], votes: number): string {
   if (votes === 0) return 'It has no votes either: start a node that has one.';
   const check = absent.length > 0 ? `make sure that node ${absent.join(', ')} stays down, and ` : '';
   return `To go on with its members alone, ${check}run: coterie quorum expected ${votes} && coterie force`;
-}
-
-/** Scripts are not asked. */
-async function confirmed(): Promise<boolean> {
-  if (!process.stdin.isTTY || !process.stdout.isTTY) return true;
-  const terminal = createInterface({ input: process.stdin, output: process.stdout });
-  const answer = await terminal.question('Go on? [y/N] ').catch(() => '');
-  terminal.close();
-  return /^y(es)?$/i.test(answer.trim());
 }

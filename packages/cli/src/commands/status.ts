@@ -1,10 +1,10 @@
 import { DaemonCommand, NOT_QUORATE } from '@coterie/cli-kit';
-import { readKeys } from '@coterie/engine-confdb/internal';
 import { readRing } from '@coterie/engine-quorum/internal';
 import { Flags } from '@oclif/core';
 import { findings, type Finding } from '../status/findings.js';
+import { readStatusKeys } from '../status/read-status-keys.js';
 import { screen } from '../status/screen.js';
-import { SETTINGS, snapshot, type Snapshot } from '../status/snapshot.js';
+import { snapshot, type Snapshot } from '../status/snapshot.js';
 
 type Answer = Snapshot & { findings: Finding[] };
 
@@ -29,8 +29,7 @@ export default class Status extends DaemonCommand {
       return undefined;
     }
     const ring = await readRing(this.exitIfHung(runDir));
-    const prefixes = [...SETTINGS, 'stats.srp.'];
-    const now = snapshot(await readKeys(runDir, prefixes), ring);
+    const now = snapshot(await readStatusKeys(runDir), ring);
     for (const line of screen(now)) this.log(line);
     if (!now.quorate) process.exitCode = NOT_QUORATE;
     return { ...now, findings: findings(now) };

@@ -20,3 +20,11 @@ export function duration(milliseconds: number): string {
     .join(' ')
     .trim();
 }
+
+/** As {@link duration}, for a measured difference: a late reading must not turn 30 days into 29 days and 23 hours. */
+export function roundedDuration(milliseconds: number): string {
+  const seconds = Math.abs(milliseconds) / 1000;
+  const first = units.findIndex(([, size]) => seconds >= size);
+  const step = first < 0 ? 1 : (units[first + 1]?.[1] ?? 1);
+  return duration(Math.round(seconds / step) * step * 1000);
+}

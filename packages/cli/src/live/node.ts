@@ -2,6 +2,7 @@ import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { QuorumClient, type QuorumState } from '@coterie/engine-quorum/client';
 import { readVotes } from '@coterie/engine-quorum/internal';
 import { formatRing, type DatabaseValue } from '@coterie/sdk';
+import { isClockGauge } from '../status/clock-errors.js';
 import { SETTINGS, snapshot, type Snapshot } from '../status/snapshot.js';
 import { Bell } from './bell.js';
 
@@ -60,7 +61,7 @@ export class LiveNode implements AsyncDisposable {
 
   /** @throws CoterieError COTERIE_E_CLIENT_LOST if the daemon has gone */
   async snapshot(): Promise<Snapshot> {
-    await this.read((key) => key.startsWith(RING));
+    await this.read((key) => key.startsWith(RING) || isClockGauge(key));
     return this.known();
   }
 

@@ -1,4 +1,5 @@
 import type { Finding } from '@coterie/cli-kit';
+import { clockFindings } from './clock-findings.js';
 import { connectionFindings, nodesApart } from './connection-findings.js';
 import { deviceFindings } from './device-findings.js';
 import { engineFindings } from './engine-findings.js';
@@ -58,7 +59,7 @@ export function findings(now: Snapshot): Finding[] {
       hint: 'Add it to corosync.conf on every node, or stop it.',
     });
   }
-  found.push(...deviceFindings(now), ...versionFindings(now));
+  found.push(...deviceFindings(now), ...versionFindings(now), ...clockFindings(now));
   if (now.exposed) {
     found.push({
       severity: 'warning',

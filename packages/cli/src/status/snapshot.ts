@@ -1,6 +1,7 @@
 import type { RingStatus, VoteStatus } from '@coterie/engine-quorum/internal';
 import { legacyGatherCode, legacyLinkCode } from '@coterie/engine-history/internal';
 import type { DatabaseValue, GatherReason, LinkDownReason } from '@coterie/sdk';
+import { clockErrors, type ClockError } from './clock-errors.js';
 import { toleratedFailures } from './tolerance.js';
 
 export type { RingStatus };
@@ -185,6 +186,7 @@ export interface Snapshot {
   readonly discarded: string | undefined;
   readonly aside: readonly SuspendedEngine[];
   readonly bugs?: readonly EngineBug[];
+  readonly clocks?: readonly ClockError[];
   readonly failing: readonly FailingProgram[];
   /** How the configuration files of the nodes differ, or else the settings with which they run. */
   readonly differences?: { readonly files: string | undefined; readonly running: string | undefined };
@@ -231,6 +233,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     discarded: text(keys, 'runtime.state.discarded')?.replace(/^\d+: /, ''),
     aside: suspendedEngines(keys),
     bugs: engineBugs(keys),
+    clocks: clockErrors(keys),
     failing: failingPrograms(keys),
     differences: {
       files: text(keys, 'runtime.admin.differences.files'),

@@ -135,6 +135,14 @@ export class Callers {
     return record.id;
   }
 
+  /** The engine's time moves by so many milliseconds, which does not count as absence. */
+  shift(byMs: number): void {
+    for (const record of this.absent.values()) {
+      record.left += byMs;
+      this.changed?.(record.id, false);
+    }
+  }
+
   private forget(id: string): void {
     this.absentSize -= this.absent.get(id)?.size ?? 0;
     if (this.absent.delete(id)) this.changed?.(id, false);

@@ -1,4 +1,4 @@
-import { empty } from '../codec/scalars.js';
+import { empty, f64 } from '../codec/scalars.js';
 import { CsError } from '../cs-error.js';
 import { Delivery, Request, type Engine } from '../plugin/engine.js';
 import type { Client } from '../ports/clients.js';
@@ -6,11 +6,13 @@ import type { Cluster } from '../ports/cluster.js';
 import type { Session } from '../ports/sessions.js';
 import type { StateSynchroniser } from '../replication/durably.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
-import { AgreedClock } from '../time/agreed-clock.js';
 import { Alarm } from '../time/alarm.js';
+import { EngineClock } from './clock/engine-clock.js';
+import { MAX_SKEW_MS } from './clock/majority.js';
+import { reportOf, type ClockReport } from './clock/report.js';
 import type { EngineDescription } from './definition.js';
 import { errorLog } from './error-log.js';
-import type { Form, StepSender } from './form.js';
+import type { Applied, Form, StepSender } from './form.js';
 import { unusable } from './invocation.js';
 import { Listeners } from './listeners.js';
 import { Watches } from './live/watches.js';
@@ -36,7 +38,9 @@ import {
   TABLES_VERSION,
   WINDOW,
   hasCalls,
+  isTime,
   lineCount,
+  shiftOf,
 } from './wire.js';
 
 /** Milliseconds that a node which leaves waits for the snapshot to reach the disks. */
@@ -59,7 +63,9 @@ export class DefinedEngine implements Engine {
   readonly sync: StateSynchroniser;
   private readonly cluster: Cluster;
   private readonly replica: Replica;
-  private readonly clock: AgreedClock;
+  private readonly clock: EngineClock;
+  /** The members whose steps may still be in the time before the last shift. */
+  private readonly unshifted = new Set<NodeId>();
   private readonly listeners = new Listeners();
   private readonly tablesForm: TablesForm | undefined;
   private readonly stateForm: StateForm;
@@ -81,11 +87,16 @@ export class DefinedEngine implements Engine {
     injected: (version: Version) => object,
   ) {
     this.cluster = ports.Cluster;
-    this.clock = new AgreedClock(ports.Clock, () => ports.Clock.wall());
+    this.clock = new EngineClock(ports, {
+      machine: () => this.replica.machine,
+      proposeShift: (byMs) => this.refusal === undefined && this.sendShift(byMs),
+      confirm: () => this.refusal === undefined && this.send(StepKind.provisional),
+      adjusted: () => this.announce(),
+    });
     const environment = { injected, threw: errorLog(ports), randomId: () => randomId(ports) };
     const sender: StepSender = {
       writable: () => this.refusal === undefined,
-      now: () => this.now(),
+      now: () => this.clock.now(),
       send: (kind, lines, client) => this.send(kind, lines, client),
       requestToken: tokenTrigger(ports, () => this.form.atToken()),
     };
@@ -94,12 +105,9 @@ export class DefinedEngine implements Engine {
       versions,
       ports,
       environment,
-      [results.delivery],
-      (fromMember) => {
-        this.stability = { safe: false, waiting: undefined };
-        // The time on the disk says nothing about the present.
-        if (fromMember && replica.machine.now > 0) this.clock.advanceTo(replica.machine.now);
-      },
+      this.clock,
+      [results.delivery, this.clock.walls.delivery],
+      () => (this.stability = { safe: false, waiting: undefined }),
     ));
     this.sync = replica.sync;
     const latest = versions.at(-1)!;
@@ -149,10 +157,12 @@ export class DefinedEngine implements Engine {
     this.tablesForm?.reset();
     this.stateForm.reset();
     this.queries.reset();
+    this.unshifted.clear();
   }
 
   onSynchronised(): void {
     this.replica.complete = true;
+    this.clock.resume();
     this.tablesForm?.checkShapes();
     if (this.replica.tables.started) this.tablesForm?.gauges.changed();
     this.watches.changed();
@@ -251,10 +261,31 @@ export class DefinedEngine implements Engine {
     });
   }
 
+  @Request(RequestId.clock, empty, { readOnly: true })
+  reportClock(_: undefined, client: Client): void {
+    if (!this.replica.complete || this.cluster.synchronising)
+      client.respond(RequestId.clock, CsError.TRY_AGAIN);
+    else
+      client.respond(RequestId.clock, CsError.OK, Lines, {
+        ...NO_LINES,
+        text: JSON.stringify(this.clockReport),
+      });
+  }
+
+  /** @param confirmedMs the shift to which the operator has agreed */
+  @Request(RequestId.resetClock, f64)
+  resetClock(confirmedMs: number, client: Client): void {
+    const { reset } = this.clockReport;
+    if ('byMs' in reset && Math.abs(reset.byMs - confirmedMs) <= MAX_SKEW_MS)
+      this.sendShift(reset.byMs, client);
+    else client.respond(RequestId.resetClock, CsError.BAD_OPERATION);
+  }
+
   @Delivery(MessageId.step, Step)
   delivered(step: Step, from: NodeId): void {
-    const { cluster, replica } = this;
-    if (step.session.node !== from || step.kind === StepKind.ended || step.kind > StepKind.import) return;
+    const { cluster } = this;
+    if (step.session.node !== from || step.kind === StepKind.ended || step.kind > StepKind.provisional)
+      return;
     const client = this.ports.Sessions.client(step.session);
     // A step that has waited for the next ring was sent without knowing whether that ring has quorum.
     if (!sameRing(step, cluster.view.ring)) {
@@ -262,9 +293,7 @@ export class DefinedEngine implements Engine {
       return client && refuseStep(client, step);
     }
     const isOwn = from === cluster.nodeId;
-    // After a stop of all nodes the wall clock tells how long that has lasted.
-    this.clock.advanceTo(replica.machine.started ? this.now(step.now) : step.now);
-    const applied = this.isOfThisForm(step) ? this.form.apply(step) : undefined;
+    const applied = this.apply(step);
     if (applied?.significant !== true) this.sync.housekeeping?.();
     if (isOwn && step.kind === StepKind.tick && step.first === BARRIER.first) {
       if (applied === undefined) this.queries.reset();
@@ -281,15 +310,49 @@ export class DefinedEngine implements Engine {
       applied.reply?.(safe);
       if (step.kind === StepKind.attach)
         client?.respond(RequestId.attach, this.attached(step, applied.unknownCaller === true, safe));
+      if (step.kind === StepKind.shift)
+        client?.respond(RequestId.resetClock, safe ? CsError.OK : CsError.BAD_OPERATION);
       if (stability.waiting !== undefined) for (const tell of stability.waiting.splice(0)) tell(safe);
       if (isOwn && step.kind === StepKind.snapshot) this.snapshotStored?.();
     });
     this.alarm.update();
   }
 
-  /** The time that this node puts on its steps. */
-  private now(atLeast = this.replica.machine.now): number {
-    return Math.max(atLeast, Math.floor(this.clock.read()));
+  /** Undefined: it was refused, and has changed nothing. */
+  private apply(step: Step): Applied | undefined {
+    const { clock, unshifted } = this;
+    clock.resume();
+    if (step.kind === StepKind.shifted) return void unshifted.delete(step.session.node);
+    const isUnshifted = unshifted.has(step.session.node);
+    if (!isUnshifted) clock.advanceTo(step.now);
+    if (!this.isOfThisForm(step)) return undefined;
+    // Several members may have asked for the same shift.
+    if (step.kind === StepKind.shift) return isUnshifted ? undefined : this.shift(step);
+    return this.form.apply(isUnshifted ? { ...step, now: this.replica.machine.now } : step);
+  }
+
+  private shift(step: Step): Applied | undefined {
+    const { started, now } = this.replica.machine;
+    const byMs = shiftOf(step);
+    const applied = started && isTime(Math.max(now, step.now) + byMs) ? this.form.apply(step) : undefined;
+    if (applied === undefined) return undefined;
+    this.clock.shift(byMs);
+    for (const node of this.cluster.view.members) this.unshifted.add(node);
+    this.transmit(StepKind.shifted, NO_LINES);
+    this.ports.Logger.info(
+      `has shifted its time and its timers by ${byMs / 1000} s, to the clocks of the nodes`,
+    );
+    this.alarm.restart();
+    return applied;
+  }
+
+  private sendShift(byMs: number, client?: Client): void {
+    this.send(StepKind.shift, { first: Math.abs(byMs), floor: Number(byMs < 0), text: '' }, client);
+  }
+
+  private get clockReport(): ClockReport {
+    if (!this.replica.machine.started) return reportOf(this.clock, 'the engine has no data yet');
+    return reportOf(this.clock, this.refusal === undefined ? undefined : 'the engine accepts no writes now');
   }
 
   private get form(): Form {
@@ -331,7 +394,7 @@ export class DefinedEngine implements Engine {
 
   /** Why this node sends no step now. */
   private get refusal(): CsError | undefined {
-    if (!this.isCurrent) return CsError.TRY_AGAIN;
+    if (!this.isCurrent || !this.clock.isReady) return CsError.TRY_AGAIN;
     const { disks = 'ok' } = this.sync;
     return disks === 'ok' ? undefined : disks === 'missing' ? CsError.NOT_SUPPORTED : CsError.NO_SPACE;
   }
@@ -344,17 +407,25 @@ export class DefinedEngine implements Engine {
     this.alarm.restart();
   }
 
-  private send(kind: number, { first, floor, text }: Lines = NO_LINES, client?: Client): void {
-    const { cluster, ports, proposal } = this;
-    const { ring } = cluster.view;
+  private send(kind: number, lines: Lines = NO_LINES, client?: Client): void {
+    const { proposal } = this;
+    const { ring } = this.cluster.view;
     if (proposal !== undefined && (proposal.sent === undefined || !sameRing(proposal.sent, ring))) {
       proposal.sent = ring;
       this.send(StepKind.settings, { ...NO_LINES, text: proposal.text });
     }
     this.announcedTo = ring;
+    if (kind !== StepKind.settings && this.clock.startsProvisionally)
+      this.transmit(StepKind.provisional, { ...NO_LINES, first: 1 });
+    this.transmit(kind, lines, client);
+  }
+
+  private transmit(kind: number, { first, floor, text }: Lines, client?: Client): void {
+    const { cluster, ports } = this;
+    const { ring } = cluster.view;
     ports.Outbox.send(MessageId.step, Step, {
       sequence: ring.sequence,
-      now: this.now(),
+      now: this.clock.now(),
       first,
       floor,
       representative: ring.representative,
@@ -370,5 +441,6 @@ export class DefinedEngine implements Engine {
 
 function refuseStep(client: Client, step: Step): void {
   if (step.kind === StepKind.attach) client.respond(RequestId.attach, CsError.TRY_AGAIN);
+  else if (step.kind === StepKind.shift) client.respond(RequestId.resetClock, CsError.BAD_OPERATION);
   else if (hasCalls(step)) refuse(client, step.first, lineCount(step.text));
 }

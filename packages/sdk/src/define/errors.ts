@@ -27,6 +27,12 @@ export const errors = declareErrors({
       'A command has taken effect once or not at all, and its answer is lost: the cluster has forgotten the caller, or had no room for the answer, or the members have different answers.',
     remedy: 'Read the state before you repeat the command.',
   },
+  COTERIE_E_CLOCK_SKEW: {
+    meaning:
+      'The wall clock of a node differs from the time of the cluster, and is ignored. Or the time of an engine differs from the clocks of most nodes, because they were wrong once.',
+    remedy:
+      'Set the clock of that node, and run NTP on all. "coterie clock ENGINE" shows the clocks, and with --reset sets the time of the engine to them.',
+  },
   COTERIE_E_STATE_UNUSABLE: {
     meaning:
       'An engine cannot serialise, read or migrate its state: it is of a version that this code lacks, or contains something other than plain data.',

@@ -2,6 +2,7 @@ import './errors.js';
 
 export type { ActionOptions } from './actions/action.js';
 export { clientOn, type CallOptions, type ClientBase, type EngineClient, type UseOptions } from './client.js';
+export type { ClockReport } from './clock/report.js';
 export { defineEngine, isEngineDefinition, serviceOf } from './define-engine.js';
 export {
   event,

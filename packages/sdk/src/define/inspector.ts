@@ -1,6 +1,10 @@
 import { connect, type DaemonOptions } from '../client/connect.js';
 import type { Connection } from '../client/connection.js';
+import { ServiceError } from '../client/service-error.js';
+import { empty, f64 } from '../codec/scalars.js';
+import { CsError } from '../cs-error.js';
 import type { ActionFailure } from './actions/action-rows.js';
+import type { ClockReport } from './clock/report.js';
 import { serviceOf } from './define-engine.js';
 import { decodeKey } from './storage/keys.js';
 import { Prefix, type Pair } from './storage/keyspace.js';
@@ -115,6 +119,27 @@ export class EngineInspector implements AsyncDisposable {
   /** Gives a failing action up. False: there is none with this number. */
   drop(timer: number): Promise<boolean> {
     return this.command(DROP_ACTION, timer);
+  }
+
+  /** The engine's time and the clocks of its nodes. Unlike the rest, it also works with `state`, and for users who may only read. */
+  async clock(): Promise<ClockReport> {
+    const { text } = await this.connection.call(RequestId.clock, empty, undefined, Lines);
+    return JSON.parse(text) as ClockReport;
+  }
+
+  /**
+   * Sets the engine's time to the clocks of its nodes. Timers keep their remaining durations.
+   * @param byMs `reset.byMs` of a report
+   * @returns false if the cluster has changed since that report: read a new one, which shows whether the reset took effect
+   */
+  async resetClock(byMs: number): Promise<boolean> {
+    try {
+      await this.connection.call(RequestId.resetClock, f64, byMs, empty);
+      return true;
+    } catch (error) {
+      if (error instanceof ServiceError && error.csError === CsError.BAD_OPERATION) return false;
+      throw error;
+    }
   }
 
   [Symbol.asyncDispose](): Promise<void> {

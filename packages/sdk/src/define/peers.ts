@@ -1,8 +1,10 @@
 import type { Cluster, SyncDelivery, SyncView } from '../ports/cluster.js';
 import { on } from '../replication/sync-delivery.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
+import type { EngineClock } from './clock/engine-clock.js';
+import { speakersOf } from './ports.js';
 import type { Version } from './version.js';
-import { Hello, MessageId } from './wire.js';
+import { Hello, MessageId, isClockSummary } from './wire.js';
 
 /** What other nodes have to know of a node's code. */
 export interface CodeSummary {
@@ -14,22 +16,25 @@ export interface CodeSummary {
     | undefined;
 }
 
-/** Learns during each synchronisation which code the members run. Those with an SDK from before tables say nothing. */
+/** Learns during each synchronisation which code the members run, and what their clocks show. Those with an SDK from before tables say nothing. */
 export class Peers {
   readonly delivery: SyncDelivery = on(MessageId.hello, Hello, (hello, from) => {
-    if (this.ring !== undefined && sameRing(hello, this.ring))
-      this.summaryByNode.set(from, JSON.parse(hello.text) as CodeSummary);
+    if (this.ring === undefined || !sameRing(hello, this.ring)) return;
+    const { clock, ...code } = JSON.parse(hello.text) as CodeSummary & { clock?: unknown };
+    this.summaryByNode.set(from, code);
+    if (isClockSummary(clock)) this.clock.heard(from, clock);
   });
   private readonly summaryByNode = new Map<NodeId, CodeSummary>();
-  private readonly text: string;
+  private readonly own: CodeSummary;
   private ring: RingId | undefined;
   private announced = false;
 
   constructor(
     private readonly cluster: Cluster,
     { number, spec, tables }: Version,
+    private readonly clock: EngineClock,
   ) {
-    const own: CodeSummary = {
+    this.own = {
       version: number,
       gone: spec.gone !== undefined,
       tables: tables?.map(({ name, shape, indexes }) => ({
@@ -38,7 +43,6 @@ export class Peers {
         indexes: indexes.map(({ signature }) => signature),
       })),
     };
-    this.text = JSON.stringify(own);
   }
 
   get codes(): CodeSummary[] {
@@ -47,9 +51,7 @@ export class Peers {
 
   /** True: no member runs the engine with an SDK from before tables. */
   get allAnnounced(): boolean {
-    const { agreement, view } = this.cluster;
-    const speakers = agreement?.custody?.speakers ?? view.members;
-    return speakers.every((node) => this.summaryByNode.has(node));
+    return speakersOf(this.cluster).every((node) => this.summaryByNode.has(node));
   }
 
   /** The nodes of the cluster that are absent, or whose code fails the test. */
@@ -64,13 +66,14 @@ export class Peers {
     this.ring = ring;
     this.announced = false;
     this.summaryByNode.clear();
+    this.clock.reset();
   }
 
   /** False: the send queue is full. */
   announce(): boolean {
     return (this.announced ||= this.cluster.multicast(MessageId.hello, Hello, {
       ...this.ring!,
-      text: this.text,
+      text: JSON.stringify({ ...this.own, clock: this.clock.summary() }),
     }));
   }
 }

@@ -8,6 +8,7 @@ import { Sessions } from '../ports/sessions.js';
 import { Stability } from '../ports/stability.js';
 import { TimeLimits, type TimeLimit } from '../ports/time-limits.js';
 import type { TokenOutbox } from '../ports/token-hook.js';
+import type { NodeId } from '../ring.js';
 import { ActionFakes } from './actions/action.js';
 import type { Injected } from './definition.js';
 import { RealTimeLimit } from './tables/time-limit.js';
@@ -36,6 +37,11 @@ export function randomId({ Random }: Ports): string {
 
 export function timeLimitOf(ports: Ports, limitMs: number): TimeLimit {
   return ports.TimeLimits?.(limitMs) ?? new RealTimeLimit(limitMs);
+}
+
+/** The members that run the engine, as far as the executive tells. */
+export function speakersOf({ agreement, view }: Cluster): readonly NodeId[] {
+  return agreement?.custody?.speakers ?? view.members;
 }
 
 export function auditOf(ports: Ports): Audit | undefined {

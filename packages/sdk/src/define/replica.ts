@@ -1,6 +1,7 @@
 import type { SyncDelivery } from '../ports/cluster.js';
 import type { StateSynchroniser } from '../replication/durably.js';
 import { replicateEntries } from '../replication/replicate-entries.js';
+import type { EngineClock } from './clock/engine-clock.js';
 import { unusable, type HandlerEnvironment } from './invocation.js';
 import { Peers } from './peers.js';
 import type { Ports } from './ports.js';
@@ -18,8 +19,6 @@ export class Replica {
   tables = new TableMachine();
   /** False: it is getting the state of another member. */
   complete = true;
-  /** The disk is read before the first synchronisation. */
-  private joined = false;
   private readonly latest: Version;
   /** With a `state`, each commit to the disk compares all entries. */
   private rescan: (() => void) | undefined;
@@ -29,12 +28,13 @@ export class Replica {
     private readonly versions: readonly Version[],
     private readonly ports: Ports,
     environment: HandlerEnvironment,
+    clock: EngineClock,
     deliveries: readonly SyncDelivery[],
-    private readonly loaded: (fromMember: boolean) => void,
+    private readonly loaded: () => void,
   ) {
     this.latest = versions.at(-1)!;
     const { durable = false } = this.latest.spec;
-    this.peers = new Peers(ports.Cluster, this.latest);
+    this.peers = new Peers(ports.Cluster, this.latest, clock);
     this.state = new StateReplica(
       versions.filter(({ tables }) => tables === undefined),
       durable,
@@ -51,6 +51,7 @@ export class Replica {
         keyed: () => (this.tables.started ? this.keyedTables() : this.state.keyed()),
         clear: () => {
           this.complete = false;
+          clock.stop();
           this.adopt(new TableMachine());
         },
         add: (entry) => this.load(entry),
@@ -103,7 +104,7 @@ export class Replica {
     } else if (this.versions[0]!.tables !== undefined)
       throw unusable('its data is that of a definition with "state": name that in "upgrade.from"');
     else yield* this.state.load(entry);
-    this.loaded(this.joined);
+    this.loaded();
   }
 
   private extend(inner: StateSynchroniser, deliveries: readonly SyncDelivery[]): StateSynchroniser {
@@ -121,7 +122,6 @@ export class Replica {
         if (!this.tables.started) this.rescan?.();
       },
       init: (view) => {
-        this.joined = true;
         peers.init(view);
         inner.init(view);
       },

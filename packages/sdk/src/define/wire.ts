@@ -18,6 +18,8 @@ export const RequestId = {
   leave: 4,
   watch: 5,
   scan: 6,
+  clock: 7,
+  resetClock: 8,
   describe: 0x64657363,
 } as const;
 export const EventId = { answers: 0, again: 1, result: 2, emitted: 3, missed: 4, watched: 5 } as const;
@@ -83,9 +85,32 @@ export function isIdempotencyKey(key: unknown): key is string {
 }
 
 /** The functions of the messages between members. An SDK from before tables knows only steps, up to the kind `ended`. */
-export const MessageId = { step: 0, hello: 1, results: 2 } as const;
+export const MessageId = { step: 0, hello: 1, results: 2, wall: 3 } as const;
 
-/** A `CodeSummary` in JSON. */
+/** The last millisecond that a `Date` can have. */
+export const LATEST_TIME = 8.64e15;
+
+/** What a node tells of its clocks in a synchronisation. */
+export interface ClockSummary {
+  readonly wall: number;
+  /** The engine's time by this node's clock, and the time in its state. Absent: that clock is stopped. */
+  readonly running?: { readonly time: number; readonly stateTime: number } | undefined;
+}
+
+export function isClockSummary(value: unknown): value is ClockSummary {
+  const { wall, running } = (value ?? {}) as Partial<ClockSummary>;
+  return isTime(wall) && (running === undefined || (isTime(running?.time) && isTime(running.stateTime)));
+}
+
+export function isTime(value: unknown): value is number {
+  return Number.isInteger(value) && (value as number) >= 0 && (value as number) <= LATEST_TIME;
+}
+
+/** A member's answer to a poll of the wall clocks. The first answer begins the poll. */
+export const WallReading = struct({ sequence: safeU64, wall: safeU64, representative: u32, poll: u32 });
+export type WallReading = Infer<typeof WallReading>;
+
+/** A `CodeSummary` in JSON, with a {@link ClockSummary} as its field `clock`. */
 export const Hello = withText(struct({ sequence: safeU64, representative: u32 }), {
   sequence: 0,
   representative: 0,
@@ -109,6 +134,12 @@ export const StepKind = {
   commit: 8,
   claim: 9,
   import: 10,
+  /** Moves the time and all deadlines by `first` milliseconds: back if `floor` is 1. Only sent if all members know it. */
+  shift: 11,
+  /** The sender's later steps are in the shifted time. */
+  shifted: 12,
+  /** `first` is 1 if the time is provisional: no majority of the clocks has confirmed it. Only sent if all members know it. */
+  provisional: 13,
 } as const;
 export const UNVALIDATED = '?';
 /** `version` of the steps of an engine with tables. */
@@ -116,6 +147,10 @@ export const TABLES_VERSION = 0;
 
 export function hasCalls({ kind }: Step): boolean {
   return kind === StepKind.calls || kind === StepKind.validated;
+}
+
+export function shiftOf({ first, floor }: Step): number {
+  return floor === 1 ? -first : first;
 }
 
 export const NO_STEP = {

@@ -102,7 +102,7 @@ export class StateForm implements Form {
     if (importer?.running === true) return step.kind === StepKind.tick ? { events: [] } : undefined;
     const { answers, events } = replica.state.apply(step);
     const result = this.results.add(machine.digest);
-    const significant = machine.digest !== 0;
+    const significant = machine.digest !== 0 || step.kind === StepKind.shift;
     const client = hasCalls(step) ? this.ports.Sessions.client(step.session) : undefined;
     if (client === undefined) return { events, significant, unknownCaller: answers === undefined };
     const answer = (safe: boolean): void => {

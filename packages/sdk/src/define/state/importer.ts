@@ -141,6 +141,7 @@ export class Importer {
     }
     for (const [key, value] of source.timers.scan('')) yield ({ writes }) => writes.set(key, value);
     for (const [key, value] of callerRowsOf(source)) yield ({ writes }) => writes.put(key, value);
+    if (source.isTimeProvisional) yield ({ writes }) => writes.put(Prefix.provisionalTime, '1');
     yield ({ writes }) => writes.put(Prefix.settings, JSON.stringify(source.settings));
   }
 

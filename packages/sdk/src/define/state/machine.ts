@@ -18,7 +18,17 @@ import { WriteSet } from '../storage/write-set.js';
 import { deleteTimer, firstTimer, nextTimerId, putTimer, timerOf } from '../timer-queue.js';
 import { writeValue } from '../values.js';
 import type { Version } from '../version.js';
-import { FAILURE, StepKind, UNVALIDATED, VALUE, WINDOW, hasCalls, type Failure, type Step } from '../wire.js';
+import {
+  FAILURE,
+  StepKind,
+  UNVALIDATED,
+  VALUE,
+  WINDOW,
+  hasCalls,
+  shiftOf,
+  type Failure,
+  type Step,
+} from '../wire.js';
 import { nextRandom, reseed, type PrngState } from './prng.js';
 import { drain, flatten, unflatten } from './snapshot.js';
 
@@ -40,6 +50,7 @@ interface Head {
   readonly version: number;
   readonly stuck: number;
   readonly now: number;
+  readonly provisional?: true;
   readonly dice: PrngState;
   readonly settings: SettingValues;
   readonly agenda: {
@@ -57,6 +68,7 @@ export class Machine {
   version: Version | undefined;
   state: object = {};
   now = 0;
+  isTimeProvisional = false;
   /** As the members have agreed on them, without defaults. */
   settings: SettingValues = {};
   readonly callers = new Callers();
@@ -99,6 +111,7 @@ export class Machine {
     this.writes.put(Prefix.nextTimer, `${head.agenda.next}`);
     this.commitTimers();
     ({ stuck: this.failedVersion, now: this.now, dice: this.prng, settings: this.settings } = head);
+    this.isTimeProvisional = head.provisional === true;
     this.callers.restore(head.callers);
     this.adopt(version, state);
   }
@@ -123,6 +136,7 @@ export class Machine {
       version: version!.number,
       stuck: failedVersion,
       now,
+      ...(this.isTimeProvisional && { provisional: true }),
       dice: prng,
       settings,
       agenda: timerQueue,
@@ -149,10 +163,15 @@ export class Machine {
       return { answers: NONE, events: NONE };
     }
     this.now = Math.max(this.now, step.now);
+    if (step.kind === StepKind.shift) {
+      this.shift(shiftOf(step));
+      return { answers: NONE, events: NONE };
+    }
     reseed(this.prng, step.seed);
     if (this.version === undefined) this.begin(this.find(step.version));
     else if (this.precedes(step.version)) this.migrate(this.find(step.version));
     if (step.kind === StepKind.settings) this.configure(step.text);
+    if (step.kind === StepKind.provisional) this.isTimeProvisional = step.first === 1;
     this.runGone();
     this.runTimers();
     const answers = this.perform(step);
@@ -216,6 +235,18 @@ export class Machine {
       this.environment.threw(`${kind} ${call.name}`, error, answered);
       return failed(error, false);
     }
+  }
+
+  /** Moves the time, and all deadlines with it. */
+  private shift(byMs: number): void {
+    this.now += byMs;
+    this.callers.shift(byMs);
+    for (const [at, timer] of Array.from(this.timers.scan(Prefix.timer), timerOf).entries()) {
+      deleteTimer(this.writes, timer.id);
+      putTimer(this.writes, { ...timer, due: timer.due + byMs });
+      if ((at + 1) % MAX_TIMERS_PER_STEP === 0) this.commitTimers();
+    }
+    this.commitTimers();
   }
 
   private commitTimers(): void {

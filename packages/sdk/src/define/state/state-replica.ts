@@ -58,7 +58,9 @@ export class StateReplica {
     const migrated = before !== undefined && machine.version !== before;
     if (migrated) this.ports.Logger.info(`has migrated its state to version ${machine.version!.number}`);
     journal.add(step, machine.digest);
-    if (journal.hasSteps && (migrated || step.kind === StepKind.snapshot)) journal.truncate();
+    // An earlier release cannot replay a shift.
+    if (journal.hasSteps && (migrated || step.kind === StepKind.snapshot || step.kind === StepKind.shift))
+      journal.truncate();
     this.unchecked ||= machine.digest !== 0;
     this.scheduleCheck();
     return outcome;

@@ -1,6 +1,6 @@
 import { schedule } from '../invocation.js';
 import { encodePart } from '../storage/keys.js';
-import { Prefix, type Keyspace } from '../storage/keyspace.js';
+import { Prefix, type Keyspace, type Pair } from '../storage/keyspace.js';
 import type { Version } from '../version.js';
 import type { Batch } from './batch.js';
 
@@ -35,4 +35,10 @@ export function startCronJobs({ writes, now, runtime }: Batch): void {
       timer = schedule(runtime.version, runtime.environment, writes, now, [name]);
     writes.put(Prefix.cron + encodePart(name), JSON.stringify([now, timer] satisfies CronRow));
   }
+}
+
+/** After a shift of the time back, a job continues from the new time. */
+export function rewindCronJob({ writes, now }: Batch, [key, text]: Pair): void {
+  const [doneUntil, timer] = JSON.parse(text) as CronRow;
+  if (doneUntil > now) writes.put(key, JSON.stringify([now, timer] satisfies CronRow));
 }

@@ -16,6 +16,8 @@ import { runCall } from './run-call.js';
 import type { Runtime } from './runtime.js';
 import { Scheduled } from './scheduled.js';
 import { SchemaChanges } from './schema-changes.js';
+import { isShifting } from './shift-progress.js';
+import { continueShift } from './time-shift.js';
 
 /** What runs beside the transactions on this node. */
 export interface ExecutorDependencies {
@@ -65,7 +67,7 @@ export class Executor {
   get due(): number {
     const { started, callers, store, catalog } = this.machine();
     if (!started) return this.runtime.version.cron.size > 0 ? 0 : Infinity;
-    if (callers.gone.length > 0) return 0;
+    if (callers.gone.length > 0 || isShifting(store)) return 0;
     return Math.min(this.scheduled.due(store), this.actions.due(store), this.schemaChanges.due(catalog));
   }
 
@@ -130,6 +132,7 @@ export class Executor {
     let plan: ActionPlan = { leased: [], reported: [] };
     const finished = runtime.limited(() => {
       if (runs++ > 0) batch = newBatch();
+      if (isShifting(batch.writes)) return continueShift(batch);
       schemaChanges.declare(batch);
       batch.beginPhase(1 / 4);
       plan = this.actions.run(batch);

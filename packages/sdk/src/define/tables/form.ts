@@ -11,7 +11,7 @@ import type { Replica } from '../replica.js';
 import { reply } from '../replies.js';
 import { Prefix } from '../storage/keyspace.js';
 import type { Version } from '../version.js';
-import { StepKind, TABLES_VERSION, type Lines, type Step } from '../wire.js';
+import { StepKind, TABLES_VERSION, shiftOf, type Lines, type Step } from '../wire.js';
 import { named } from './catalog.js';
 import { evaluate } from './evaluate.js';
 import { Executor } from './executor.js';
@@ -106,6 +106,8 @@ export class TablesForm implements Form {
   apply(step: Step): Applied | undefined {
     const { tables } = this.replica;
     const { kind, session } = step;
+    if (kind === StepKind.shift)
+      return tables.shift(step, shiftOf(step)) ? { events: [], significant: true } : undefined;
     if (kind !== StepKind.commit && kind !== StepKind.claim)
       return { events: [], unknownCaller: !tables.apply(step) };
     const record = kind === StepKind.commit ? decodeRecord(step.text) : undefined;

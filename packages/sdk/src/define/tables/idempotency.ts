@@ -76,3 +76,16 @@ export function expireFirst(writes: WriteSet): void {
   writes.set(entry, undefined, '');
   writes.set(Prefix.idempotency + entry.slice(skipParts(entry, 1, 1)), undefined);
 }
+
+/**
+ * Lets a key follow a shift of the time. After a shift back it is kept for up to a whole retention: a copy of its call may name an
+ * expiry in the old time, and would not be refused. False: neither this key nor any that expires earlier has to move.
+ */
+export function shiftExpiry({ writes, now }: Place, entry: string, byMs: number): boolean {
+  const expiry = decodeParts(entry.slice(1))[0] as number;
+  const shifted = byMs > 0 ? expiry + byMs : Math.min(expiry, now + RETENTION_MS + EXPIRY_STEP_MS);
+  if (shifted === expiry) return false;
+  writes.set(entry, undefined, '');
+  writes.set(Prefix.idempotencyExpiry + encodePart(shifted) + entry.slice(skipParts(entry, 1, 1)), '', null);
+  return true;
+}

@@ -10,6 +10,7 @@ import { CallerRows } from './caller-rows.js';
 import { readCatalog, rowPrefix, type Catalog } from './catalog.js';
 import type { CommitRecord } from './record.js';
 import { storedRow } from './rows.js';
+import { beginShift, isShifting } from './shift-progress.js';
 
 export interface Reply {
   readonly session: Session;
@@ -44,6 +45,10 @@ export class TableMachine {
 
   get now(): number {
     return this.head.now;
+  }
+
+  get isTimeProvisional(): boolean {
+    return this.store.get(Prefix.provisionalTime) !== undefined;
   }
 
   get callers(): Callers {
@@ -86,6 +91,8 @@ export class TableMachine {
       this.cache.settings = attempt(() => ({ ...(JSON.parse(step.text) as SettingValues) })) ?? this.settings;
       writes.push(writeLine(Prefix.settings, JSON.stringify(this.settings)));
     }
+    if (step.kind === StepKind.provisional)
+      writes.push(writeLine(Prefix.provisionalTime, step.first === 1 ? '1' : undefined));
     const accepted = this.callers.apply(step, now);
     this.write(step.kind === StepKind.ended ? writes : writes.concat(this.takeGone(now)), now);
     return accepted;
@@ -110,6 +117,15 @@ export class TableMachine {
     if (groups.length + writes.length > 0) this.head.revision++;
     this.write(writes.concat(this.takeGone(now)), now, groups.length > 0);
     return replies;
+  }
+
+  /** Moves the time. Records then move the deadlines. False: those of an earlier shift have yet to follow. */
+  shift(step: Step, byMs: number): boolean {
+    if (isShifting(this.store)) return false;
+    this.callers.shift(byMs);
+    this.head.revision++;
+    this.write([beginShift(this.store, byMs)], Math.max(this.now, step.now) + byMs);
+    return true;
   }
 
   private get head(): Head {

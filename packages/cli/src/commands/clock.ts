@@ -1,0 +1,37 @@
+import { Args, DaemonCommand, Flags, NOT_QUORATE } from '@coterie/cli-kit';
+import { confirmed } from '../confirmed.js';
+import { clockLines, resetLines } from '../engines/clock-lines.js';
+import { inspecting } from '../engines/defined-engine.js';
+
+export default class Clock extends DaemonCommand {
+  static override summary = "Compare an engine's time with the clocks of the nodes, or reset it to them";
+  static override description =
+    'The time of an engine never goes back on its own, so it stays ahead after most clocks were wrong. Correct the clocks first. Without --reset, the command only says what a reset would do. Exit code 2: the reset was not made.';
+  static override examples = ['<%= config.bin %> clock shop', '<%= config.bin %> clock shop --reset'];
+  static override args = {
+    engine: Args.string({ description: 'Name of the engine', required: true, ignoreStdin: true }),
+  };
+  static override flags = {
+    reset: Flags.boolean({ description: "Set the engine's time to the clocks; on a terminal it asks first" }),
+    yes: Flags.boolean({ char: 'y', description: 'Do not ask', dependsOn: ['reset'] }),
+  };
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(Clock);
+    await inspecting(args.engine, this.runDir(flags), async (inspector) => {
+      const report = await inspector.clock();
+      for (const line of [...clockLines(args.engine, report), '', ...resetLines(report)]) this.log(line);
+      if (!flags.reset) return;
+      if ('refusal' in report.reset || (!flags.yes && !(await confirmed())))
+        return this.refuse('Nothing was changed.');
+      if (await inspector.resetClock(report.reset.byMs)) this.log('The time is reset.');
+      else
+        this.refuse('The cluster has changed meanwhile. Run the command again: it shows the present time.');
+    });
+  }
+
+  private refuse(why: string): void {
+    this.logToStderr(why);
+    process.exitCode = NOT_QUORATE;
+  }
+}

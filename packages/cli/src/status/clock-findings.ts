@@ -1,0 +1,23 @@
+import { roundedDuration } from '../live/duration.js';
+import type { Finding } from './findings.js';
+import type { Snapshot } from './snapshot.js';
+
+/** Names each node with a wrong clock once, and each engine whose time is wrong. */
+export function clockFindings({ clocks = [] }: Snapshot): Finding[] {
+  return clocks
+    .filter(({ node }, at) => node === undefined || clocks.findIndex((other) => other.node === node) === at)
+    .map(({ engine, node, ahead }) => {
+      const by = `${roundedDuration(ahead)} ${ahead > 0 ? 'ahead of' : 'behind'}`;
+      return node === undefined
+        ? {
+            severity: 'warning',
+            what: `The time of the engine ${engine} is ${by} the clocks of most nodes.`,
+            hint: `Check those clocks. If they are right, run: coterie clock ${engine} --reset`,
+          }
+        : {
+            severity: 'warning',
+            what: `The clock of node ${node} is ${by} the time of the cluster.`,
+            hint: `Engines ignore it while most clocks are right. Set it, and run NTP there. "coterie clock ${engine}" shows all clocks.`,
+          };
+    });
+}
