@@ -15,7 +15,8 @@ export type Rule =
   | 'majority'
   | 'unaided'
   | 'advice'
-  | 'exit';
+  | 'exit'
+  | 'invariant';
 
 /** Judges what programs see by what was done to the cluster. */
 export class Oracle {

@@ -7,11 +7,12 @@ import { SimulatedDriver } from './driver.js';
 export async function simulate({ seed, setup, steps }: Schedule, withLogs = false): Promise<Outcome> {
   const driver = new SimulatedDriver(setup, seed);
   const outcome = await driver.time.run(new Run(driver, setup).play(steps));
-  if (!withLogs) return outcome;
-  return {
-    ...outcome,
-    story: [...outcome.story, ...driver.logs()].sort((a, b) => parseFloat(a) - parseFloat(b)),
-  };
+  const logs = driver.logs();
+  const violations = new Map(outcome.violations);
+  const invariant = logs.find((line) => line.includes('COTERIE_E_STATE_INVARIANT'));
+  if (invariant !== undefined) violations.set('invariant', invariant);
+  const story = [...outcome.story, ...(withLogs ? logs : [])].sort((a, b) => parseFloat(a) - parseFloat(b));
+  return { ...outcome, violations, story };
 }
 
 /** Drops each step without which the schedule still violates the rule. */
