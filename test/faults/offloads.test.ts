@@ -1,9 +1,6 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { project } from '../interop/nodes.js';
 import { inOneRing } from './one-ring.js';
+import { compilePreload } from './preload.js';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
 
@@ -12,8 +9,7 @@ const SWITCH = '/run/lose-segmented';
 
 /** Boots the cluster, and node 1 with a library that is compiled from this file of the project. */
 async function bootWith(site: Site, source: string): Promise<void> {
-  const library = join(site.folder, 'preload.so');
-  await promisify(execFile)('gcc', ['-shared', '-fPIC', '-Wall', '-o', library, join(project, source)]);
+  const library = await compilePreload(site, source);
   for (const node of site.nodes) node.start(node.id === 1 ? { env: { LD_PRELOAD: library } } : {});
   await site.formed();
 }

@@ -3,6 +3,7 @@ import type { Clock, Logger, NodeId, Timers } from '@coterie/sdk';
 import type { Totem } from '@coterie/totem';
 import { BrokenConnections } from './broken-connections.js';
 import { FlightRecorder } from './flight-recorder.js';
+import { HungDisks } from './hung-disks.js';
 import { LoopbackWarning } from './loopback-warning.js';
 import { LossWarnings } from './loss-warnings.js';
 import { MemberKeys } from './members.js';
@@ -54,6 +55,7 @@ export class Monitor {
       new LoopbackWarning(nodes, transport, log),
       new LossWarnings(log),
       new BrokenConnections(database, totem, state),
+      new HungDisks(database, totem),
       new SlowPaths(database, totem, state),
       this.starved,
     ];

@@ -160,6 +160,10 @@ class ComposedTotem implements Totem {
     ];
   }
 
+  hungDisks(): readonly NodeId[] {
+    return this.protocol.context.disk.hung;
+  }
+
   dump(): Record<string, unknown> {
     const { me, state, ring, oldRing, membership, order, token, recovery } = this.protocol.context;
     return {

@@ -159,6 +159,8 @@ export interface Totem {
    * member and a node which that member has given up, although it is heard here. Such a node is not in the ring.
    */
   brokenConnections(): readonly BrokenConnection[];
+  /** The nodes that cannot join a new ring because their disks do not store its id. This node may be one of them. */
+  hungDisks(): readonly NodeId[];
   /** The state of the ring, for the state dump of the daemon. */
   dump(): Record<string, unknown>;
 }

@@ -214,6 +214,8 @@ export class World {
   diskFull = false;
   /** Milliseconds that a disk takes to keep a ring sequence. */
   diskDelay = 0;
+  /** The disks that hang, with the writes that wait for them. */
+  readonly hungDisks = new Map<NodeId, (() => void)[]>();
   observe: (node: NodeId) => PacketObserver | undefined = () => undefined;
   /** Drop a packet on its way? By sender, receiver, bytes. */
   filter: (from: NodeId, to: NodeId, bytes: Uint8Array) => boolean = () => false;
@@ -258,6 +260,8 @@ export class World {
   reserveRingId(id: NodeId, sequence: number, done: (error?: Error) => void): void {
     if (this.diskFull) return done(new Error('disk full'));
     if (sequence <= (this.disks.get(id) ?? 0)) return done();
+    const waiting = this.hungDisks.get(id);
+    if (waiting !== undefined) return void waiting.push(() => this.reserveRingId(id, sequence, done));
     if (this.diskDelay === 0) {
       this.disks.set(id, sequence);
       return done();
@@ -269,9 +273,16 @@ export class World {
   }
 
   prepareRingId(id: NodeId, sequence: number): boolean {
-    if (this.diskDelay === 0 || sequence <= (this.disks.get(id) ?? 0)) return true;
+    if (sequence <= (this.disks.get(id) ?? 0)) return true;
+    if (this.diskDelay === 0 && !this.hungDisks.has(id)) return true;
     this.reserveRingId(id, sequence, () => undefined);
     return false;
+  }
+
+  recoverDisk(id: NodeId): void {
+    const waiting = this.hungDisks.get(id)!;
+    this.hungDisks.delete(id);
+    for (const write of waiting) write();
   }
 
   partition(...groups: readonly (readonly NodeId[])[]): void {

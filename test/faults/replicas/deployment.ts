@@ -18,6 +18,8 @@ export interface Start {
   readonly ahead?: number;
   /** Another built checkout. */
   readonly project?: string;
+  /** A library for `LD_PRELOAD`. */
+  readonly preload?: string;
 }
 
 /** The clock of the replicas' histories. */
@@ -34,11 +36,15 @@ export class Deployment {
   private readonly wipes: number[] = [];
   private megabytes = 0;
 
-  /** @param durable the tables are durable, and all replicas have a folder */
+  /**
+   * @param durable the tables are durable, and all replicas have a folder
+   * @param ledger the replicas also write to the tables of a defined engine
+   */
   constructor(
     private readonly site: Site,
     readonly size: number,
     private readonly durable = false,
+    private readonly ledger = false,
   ) {}
 
   get ids(): number[] {
@@ -51,7 +57,7 @@ export class Deployment {
 
   /** Starts a process of a member, and points the member's name to it. An earlier process may still run. */
   start(id: number, how: Start = {}): void {
-    const { site, durable } = this;
+    const { site, durable, ledger } = this;
     const { host = this.current.get(id)?.host ?? id, size = this.size, folder = durable, ahead = 0 } = how;
     const { machine, daemon } = site.node(host);
     const project = how.project ?? daemon.at(-1)!;
@@ -72,13 +78,10 @@ export class Deployment {
     for (const node of site.nodes) node.machine.replace('/etc/hosts', `127.0.0.1 localhost\n${names}`);
     machine.write('/run/clock.cjs', `const { now } = Date; Date.now = () => now() + ${ahead * 3_600_000};`);
     const log = join(site.folder, `${name}.log`);
-    const replica = new Replica(
-      { name, project, options, durable },
-      host,
-      machine,
-      log,
-      ahead ? '--require /run/clock.cjs' : '',
-    );
+    const replica = new Replica({ name, project, options, durable, ledger }, host, machine, log, [
+      `NODE_OPTIONS=${ahead ? '--require /run/clock.cjs' : ''}`,
+      ...(how.preload === undefined ? [] : [`LD_PRELOAD=${how.preload}`]),
+    ]);
     this.current.set(id, replica);
     this.all.push(replica);
   }
@@ -115,9 +118,10 @@ export class Deployment {
   /** Waits until each of these members has had a new write acknowledged, and a new grant. */
   works(ids: readonly number[] = this.ids): Promise<void> {
     const from = now();
-    return this.each(ids, 'writes and locks', ({ calls }) => {
+    return this.each(ids, 'writes and locks', ({ calls, booked }) => {
       const done = [...calls.values()].filter(({ start, end }) => start > from && end !== undefined);
-      return ['write', 'grant'].every((wanted) => done.some(({ kind }) => kind === wanted));
+      const hasBooked = !this.ledger || booked.some(({ start }) => start > from);
+      return hasBooked && ['write', 'grant'].every((wanted) => done.some(({ kind }) => kind === wanted));
     });
   }
 
@@ -136,6 +140,7 @@ export class Deployment {
   /** Waits until all members work, reads all entries on each, and checks the whole history. */
   async mustHaveHeld(): Promise<void> {
     await this.works();
+    const booked = this.all.flatMap((replica) => replica.booked);
     const audits = (await Promise.all(this.ids.map((id) => this.ask(id, { kind: 'audit' })))) as Audit[];
     const calls = this.all.flatMap((replica) => [...replica.calls.values()]);
     const keys = [...new Set(calls.flatMap((one) => (one.kind === 'write' ? [one.key] : [])))];
@@ -157,6 +162,15 @@ export class Deployment {
     assert.ok(found.length === 0, `${found.length} violations:\n${found.slice(0, 3).join('\n')}`);
     for (const { megabytes } of audits)
       assert.equal(megabytes, this.megabytes, 'megabytes of the large table');
+    for (const { ledger } of audits) {
+      const numbers = new Map(ledger);
+      assert.equal(numbers.size, ledger.length, 'a booking has run twice');
+      assert.deepEqual(
+        booked.filter(({ text, number }) => numbers.get(text) !== number),
+        [],
+        'acknowledged bookings are lost',
+      );
+    }
   }
 
   private each(ids: readonly number[], what: string, holds: (replica: Replica) => boolean): Promise<void> {

@@ -10,6 +10,15 @@ export interface Plan {
   readonly project: string;
   readonly options: import('@coterie/member').JoinOptions;
   readonly durable: boolean;
+  /** It also runs the engine of `ledger.ts`, and writes to its tables. */
+  readonly ledger: boolean;
+}
+
+/** An acknowledged call of the ledger. */
+export interface Booking {
+  readonly start: number;
+  readonly text: string;
+  readonly number: number;
 }
 
 export type Order =
@@ -23,9 +32,11 @@ export interface Audit {
   readonly entries: Record<string, { value: string; version: number }>;
   /** The intact entries of `fill`. */
   readonly megabytes: number;
+  readonly ledger: readonly (readonly [text: string, number: number])[];
 }
 
 export type Report =
+  | { readonly kind: 'booked'; readonly booking: Booking }
   | { readonly kind: 'joined' | 'lock lost' }
   | { readonly kind: 'call'; readonly id: number; readonly operation: Operation }
   | { readonly kind: 'answer'; readonly answer: unknown };
@@ -34,7 +45,7 @@ export type Report =
 const PAUSE = 150;
 const MEGABYTE = 1_000_000;
 
-const { name: by, project, options, durable } = JSON.parse(process.argv[2]!) as Plan;
+const { name: by, project, options, durable, ledger: hasLedger } = JSON.parse(process.argv[2]!) as Plan;
 const load = <T>(path: string): Promise<T> => import(`${project}/packages/${path}/index.js`) as Promise<T>;
 const { join } = await load<typeof import('@coterie/member')>('member/dist');
 const { CheckpointsClient } = await load<typeof import('@coterie/engine-checkpoints/client')>(
@@ -46,8 +57,11 @@ const now = (): number => Number(process.hrtime.bigint()) / 1e6;
 const report = (what: Report): void => console.log(JSON.stringify(what));
 let calls = 0;
 
+// The member's thread imports the same URL, so both define the engine with the SDK of `project`.
+const ledgerUrl = new URL(`./ledger.js?${new URLSearchParams({ project }).toString()}`, import.meta.url);
 const member = await join({
   ...options,
+  ...(hasLedger && { engines: [ledgerUrl] }),
   log: (...line) => console.error(now().toFixed(), JSON.stringify(line)),
 });
 report({ kind: 'joined' });
@@ -113,6 +127,23 @@ void persist(async () => {
   }
 });
 
+async function openLedger() {
+  const { ledger } = (await import(ledgerUrl.href)) as typeof import('./ledger.js');
+  const { use } = await load<typeof import('@coterie/sdk/define')>('sdk/dist/define');
+  return use(ledger, member);
+}
+
+const ledger = hasLedger ? await openLedger() : undefined;
+
+if (ledger !== undefined)
+  void persist(async () => {
+    for (;;) {
+      const [start, text] = [now(), `${by}/${calls++}`];
+      report({ kind: 'booked', booking: { start, text, number: await ledger.book(text) } });
+      await delay(PAUSE);
+    }
+  });
+
 async function fill(megabytes: number): Promise<void> {
   for (let i = 0; i < megabytes;) {
     await persist(async () => {
@@ -134,7 +165,9 @@ async function audit(): Promise<Audit> {
   let megabytes = 0;
   for await (const [key, { value }] of bulk)
     if (Buffer.alloc(MEGABYTE, Number(key)).equals(value)) megabytes++;
-  return { start, end: now(), entries, megabytes };
+  const end = now();
+  // A command, so that it sees all earlier ones.
+  return { start, end, entries, megabytes, ledger: (await ledger?.audit()) ?? [] };
 }
 
 /** Takes a lock for good. False: another program has it. */

@@ -5,13 +5,14 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { Machine } from '../machine.js';
 import type { Operation } from './history.js';
-import type { Order, Plan, Report } from './program.js';
+import type { Booking, Order, Plan, Report } from './program.js';
 
 const PROGRAM = fileURLToPath(new URL('./program.js', import.meta.url));
 
 /** One process of a member, with the history of its calls. */
 export class Replica {
   readonly calls = new Map<number, Operation>();
+  readonly booked: Booking[] = [];
   readonly answers: unknown[] = [];
   joined = false;
   lostLock = false;
@@ -21,17 +22,17 @@ export class Replica {
   private readonly closed: Promise<unknown>;
   private stopping = false;
 
-  /** @param nodeOptions more options of Node.js, for all threads */
+  /** @param variables more of its environment, each as `NAME=value` */
   constructor(
     readonly plan: Plan,
     readonly host: number,
     machine: Machine,
     logFile: string,
-    nodeOptions: string,
+    variables: readonly string[],
   ) {
     const [file, ...args] = machine.command(
       'env',
-      `NODE_OPTIONS=${nodeOptions}`,
+      ...variables,
       process.execPath,
       PROGRAM,
       JSON.stringify(plan),
@@ -64,6 +65,7 @@ export class Replica {
 
   private heard(report: Report): void {
     if (report.kind === 'call') this.calls.set(report.id, report.operation);
+    else if (report.kind === 'booked') this.booked.push(report.booking);
     else if (report.kind === 'answer') this.answers.push(report.answer);
     else if (report.kind === 'joined') this.joined = true;
     else this.lostLock = true;

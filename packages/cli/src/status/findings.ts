@@ -1,6 +1,7 @@
 import type { Finding } from '@coterie/cli-kit';
 import { connectionFindings, nodesApart } from './connection-findings.js';
 import { deviceFindings } from './device-findings.js';
+import { diskFindings, waitsForDisk } from './disk-findings.js';
 import { engineFindings } from './engine-findings.js';
 import { isIsolated, linkFindings, nodesWithOtherKey } from './link-findings.js';
 import { programFindings } from './program-findings.js';
@@ -18,7 +19,9 @@ export function findings(now: Snapshot): Finding[] {
   const absent = now.nodes.filter(({ member }) => !member);
   // The cause comes first, and its effects are not blamed on other nodes.
   const isolated = isIsolated(now);
-  const found = isolated ? linkFindings(now) : stallFindings(now);
+  const found = diskFindings(now);
+  if (isolated) found.push(...linkFindings(now));
+  else if (!waitsForDisk(now)) found.push(...stallFindings(now));
   if (!now.quorate) found.push(notQuorate(now, absent));
   found.push(...stateFindings(isolated ? { ...now, waiting: undefined } : now));
   if (!isolated) found.push(...linkFindings(now), ...connectionFindings(now), ...slowFindings(now));
@@ -26,7 +29,7 @@ export function findings(now: Snapshot): Finding[] {
   const stuck =
     (now.counters['firewall_enabled_or_nic_failure'] ?? 0) > 0 ||
     (now.counters['continuous_gather'] ?? 0) > 1;
-  if (stuck && !isolated) {
+  if (stuck && !isolated && !waitsForDisk(now)) {
     found.push({
       severity: 'error',
       what: 'This node cannot form a ring: it is stuck in the gather state.',
@@ -42,7 +45,7 @@ export function findings(now: Snapshot): Finding[] {
     });
   }
   found.push(...engineFindings(now), ...programFindings(now.failing), ...differenceFindings(now));
-  const explained = [...nodesWithOtherKey(now), ...nodesApart(now)];
+  const explained = [...nodesWithOtherKey(now), ...nodesApart(now), ...(now.hungDisks ?? [])];
   const missing = absent.filter(({ nodeId }) => !explained.includes(nodeId));
   if (missing.length > 0 && now.quorate && !isolated) {
     found.push({
@@ -103,6 +106,7 @@ function notQuorate(now: Snapshot, absent: readonly NodeStatus[]): Finding {
 function howToBecomeQuorate(now: Snapshot, absent: readonly NodeStatus[]): string {
   const { votes } = now;
   if (isIsolated(now)) return 'Repair the link of this node first: the other nodes may be working.';
+  if (now.hungDisks !== undefined) return 'Repair the disk first.';
   if (absent.length === 0)
     return 'All nodes are in the ring: check expected_votes and quorum_votes in corosync.conf.';
   if (nodesWithOtherKey(now).length > 0) return 'Give all nodes the same key first.';

@@ -169,6 +169,8 @@ export interface Snapshot {
   readonly lengthenedToken?: number;
   /** Undefined while the ring makes progress. */
   readonly stall: Stall | undefined;
+  /** The nodes that cannot join a new ring because their disks do not answer. */
+  readonly hungDisks?: readonly number[];
   /** Why this node stays away from the others; undefined if it does not. */
   readonly withdrawn: string | undefined;
   /** True: the ring has quorum, and all replicated state is complete and writable. Undefined: the daemon is of an older version. */
@@ -222,6 +224,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     slow: slow(keys),
     ...starvation(keys),
     stall: stall(keys),
+    ...hungDisks(keys),
     withdrawn: text(keys, 'runtime.ring.withdrawn'),
     ready: keys.has('runtime.state.ready') ? number(keys.get('runtime.state.ready')) === 1 : undefined,
     waiting: text(keys, 'runtime.state.waiting'),
@@ -370,6 +373,11 @@ function broken(keys: Keys): BrokenConnection[] {
   return positions(keys, 'runtime.ring.unheard.').flatMap((to) =>
     words(text(keys, `runtime.ring.unheard.${to}`)).map((from) => ({ from: Number(from), to: Number(to) })),
   );
+}
+
+function hungDisks(keys: Keys): Pick<Snapshot, 'hungDisks'> {
+  const nodes = words(text(keys, 'runtime.ring.hung_disks')).map(Number);
+  return nodes.length === 0 ? {} : { hungDisks: nodes };
 }
 
 function starvation(keys: Keys): Pick<Snapshot, 'starved' | 'lengthenedToken'> {

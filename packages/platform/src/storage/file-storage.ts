@@ -14,6 +14,7 @@ import { CoterieError, type Storage, type ErrorCode } from '@coterie/sdk';
 import { makeFolderSync } from '@coterie/sdk/internal';
 import { KeptFile } from './kept-file.js';
 import { SECTOR } from './sector.js';
+import { WriteSlots } from './write-slots.js';
 
 /**
  * The state folder. To replace a file, it writes a new one and synchronises it to the disk. The new file then takes
@@ -21,6 +22,7 @@ import { SECTOR } from './sector.js';
  */
 export class FileStorage implements Storage {
   private readonly kept = new Map<string, KeptFile>();
+  private readonly slots = new WriteSlots();
 
   /** Makes the folder if it does not exist. @throws CoterieError COTERIE_E_STATE_WRITE */
   constructor(readonly folder: string) {
@@ -65,7 +67,7 @@ export class FileStorage implements Storage {
   async save(name: string, bytes: Uint8Array): Promise<void> {
     const path = this.path(name);
     let file = this.kept.get(path);
-    if (file === undefined) this.kept.set(path, (file = new KeptFile(this.folder, path)));
+    if (file === undefined) this.kept.set(path, (file = new KeptFile(this.folder, path, this.slots)));
     try {
       await file.save(bytes);
     } catch (cause) {

@@ -1,5 +1,6 @@
 import { link, open, rename, rm, stat } from 'node:fs/promises';
 import { SECTOR } from './sector.js';
+import type { WriteSlots } from './write-slots.js';
 
 /**
  * A file of the state folder that is replaced often, in the background. After a crash it is there whole. The previous
@@ -15,6 +16,7 @@ export class KeptFile {
   constructor(
     private readonly folder: string,
     private readonly path: string,
+    private readonly slots: WriteSlots,
   ) {
     this.spare = `${path}.spare`;
   }
@@ -23,7 +25,7 @@ export class KeptFile {
   save(bytes: Uint8Array): Promise<void> {
     const waiting = this.next !== undefined;
     this.next = bytes.slice();
-    if (!waiting) this.last = this.last.catch(() => undefined).then(() => this.write());
+    if (!waiting) this.last = this.last.catch(() => undefined).then(() => this.slots.run(() => this.write()));
     return this.last;
   }
 

@@ -71,6 +71,7 @@ export function enterCommit(r: RingContext, token: CommitToken): void {
   r.enter('commit', stateReasons.commit);
   timers.tokenLoss.start(r.settings.token);
   const { ring } = r;
+  r.disk.holds(ring.sequence);
   r.ports.ringIds.reserve(ring.sequence, (error) => r.transitions.resume(() => passOn(r, ring, error)));
 }
 
@@ -78,11 +79,7 @@ export function enterCommit(r: RingContext, token: CommitToken): void {
 function passOn(r: RingContext, ring: RingId, error: Error | undefined): void {
   // The disk may take longer than the other nodes wait. Then they form another ring by now.
   if (r.state !== 'commit' || r.ring !== ring) return;
-  if (error !== undefined) {
-    r.left = true;
-    r.upcalls.fatal(error);
-    return;
-  }
+  if (error !== undefined) return r.fail(error);
   prepareGoodbye(r);
   r.resend.quickly();
   r.transmitToken();

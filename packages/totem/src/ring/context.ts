@@ -16,6 +16,7 @@ import { seqAdd } from '../wire/sequence.js';
 import { Congestion } from './congestion.js';
 import { RingCounters } from './counters.js';
 import { DirectAcks } from './direct-acks.js';
+import { DiskWait } from './disk-wait.js';
 import { Disturbances } from './disturbances.js';
 import { Hearing } from './hearing.js';
 import { JoinPace } from './join-pace.js';
@@ -252,6 +253,7 @@ export class RingContext {
   readonly joinPace = new JoinPace(this);
   readonly progress = new Progress(this);
   readonly withdrawal: Withdrawal;
+  readonly disk: DiskWait;
   readonly counters = new RingCounters();
   /** Where the packets of the ring itself are built. */
   readonly arena: PacketArena;
@@ -290,6 +292,13 @@ export class RingContext {
     this.lateToken = new LateToken(this);
     this.lease = new Lease(this);
     this.withdrawal = new Withdrawal(this);
+    this.disk = new DiskWait(this);
+  }
+
+  /** Ends the ring for good. */
+  fail(error: Error): void {
+    this.left = true;
+    this.upcalls.fatal(error);
   }
 
   get isRepresentative(): boolean {

@@ -37,6 +37,11 @@ export function enterGather(r: RingContext, reason: GatherReason): void {
   r.counters.gather_entered++;
   r.counters.continuous_gather++;
   r.enter('gather', describeReason(reason), reason);
+  if (r.disk.absent) {
+    for (const timer of Object.values(timers)) timer.stop();
+    r.joins.ownDue = false;
+    return;
+  }
   scheduleJoin(r, true);
   r.joins.roundBegan = r.ports.clock.now();
   timers.consensus.start(r.settings.consensus);
@@ -139,6 +144,10 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
     for (const id of without(believed, membership.failed))
       if (id !== from) disturbances.givenUp(id, from, ports.clock.now(), settings.token);
     membership.failed = union(membership.failed, believed);
+  } else {
+    // A node of another ring has said itself that its disk hangs. To wait for its join would cost two consensus timeouts.
+    const hung = without(r.disk.hung, membership.members).filter((id) => failed.includes(id));
+    membership.failed = union(membership.failed, hung);
   }
   return membership.proc.length + membership.failed.length > before;
 }

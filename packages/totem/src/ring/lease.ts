@@ -124,6 +124,12 @@ export class Lease {
     this.proposals.clear();
   }
 
+  /** This node leaves the others, and will not form a ring of its own. So it has no quorum, even if it has the votes. */
+  giveUp(): void {
+    this.timer.stop();
+    this.resign([this.r.me]);
+  }
+
   /** A join has given this node up: its sender is about to go on with `others`. */
   givenUp(by: NodeId, others: NodeSet): void {
     if (!this.timer.running) return;

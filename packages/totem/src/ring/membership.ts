@@ -3,7 +3,7 @@ import type { CommitToken } from '../wire/commit-token.js';
 import { decodeCommitToken } from '../wire/commit-token.js';
 import type { Join } from '../wire/join.js';
 import { decodeJoin } from '../wire/join.js';
-import { commitTokenFits, RING_SEQUENCE_STEP } from './commit.js';
+import { commitTokenFits } from './commit.js';
 import type { RingContext } from './context.js';
 import { processJoin } from './gather.js';
 import { isStaleGoodbye } from './goodbyes.js';
@@ -45,9 +45,12 @@ export function receiveJoin(
   if (r.state === 'operational') r.strangers.heard(join.systemFrom, now);
   else r.strangers.joined(join);
   if (join.ringSequence > r.sequences.highest) r.sequences.highest = join.ringSequence;
-  const ready = r.ports.ringIds.prepare(r.sequences.highest + RING_SEQUENCE_STEP);
   // A node from a higher ring repeats its join. This ring goes on until the disk holds the next sequence.
-  if (!ready && r.state === 'operational') return r.counters.drop('join_before_disk');
+  if (!r.disk.holdsNext && r.state === 'operational') {
+    if (r.membership.members.includes(join.systemFrom) && join.ringSequence >= r.ring.sequence)
+      r.disk.ringEnded();
+    return r.counters.drop('join_before_disk');
+  }
 
   switch (r.state) {
     case 'gather':

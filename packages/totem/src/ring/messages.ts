@@ -114,6 +114,7 @@ function hearForeignRing(
   if (r.state === 'operational') {
     // Ring sequences only grow, so a member's packet from a lower ring is an old one that was delayed.
     if (from === r.me || (membership.members.includes(from) && sequence < r.ring.sequence)) return;
+    if (!r.disk.holdsNext) return r.counters.drop('foreign_before_disk');
     if (r.disturbances.waits(from, r.ports.clock.now())) return r.counters.drop('foreign_waits');
     if (!mayDisturb(r, from)) return r.counters.drop('foreign_too_often');
     membership.proc = union(membership.proc, [from]);

@@ -79,7 +79,8 @@ export class Progress {
 
   /** The nodes that keep a membership round from ending. None as long as sound nodes may not have answered yet. */
   private undecided(now: number): readonly NodeId[] {
-    const { membership, disturbances, settings, me } = this.r;
+    const { membership, disturbances, settings, me, disk } = this.r;
+    if (disk.absent) return [me];
     const patience = SILENT_JOINS * this.r.joinPace.longest + settings.sendJoin;
     if (now - this.gatheringSince < patience) return [];
     const alive = without(membership.proc, [me, ...membership.failed]);

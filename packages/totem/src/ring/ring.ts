@@ -6,6 +6,7 @@ import type { GroupLayer } from '../packets/group-layer.js';
 import type { TotemSettings } from '../settings.js';
 import type { RingTimer, TotemPorts } from '../totem.js';
 import { isDirectAck } from '../wire/direct-ack.js';
+import { isDiskNotice } from '../wire/disk-notice.js';
 import { checkHeader, headerNodeId, PacketType } from '../wire/header.js';
 import { decodeHoldCancel } from '../wire/hold-cancel.js';
 import { enterCommit } from './commit.js';
@@ -102,6 +103,9 @@ export class Ring {
     const { view } = slab;
     const type = checkHeader(view, offset, length);
     if (typeof type === 'string') return r.counters.drop(type);
+    if (type === PacketType.holdCancel && isDiskNotice(view, offset, length))
+      return r.disk.noticeFrom(sender || headerNodeId(view, offset));
+    if (r.disk.absent) return r.counters.drop('withdrawn');
     if (r.withdrawal.active && headerNodeId(view, offset) !== r.me) return r.counters.drop('withdrawn');
     r.ports.observer?.received?.(r.state, type);
     if (type === PacketType.mcast) return receiveMcast(r, slab, offset, length, sender);
@@ -193,6 +197,7 @@ export class Ring {
     r.lateToken.stop();
     r.lease.end();
     r.withdrawal.stop();
+    r.disk.stop();
     for (const timer of Object.values(r.timers)) timer.stop();
   }
 
@@ -221,10 +226,7 @@ export class Ring {
     const r = this.context;
     const broken = brokenInvariant(r);
     if (broken === undefined) return;
-    r.left = true;
-    r.upcalls.fatal(
-      new CoterieError('COTERIE_E_RING_STATE', `invariant violated in the ${r.state} state: ${broken}`),
-    );
+    r.fail(new CoterieError('COTERIE_E_RING_STATE', `invariant violated in the ${r.state} state: ${broken}`));
   }
 }
 

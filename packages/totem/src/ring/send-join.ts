@@ -3,14 +3,14 @@ import type { RingContext } from './context.js';
 import { without } from './node-set.js';
 
 /** Says goodbye: a LEAVE is a join from node 0 whose sender is the last of the failed nodes (totemsrp memb_leave_message_send). */
-export function broadcastLeave(r: RingContext): void {
+export function broadcastLeave(r: RingContext, ringSequence = r.ring.sequence): void {
   const { proc, failed } = r.membership;
   sendJoin(r, {
     nodeId: 0,
     systemFrom: r.me,
     proc: [...without(proc, [r.me])],
     failed: [...without(failed, [r.me]), r.me],
-    ringSequence: r.ring.sequence,
+    ringSequence,
   });
 }
 

@@ -1,0 +1,126 @@
+import type { NodeId, RingId, Timer } from '@coterie/sdk';
+import { DISK_NOTICE_SIZE, encodeDiskNotice } from '../wire/disk-notice.js';
+import { MAX_NODES } from '../wire/header.js';
+import { RING_SEQUENCE_STEP } from './commit.js';
+import type { RingContext } from './context.js';
+import { nodeSet, type NodeSet } from './node-set.js';
+import { broadcastLeave } from './send-join.js';
+
+/** A busy disk may take this long for one write, however short the token timeout is. */
+const LEAST_PATIENCE_MS = 1000;
+/** Also the time that programs get to notice the loss of quorum before the LEAVE. */
+const CHECK_INTERVAL_MS = 250;
+/** A notice counts for this long, which covers the loss of several. */
+const NOTICE_LIFETIME_MS = 8 * CHECK_INTERVAL_MS;
+
+/**
+ * A node agrees to no ring whose sequence its disk lacks. If the disk hangs, the node must not keep the others from forming one. So
+ * its present ring continues for as long as no member ends it. After that the node gives up quorum, leaves, and stays silent until
+ * the disk has answered. Unlike a withdrawal it forms no ring alone, which would need the disk too.
+ */
+export class DiskWait {
+  /** This node takes no part in the protocol. */
+  absent = false;
+  /** The sequence that the disk has to store, and since when; 0: this node does not wait. */
+  private wanted = 0;
+  private since = 0;
+  private overdue = false;
+  /** The ring that a member has ended with a join which this node had to ignore. */
+  private ended: RingId | undefined;
+  private saidGoodbye = false;
+  /** When the last notice of each other node came, milliseconds of the clock. */
+  private readonly notices = new Map<NodeId, number>();
+  private readonly timer: Timer;
+
+  constructor(private readonly r: RingContext) {
+    this.timer = r.ports.timers.timer(() => r.transitions.resume(() => this.check()));
+  }
+
+  /** Does the disk hold this sequence? If not, this node begins to wait for it. */
+  holds(sequence: number): boolean {
+    const { ringIds, clock } = this.r.ports;
+    if (ringIds.prepare(sequence)) return true;
+    if (this.wanted === 0) {
+      this.wanted = sequence;
+      this.since = clock.now();
+      this.timer.start(CHECK_INTERVAL_MS);
+    }
+    return false;
+  }
+
+  get holdsNext(): boolean {
+    return this.holds(this.r.sequences.highest + RING_SEQUENCE_STEP);
+  }
+
+  /** A member has begun a membership round, and waits for this node. */
+  ringEnded(): void {
+    this.ended = this.r.ring;
+  }
+
+  noticeFrom(node: NodeId): void {
+    // Nodes that do not exist must not fill the memory.
+    if (this.notices.size >= MAX_NODES) this.notices.clear();
+    this.notices.set(node, this.r.ports.clock.now());
+  }
+
+  /** The nodes whose disks are overdue, this one included. */
+  get hung(): NodeSet {
+    const { me, ports } = this.r;
+    const now = ports.clock.now();
+    const others = [...this.notices].filter(([id, at]) => id !== me && now - at < NOTICE_LIFETIME_MS);
+    return nodeSet([...others.map(([id]) => id), ...(this.overdue ? [me] : [])]);
+  }
+
+  stop(): void {
+    this.timer.stop();
+  }
+
+  private check(): void {
+    const { r } = this;
+    if (r.ports.ringIds.prepare(this.wanted)) return this.answered();
+    this.timer.start(CHECK_INTERVAL_MS);
+    const waited = r.ports.clock.now() - this.since;
+    if (waited < Math.max(LEAST_PATIENCE_MS, r.settings.token / 2)) return;
+    if (!this.overdue)
+      r.ports.log.error(`the disk has not stored the next ring id for ${Math.round(waited)} ms`);
+    this.overdue = true;
+    r.arena.reserve(DISK_NOTICE_SIZE);
+    r.broadcast(encodeDiskNotice(r.me, r.arena.slab.view, r.arena.offset));
+    if (this.absent) this.sayGoodbye();
+    else if (r.state === 'gather' || r.state === 'commit' || this.ended === r.ring) this.leave();
+  }
+
+  private leave(): void {
+    const { r } = this;
+    r.ports.log.error('this node leaves the ring until its disk answers, so that the others can go on');
+    this.absent = true;
+    this.saidGoodbye = false;
+    r.transitions.gather('withdrawal');
+    r.lease.giveUp();
+    // A disk that fails ends the node, as it does in the commit state.
+    r.ports.ringIds.reserve(this.wanted, (error) => {
+      if (error !== undefined) r.transitions.resume(() => r.fail(error));
+    });
+  }
+
+  private sayGoodbye(): void {
+    if (this.saidGoodbye) return;
+    this.saidGoodbye = true;
+    // Members that have committed to the next ring ignore a LEAVE with a lower sequence.
+    broadcastLeave(this.r, this.r.sequences.highest + RING_SEQUENCE_STEP);
+  }
+
+  private answered(): void {
+    const { r, absent, overdue } = this;
+    const waited = Math.round(r.ports.clock.now() - this.since);
+    this.wanted = 0;
+    this.absent = this.overdue = false;
+    this.ended = undefined;
+    if (overdue) r.ports.log.info(`the disk has answered after ${waited} ms`);
+    if (absent) {
+      r.membership.proc = [r.me];
+      r.membership.failed = [];
+      r.transitions.gather('withdrawal');
+    } else if (r.state === 'commit') this.holds(r.ring.sequence);
+  }
+}

@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { now } from '../interop/until.js';
+import { compilePreload } from './preload.js';
+import { Deployment } from './replicas/deployment.js';
+import { describeScenarios, type Scenario } from './scenario.js';
+import type { Site } from './site.js';
+
+const HANG_FSYNC = 'test/faults/hang-fsync.c';
+const SWITCH = '/run/hang-fsync';
+
+const hang = (site: Site, id: number): void => site.node(id).machine.write(SWITCH, '');
+const recover = (site: Site, id: number): Promise<string> => site.node(id).machine.must('rm', SWITCH);
+
+/** Boots the cluster, and then hangs the disk of one node. */
+async function bootAndHang(site: Site, hung: number): Promise<void> {
+  const library = await compilePreload(site, HANG_FSYNC);
+  for (const node of site.nodes) node.start(node.id === hung ? { env: { LD_PRELOAD: library } } : {});
+  await site.formed();
+  hang(site, hung);
+}
+
+async function statusNamesDisk(site: Site, id: number, hung: number): Promise<void> {
+  let output = '';
+  await site.until(`the disk in the status of node ${id}`, async () => {
+    ({ output } = await site.node(id).coterie('status'));
+    return output.includes(`The disk of node ${hung}`) ? undefined : output;
+  });
+  assert.doesNotMatch(output, /firewall|check the network|whether the daemon is running/i);
+}
+
+const restarts = (hung: number, corosyncOn: readonly number[] = []): Scenario => ({
+  title: `node 2 restarts again and again while the disk of node ${hung} hangs${corosyncOn.length > 0 ? ', beside corosync' : ''}`,
+  corosyncOn,
+  corosync: 'cannot',
+  async run(site) {
+    const healthy = site.ids.filter((id) => id !== hung);
+    await bootAndHang(site, hung);
+    const booted = now();
+    for (const end of ['kill', 'stop', 'kill'] as const) {
+      await site.node(2)[end]();
+      site.node(2).start();
+      await site.formed(healthy);
+      await site.delivers(healthy);
+    }
+    const resigned = site.node(hung).client.quorum!;
+    assert.equal(resigned.quorate, false);
+    const without = site
+      .node(healthy.find((id) => id !== 2)!)
+      .client.lines.find(
+        (line) =>
+          line.kind === 'quorum' &&
+          line.quorate &&
+          line.members.join() === healthy.join() &&
+          line.at > booted,
+      );
+    assert.ok(resigned.at <= without!.at, 'the others went on before the node had given up quorum');
+    for (const id of site.ids) if (!corosyncOn.includes(id)) await statusNamesDisk(site, id, hung);
+    await site.logs(hung, /disk has not stored/);
+
+    await recover(site, hung);
+    await site.formed();
+    await site.delivers();
+    await site.until('a status without the disk', async () => {
+      const { output } = await site.node(2).coterie('status');
+      return output.includes('disk') ? output : undefined;
+    });
+  },
+});
+
+const durable = (hung: number): Scenario => ({
+  title: `members with durable engines go on while the disk of member ${hung} hangs and member 2 restarts`,
+  corosync: 'cannot',
+  async run(site) {
+    const preload = await compilePreload(site, HANG_FSYNC);
+    const members = new Deployment(site, 3, true, true);
+    await members.boot((id) => (id === hung ? { preload } : {}));
+    const healthy = members.ids.filter((id) => id !== hung);
+    hang(site, hung);
+    await members.works(healthy);
+    for (let round = 0; round < 2; round++) {
+      await members.stop([2]);
+      members.start(2);
+      await members.works(healthy);
+    }
+    await recover(site, hung);
+    await members.mustHaveHeld();
+  },
+});
+
+describeScenarios('A disk that hangs', [restarts(3), restarts(1), restarts(3, [1]), durable(3), durable(1)]);
