@@ -21,9 +21,11 @@ import {
   type Engine,
   type Infer,
   type NodeId,
+  type Session,
   type Synchroniser,
 } from '@coterie/sdk';
 import { Heartbeats } from './heartbeats.js';
+import { LockDelay } from './lock-delay.js';
 import { LockTable, type Claim, type ClaimListener } from './lock-table.js';
 import { Programs, type GivenUp } from './programs.js';
 import { Claimed, Purged, Released, RingMessage, State } from './ring-messages.js';
@@ -58,6 +60,7 @@ export class LocksEngine implements Engine, ClaimListener {
   private readonly programs: Programs;
   private readonly watches: Watches;
   private readonly heartbeats: Heartbeats | undefined;
+  private readonly delay: LockDelay | undefined;
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
@@ -91,18 +94,24 @@ export class LocksEngine implements Engine, ClaimListener {
       clients,
       sessions,
       counters,
-      () => this.counts,
+      (name) => this.counts(name),
       (name) => this.table.next(name),
     );
     this.watches = new Watches(
-      (name) => (this.counts ? this.table.holder(name) : undefined),
+      (name) => (this.counts(name) ? this.table.holder(name) : undefined),
       ({ owner }, client) => sessions.client(owner) === client,
     );
     if (timers !== undefined && cluster.failureTimeouts !== undefined) {
       const hasClaims = (client: Client): boolean => this.programs.size(client) > 0;
       this.heartbeats = new Heartbeats(timers, () => cluster.failureTimeouts!, hasClaims);
     }
-    sessions.onEnd((ended, only) => this.table.end(ended, this.fences.now, only));
+    this.delay =
+      timers &&
+      new LockDelay(timers, () => {
+        this.programs.tellAll();
+        this.watches.changedAll();
+      });
+    sessions.onEnd((ended, only) => this.sessionsEnded(ended, only));
     cluster.onQuorum((quorate) => this.quorumChanged(quorate));
   }
 
@@ -224,8 +233,14 @@ export class LocksEngine implements Engine, ClaimListener {
   }
 
   /** True: programs may be told what this node knows, because no other part of the cluster can know better. */
-  private get counts(): boolean {
-    return this.cluster.quorate && !this.cluster.synchronising;
+  private counts(name: string): boolean {
+    return this.cluster.quorate && !this.cluster.synchronising && !this.delay?.covers(name);
+  }
+
+  /** @param only undefined: the sessions have ended with their node, and their programs may not know it yet */
+  private sessionsEnded(ended: (session: Session) => boolean, only: Session | undefined): void {
+    if (only === undefined) for (const name of this.table.heldBy(ended)) this.delay?.begin(name);
+    this.table.end(ended, this.fences.now, only);
   }
 
   private quorumChanged(quorate: boolean): void {

@@ -126,6 +126,12 @@ export class LockTable {
     return first?.held ? first.claim : undefined;
   }
 
+  /** The names of the locks that these sessions hold. */
+  *heldBy(sessions: (session: Session) => boolean): Generator<string, void> {
+    for (const [, places] of this.owned.ended(sessions))
+      for (const { claim } of places.values()) if (claim.fence > 0n) yield claim.name;
+  }
+
   /** The program that gets the lock next. */
   next(name: string): Claim | undefined {
     return this.queues.get(name)?.firstWaiter?.claim;

@@ -40,14 +40,14 @@ export class Programs {
   private readonly losses;
 
   /**
-   * @param counts true: what this node knows is what counts in the cluster
+   * @param counts true: what this node knows about a lock is what counts in the cluster
    * @param next the claim that gets a lock next
    */
   constructor(
     private readonly clients: Clients,
     private readonly sessions: Sessions,
     counters: Counters,
-    private readonly counts: () => boolean,
+    private readonly counts: (name: string) => boolean,
     private readonly next: (name: string) => Claim | undefined,
   ) {
     this.grants = counters.counter('grants');
@@ -100,7 +100,7 @@ export class Programs {
     }
   }
 
-  /** This partition has quorum again. */
+  /** This partition has quorum again, or a lock-delay is over. */
   tellAll(): void {
     for (const [client, number, wish] of this.wishes()) this.tell(client, number, wish);
   }
@@ -139,7 +139,7 @@ export class Programs {
 
   private tell(client: Client, number: number, wish: Wish): void {
     const { claim, agreed, told, name } = wish;
-    if (claim === undefined || !agreed || told === claim.fence || !this.counts()) return;
+    if (claim === undefined || !agreed || told === claim.fence || !this.counts(name)) return;
     const { fence } = claim;
     wish.told = fence;
     if (told !== undefined) return void client.dispatch(LockEvent.renumbered, Granted, { number, fence });

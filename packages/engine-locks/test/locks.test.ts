@@ -35,6 +35,23 @@ describe('locks', () => {
     assert.ok(fences[0]! < fences[1]! && fences[1]! < fences[2]!, fences.join());
   });
 
+  it('pass on only after a delay if their holder has lost its node, and other locks do not wait', async () => {
+    const c = await started({ nodes: 3 });
+    const [one, two] = [program(c, 1), program(c, 2)];
+    await gets(c, one, one.claim('awaited'));
+    await gets(c, one, one.claim('free'));
+    const awaited = two.claim('awaited');
+    await c.run(100);
+    c.crash(1);
+    assert.ok(await c.runUntil(() => c.node(2).view?.members.length === 2, 60_000));
+    const free = two.claim('free');
+    await gets(c, two, two.claim('other'), 100);
+    await c.run(90);
+    assert.ok(two.waits(awaited) && two.waits(free));
+    await gets(c, two, awaited, 200);
+    await gets(c, two, free, 10);
+  });
+
   it('can be many on one connection', async () => {
     const c = await started({ nodes: 2 });
     const [one, two] = [program(c, 1), program(c, 2)];

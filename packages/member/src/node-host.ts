@@ -13,7 +13,7 @@ import type { Log } from './log.js';
 import type { Discover } from './options.js';
 import { WaitWarning } from './wait-warning.js';
 import { PortStream } from './port-stream.js';
-import { relay } from './relay.js';
+import { Relays } from './relay.js';
 import { openRunFolder, type RunFolder } from './run-folder.js';
 import type { Secondary } from './primary-election.js';
 import { SERVICE } from './wire.js';
@@ -197,6 +197,7 @@ export class NodeHost {
     void secondary.primaryGone.then(() => gone.abort());
     onAbort(this.leaving.signal, () => secondary.release(), signal);
     const path = join(folder, SOCKET_NAME);
+    const relays = new Relays(path);
     const waitWarning = new WaitWarning(this.log);
     // The primary starts its node again when discovery gives it another id.
     while (!signal.aborted) {
@@ -204,7 +205,7 @@ export class NodeHost {
         waitWarning.waits(`the process that runs this member: ${(error as Error).message}`);
       });
       if (probe !== undefined) {
-        this.serve = (stream) => relay(stream, path);
+        this.serve = (stream) => relays.add(stream);
         this.log('info', `shares member ${probe.nodeId} with the process that runs it at ${folder}`);
         this.events.joined(probe.nodeId);
         await Promise.race([probe.closed, secondary.primaryGone]);
@@ -213,6 +214,9 @@ export class NodeHost {
       }
       if (!signal.aborted) await setTimeout(RETRY_DELAY_MS);
     }
+    // Taking the node over blocks this thread for long. The clients must hear first that their locks are lost.
+    this.serve = undefined;
+    if (!this.leaving.signal.aborted) await relays.hangUp();
   }
 }
 

@@ -26,6 +26,13 @@ export class PortStream extends Duplex implements StreamSocket {
     this.end(() => this.destroy());
   }
 
+  /** Closes the port without waiting for the other side to read. Resolves when the other side has been notified. */
+  hangUp(): Promise<void> {
+    const closed = new Promise<void>((resolve) => this.port.once('close', resolve));
+    this.destroy();
+    return closed;
+  }
+
   override _read(): void {
     if (!this.owed) return;
     this.owed = false;

@@ -1,12 +1,35 @@
 import { connect } from 'node:net';
 import type { Readable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import type { PortStream } from './port-stream.js';
+
+/** The clients that use a node in another process. */
+export class Relays {
+  private readonly streams = new Set<PortStream>();
+
+  constructor(private readonly path: string) {}
+
+  /** Resolves as {@link relay} does. */
+  async add(stream: PortStream): Promise<boolean> {
+    if (!(await relay(stream, this.path))) return false;
+    if (!stream.destroyed) this.streams.add(stream);
+    stream.once('close', () => this.streams.delete(stream));
+    return true;
+  }
+
+  /** The node has gone. Resolves when the end of each connection is on its way to the client. */
+  async hangUp(): Promise<void> {
+    // What the node has sent last may still be unread.
+    await setImmediate();
+    await Promise.all(Array.from(this.streams, (stream) => stream.hangUp()));
+  }
+}
 
 /**
  * Joins a client to the socket of a node in another process. False: the node has not answered the handshake, and the client
  * can go to the next one without noticing.
  */
-export async function relay(stream: PortStream, path: string): Promise<boolean> {
+async function relay(stream: PortStream, path: string): Promise<boolean> {
   const hello = stream.destroyed ? undefined : await firstChunk(stream);
   if (hello === undefined) return false;
   const socket = connect(path).on('error', () => undefined);
