@@ -14,7 +14,8 @@ export const FIXED_PART = [
   { path: 'test/faults/failover.test.ts' },
   { path: 'test/faults/members.test.ts' },
   { path: 'test/faults/versions.test.ts' },
-  { path: 'test/faults/rollouts.test.ts', titles: ['release 64e02ad5 is upgraded'] },
+  { path: 'test/faults/rollouts.test.ts', titles: ['release 64e02ad5 is upgraded', 'the previous release'] },
+  { path: 'test/faults/hung-disk.test.ts', titles: ['node 3 hangs, beside corosync'] },
   { path: 'test/faults/released-clients.test.ts', titles: ['release 64e02ad5'] },
   { path: 'test/survival/processes/surge.test.ts' },
   { path: 'test/survival/processes/survival.test.ts', titles: ['deletion of the files'] },
@@ -40,6 +41,7 @@ export const FIXED_PART = [
   { path: 'packages/core/test/processes/coteried.test.ts' },
   { path: 'packages/http/test/processes' },
   { path: 'packages/member/test/processes/member.test.ts' },
+  { path: 'packages/member/test/processes/takeover.test.ts', titles: ['event loop'] },
 ];
 
 /**

@@ -1,15 +1,18 @@
 /**
- * The hooks of `npm version`, which changes the root's version, commits and tags. `--check` runs before that change. Without it,
- * this gives the new version to all packages, their dependencies and manifests, the lock file and the changelog.
+ * The hooks of `npm version`, which changes the root's version, commits and tags. `--before` runs before that change: it checks
+ * the version, and pins what the release exports and stores. Without it, this gives the new version to all packages, their dependencies and manifests, the lock file and the changelog.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { build } from './ready.mjs';
 
 const { npm_old_version: old, npm_new_version: version } = process.env;
 const UNRELEASED = '## [Unreleased]\n';
 
-if (process.argv.includes('--check')) check();
-else apply();
+if (process.argv.includes('--before')) {
+  check();
+  await pin();
+} else apply();
 
 function check() {
   const patchOf = (text) => Number(/^0\.1\.(\d+)$/.exec(text)?.[1]);
@@ -19,6 +22,14 @@ function check() {
     );
   if (!readFileSync('CHANGELOG.md', 'utf8').includes(UNRELEASED))
     refuse('CHANGELOG.md has no section "Unreleased".');
+}
+
+async function pin() {
+  if (!(await build())) refuse('The build has failed.');
+  execFileSync(process.execPath, ['test/dist-test/released/pinning/pin.js', version], { stdio: 'inherit' });
+  const files = ['test/released/releases.json', `test/released/pins/${version}`];
+  execFileSync('node_modules/.bin/oxfmt', files);
+  execFileSync('git', ['add', ...files]);
 }
 
 function refuse(reason) {

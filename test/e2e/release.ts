@@ -1,5 +1,15 @@
 import { execFile, execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -11,7 +21,9 @@ const run = promisify(execFile);
 /** The files from which a release is made, and the other workspaces. */
 const RELEASED = [
   ...['package.json', 'package-lock.json', 'lerna.json', '.gitignore', '.npmrc', 'CHANGELOG.md'],
-  ...['scripts', 'templates', 'packages', 'examples', 'test/support', 'docs/tools'],
+  ...['scripts', 'templates', 'packages', 'examples', 'docs/tools'],
+  // npm version builds everything, to pin the release.
+  ...['tsconfig.json', 'tsconfig.base.json', 'src', 'test'],
 ];
 
 /** All packages of this repository, published by lerna to a registry on this machine, and an empty folder. */
@@ -82,7 +94,7 @@ export class Release {
         filter: (source) => !/\/(node_modules|dist-test|build)$/.test(source),
       });
     }
-    symlinkSync(join(ROOT, 'node_modules'), join(clone, 'node_modules'));
+    linkDependencies(clone);
     for (const args of [
       ['init', '-q', '-b', 'main'],
       ['config', 'user.name', 'test'],
@@ -106,6 +118,18 @@ export class Release {
       },
     );
   }
+}
+
+/** Shares the installed packages, except the workspaces: their relative links lead to the clone's own. */
+function linkDependencies(clone: string): void {
+  const link = (path: string): void => {
+    const [from, to] = [join(ROOT, path), join(clone, path)];
+    if (lstatSync(from).isSymbolicLink()) return symlinkSync(readlinkSync(from), to);
+    if (!/(^|\/)(node_modules|@[^/]+)$/.test(path)) return symlinkSync(from, to);
+    mkdirSync(to);
+    for (const name of readdirSync(from)) link(join(path, name));
+  };
+  for (const path of ['node_modules', 'docs/tools/node_modules']) link(path);
 }
 
 function npmConfig(key: string): string {

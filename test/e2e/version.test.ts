@@ -40,6 +40,17 @@ describe('npm version patch', function () {
     );
   });
 
+  it('pins the release in that commit, and the new version opens the pins', async () => {
+    const changed = await release.type(release.clone, 'git show --format= --name-only -- test');
+    const pins = ['exports.json', 'stored.gz', 'stored.json'].map((file) => `pins/${NEXT}/${file}`);
+    assert.deepEqual(
+      changed.trim().split('\n'),
+      [...pins, 'releases.json'].map((path) => `test/released/${path}`),
+    );
+    const mocha = `node_modules/.bin/mocha --no-config --exit test/dist-test/released/stored.test.js -f 'release ${NEXT} '`;
+    assert.match(await release.type(release.clone, mocha), /opens from its backup[^]* 7 passing/);
+  });
+
   it('refuses versions outside the range of existing plugins, and changes nothing', async () => {
     for (const version of ['minor', 'prerelease', '0.1.0'])
       await assert.rejects(release.type(release.clone, `npm version ${version}`), /need a later 0\.1\.N/);

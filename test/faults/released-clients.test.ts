@@ -72,7 +72,7 @@ async function exchange(roots: readonly string[], runDir: string): Promise<void>
   }
 }
 
-for (const release of RELEASES)
+for (const { commit: release } of RELEASES)
   describe(`clients of release ${release} and today's in one group`, function () {
     // The first test that needs the release builds it.
     this.timeout(900_000);

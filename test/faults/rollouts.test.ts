@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { delay } from '../interop/until.js';
-import { Deployment, range } from './replicas/deployment.js';
+import { Deployment, range, type Start } from './replicas/deployment.js';
 import { releasedProject, RELEASES } from './replicas/released.js';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
@@ -26,13 +26,14 @@ function scenario(
   machines: number,
   run: (members: Deployment, site: Site) => Promise<void>,
   durable = size === 1,
+  ledger = false,
 ): Scenario {
   return {
     title: `${size} ${size === 1 ? 'member' : 'members'}: ${title}`,
     nodes: machines,
     corosync: 'cannot',
     async run(site) {
-      const members = new Deployment(site, size, durable);
+      const members = new Deployment(site, size, durable, ledger);
       await inTurn(async () => {
         await run(members, site);
         await members.mustHaveHeld();
@@ -158,18 +159,24 @@ function fullRestarts(size: number): Scenario {
   );
 }
 
-const upgrade = (release: string) =>
-  scenario(`release ${release} is upgraded node by node with its tables and locks`, 3, 3, async (members) => {
-    const project = await releasedProject(release);
-    const replace = async (id: number): Promise<void> => {
+function upgrade(release: (typeof RELEASES)[number]): Scenario {
+  const hasEngineTables = release.features.includes('tables');
+  const run = async (members: Deployment): Promise<void> => {
+    const project = await releasedProject(release.commit);
+    const replace = async (id: number, how: Start = {}): Promise<void> => {
       await members.stop([id]);
-      members.start(id);
+      members.start(id, how);
       await members.works();
     };
     const hold = (id: number): Promise<unknown> => members.ask(id, { kind: 'hold' });
     await members.boot(() => ({ project }));
     await members.fill(5);
     assert.equal(await hold(3), true);
+    if (hasEngineTables) {
+      // The release reads what today's code has stored.
+      await replace(1);
+      await replace(1, { project });
+    }
     for (const id of [1, 2]) {
       await replace(id);
       assert.equal(await hold(id), false, 'the old member still has its lock');
@@ -177,7 +184,11 @@ const upgrade = (release: string) =>
     assert.equal(members.replica(3).lostLock, false);
     await replace(3);
     assert.equal(await hold(1), true, 'the lock has ended with its holder');
-  });
+  };
+  const which = `${release === RELEASES.at(-1) ? 'the previous ' : ''}release ${release.commit}`;
+  const title = `${which} is upgraded node by node with its tables and locks`;
+  return scenario(title, 3, 3, run, hasEngineTables, hasEngineTables);
+}
 
 // A single member has no peer to pause, and its second process cannot know of the first.
 describeScenarios(

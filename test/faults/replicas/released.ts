@@ -1,11 +1,24 @@
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { project } from '../../interop/nodes.js';
+import type { Stored } from '../../released/pinning/pin.js';
+import { pinsOf, readPin, releases, type Release } from '../../released/releases.js';
 
-/** The commits of earlier releases that tests run beside today's code. */
-export const RELEASES = ['8205474', '64e02ad5'] as const;
+function commitOf(release: Release): string {
+  if (release.commit !== undefined) return release.commit;
+  const args = ['log', '--diff-filter=A', '--format=%h', '--', join(pinsOf(release), 'stored.json')];
+  return execFileSync('git', args, { cwd: project, encoding: 'utf8' }).trim().split('\n').at(-1)!;
+}
+
+/** The earlier releases that tests run beside today's code: those with members, which came with the history. */
+export const RELEASES = releases
+  .map((release) => ({
+    commit: commitOf(release),
+    features: readPin<Stored>(release, 'stored.json').features,
+  }))
+  .filter(({ features }) => features.includes('history'));
 
 /** Scenarios run in the background, so two tests can ask for a release while it is being built. */
 const builds = new Map<string, Promise<string>>();

@@ -1,0 +1,31 @@
+import { mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+
+/** Files by their relative paths, with a character for each byte. */
+export type Files = Record<string, string>;
+
+/** LevelDB's lock and diagnostic log are no part of a store, and the log names paths. */
+const SKIPPED = /\/(LOCK|LOG|LOG\.old)$/;
+
+export function readFolder(folder: string): Files {
+  const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((path) => statSync(join(folder, path)).isFile() && !SKIPPED.test(path))
+    .sort();
+  return Object.fromEntries(paths.map((path) => [path, readFileSync(join(folder, path), 'latin1')]));
+}
+
+export function writeFolder(folder: string, files: Files): void {
+  for (const [path, bytes] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), bytes, 'latin1');
+  }
+}
+
+export function writeArchive(file: string, files: Files): void {
+  writeFileSync(file, gzipSync(JSON.stringify(files), { level: 9 }));
+}
+
+export function readArchive(file: string): Files {
+  return JSON.parse(gunzipSync(readFileSync(file)).toString()) as Files;
+}

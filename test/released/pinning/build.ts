@@ -1,0 +1,33 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+
+/** The module of the first release that had a feature, which later releases have too. */
+const MARKERS = {
+  history: 'engine-history/dist/index.js',
+  durable: 'store-leveldb/dist/index.js',
+  tables: 'sdk/dist/define/tables/table.js',
+  actions: 'sdk/dist/define/actions/action.js',
+} as const;
+
+export type Feature = keyof typeof MARKERS;
+export const FEATURES = Object.keys(MARKERS) as readonly Feature[];
+
+/** A built checkout of any release. Its modules get today's types. */
+export class Build {
+  readonly features: readonly Feature[];
+
+  constructor(readonly root: string) {
+    // A module that moves must not end the pinning of its feature, so a later feature implies the earlier ones.
+    const last = FEATURES.findLastIndex((feature) => existsSync(this.path(MARKERS[feature])));
+    this.features = FEATURES.slice(0, last + 1);
+  }
+
+  path(inPackages: string): string {
+    return join(this.root, 'packages', inPackages);
+  }
+
+  load<T>(inPackages: string): Promise<T> {
+    return import(pathToFileURL(this.path(inPackages)).href) as Promise<T>;
+  }
+}

@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict';
+import type { Member } from '@coterie/member';
+import type * as Define from '@coterie/sdk/define';
+import { freeUdpPort, temporaryFolder, until } from '@coterie/test-support';
+import { readFolder, writeFolder } from './archive.js';
+import type { Build } from './build.js';
+import { defineShop, defineTally, HOUR, MEMBER, VALUE, WRITTEN_AT, setClock, type Stage } from './engines.js';
+
+/** What the release answered while it wrote. */
+export interface Answers {
+  /** The last fencing token, and the version of the durable entry. */
+  readonly fence: string;
+  readonly version: number;
+  /** The timer that is due in a week. */
+  readonly timer?: number;
+}
+
+type Checkpoints = typeof import('@coterie/engine-checkpoints/client');
+type Locks = typeof import('@coterie/engine-locks/client');
+
+const PATIENCE = 60_000;
+
+/**
+ * Runs a member of a build twice on one folder. `stateDir` gets that folder as a crash in the second life would leave it, with
+ * clients connected and an action running. `backupFile` is of the same moment.
+ */
+export async function writeMemberState(build: Build, stateDir: string, backupFile: string): Promise<Answers> {
+  setClock(WRITTEN_AT);
+  const define = await build.load<typeof Define>('sdk/dist/define/index.js');
+  const { join: joinCluster } = await build.load<typeof import('@coterie/member')>('member/dist/index.js');
+  const { backup } = await build.load<typeof import('@coterie/store-leveldb/client')>(
+    'store-leveldb/dist/client.js',
+  );
+  const [hasTables, hasActions] = [build.features.includes('tables'), build.features.includes('actions')];
+  const folder = temporaryFolder('coterie-pin-');
+  const tally = defineTally(define);
+  const live = async (stage: Stage) => {
+    const shop = hasTables ? defineShop(define, stage, hasActions) : undefined;
+    const members = [`127.0.0.1:${await freeUdpPort()}`];
+    const engines = shop ? [tally, shop] : [tally];
+    const member = await joinCluster({ ...MEMBER, members, folder, engines, log: () => undefined });
+    return { member, tally: define.use(tally, member), shop: shop && define.use(shop, member) };
+  };
+
+  const first = await live('first');
+  await first.tally.add('stored', 1);
+  await first.tally.keep(VALUE);
+  await first.tally.addLater(HOUR / 2, 'timer', 5);
+  await first.shop?.fill();
+  await first.shop?.remind(HOUR / 2, 'reminded');
+  const timer = await first.shop?.remind(7 * 24 * HOUR, 'next week');
+  await first.shop?.arrive();
+  await Promise.all([first.tally.close(), first.shop?.close()]);
+  await first.member.close();
+
+  const { member, shop, ...second } = await live('faulty');
+  await second.tally.add('stored', 2);
+  const answers = { ...(await useBuiltIns(build, member)), ...(timer !== undefined && { timer }) };
+  if (shop !== undefined) {
+    const isStuck = (): Promise<boolean> =>
+      shop.migrate().then(
+        () => false,
+        ({ message }: Error) => /is stuck/.test(message) || assert.fail(message),
+      );
+    await until(isStuck, () => 'a migration that is stuck', PATIENCE);
+    if (hasActions) {
+      await Promise.all([shop.start('fail'), shop.start('hang')]);
+      await using inspector = await define.EngineInspector.connect({ name: 'shop' }, member);
+      const fails = async (): Promise<boolean> => (await inspector.overview()).failingActions === 1;
+      await until(fails, () => 'a failing action', PATIENCE);
+    }
+    await shop.arrive();
+    await shop.withOptions({ idempotencyKey: 'order-1' }).pay();
+  }
+  await backup(backupFile, member);
+  writeFolder(stateDir, readFolder(folder));
+  return answers;
+}
+
+async function useBuiltIns(build: Build, member: Member): Promise<Answers> {
+  const { CheckpointsClient } = await build.load<Checkpoints>('engine-checkpoints/dist/client/index.js');
+  const { LocksClient } = await build.load<Locks>('engine-locks/dist/client/index.js');
+  const table = await (await CheckpointsClient.connect(member)).open('pinned', { durable: true });
+  await table.set('expires', Buffer.from('soon'), { ttl: 24 * HOUR });
+  const version = await table.set('stays', Buffer.from('for good'));
+  const { fence } = await (await LocksClient.connect(member)).acquire('pinned');
+  return { fence: `${fence}`, version: version! };
+}

@@ -1,0 +1,23 @@
+import { readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+
+export const ROOT = resolve(import.meta.dirname, '../../..');
+export const LIST = join(ROOT, 'test/released/releases.json');
+
+export interface Release {
+  readonly name: string;
+  /** Absent if `npm version` made the release: then it is the commit that added its pins. */
+  readonly commit?: string;
+}
+
+/** All releases, the oldest first. */
+export const releases = JSON.parse(readFileSync(LIST, 'utf8')) as readonly Release[];
+
+/** The folder with what a release exported and stored. Never change its files. */
+export function pinsOf({ name }: Release): string {
+  return join(ROOT, 'test/released/pins', name);
+}
+
+export function readPin<T>(release: Release, file: string): T {
+  return JSON.parse(readFileSync(join(pinsOf(release), file), 'utf8')) as T;
+}
