@@ -54,6 +54,11 @@ describe('The manual', function () {
     assert.ok(words <= 16_000, `${words} words`);
   });
 
+  it('begins with a README of at most 900 words, with listings and markup', () => {
+    const words = text('README.md').match(/\S+/g)!.length;
+    assert.ok(words <= 900, `${words} words`);
+  });
+
   it('has the pages and sections that sources, templates and packaging name', () => {
     const mention = /(?:section "([^"]+)" of )?\b(docs\/[\w/-]+\.md(?:#[\w-]+)?)(?:, "([^"]+)")?/g;
     const mentions = files(/./)

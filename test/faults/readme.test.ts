@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { project } from '../interop/nodes.js';
+import { describeScenarios } from './scenario.js';
+
+describeScenarios('The README', [
+  {
+    title: "has commands that take corosync's place on one node",
+    corosyncOn: [1, 2, 3],
+    corosync: 'cannot',
+    async run(site) {
+      const readme = readFileSync(join(project, 'README.md'), 'utf8');
+      const [, block] = /## Take corosync's place[^]*?```sh\n([^]*?)```/.exec(readme)!;
+      const commands = block!.trim().split('\n');
+      const node = site.node(2);
+      const type = (line: string): Promise<string> =>
+        node.machine.must('bash', '-ec', `cd "$0"; ${line}`, project);
+      await site.boot();
+      await node.stop();
+      for (const line of commands.slice(0, -1)) await type(line);
+      node.startClient();
+      await site.formed();
+      await site.delivers();
+      assert.match(await type(commands.at(-1)!), /node1[^]*node2 \(local\)[^]*node3/);
+      assert.equal((await node.coterie('status')).code, 0);
+    },
+  },
+]);
