@@ -1,13 +1,18 @@
 import type { PlantedBug } from './bug.js';
 import { cutOffBugs } from './bugs/cut-off.js';
 import { knownBugs } from './bugs/known.js';
+import { replicationBugs } from './bugs/replication.js';
 import { stabilityBugs } from './bugs/stability.js';
 
 /**
- * All that can be planted: bugs that corosync had, and those of safe delivery and leases, which it lacks. For other bugs of our own
- * ordinary tests are enough.
+ * All that can be planted: bugs that corosync had, and those of what it lacks: safe delivery, leases, replication and the service layer.
  */
-export const bugs: readonly PlantedBug[] = [...knownBugs, ...stabilityBugs, ...cutOffBugs];
+export const bugs: readonly PlantedBug[] = [
+  ...knownBugs,
+  ...stabilityBugs,
+  ...cutOffBugs,
+  ...replicationBugs,
+];
 
 export function findBug(name: string): PlantedBug {
   const bug = bugs.find((each) => each.name === name);

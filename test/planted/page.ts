@@ -1,5 +1,6 @@
 import type { PlantedBug } from './bug.js';
 import { cutOffBugs } from './bugs/cut-off.js';
+import { replicationBugs } from './bugs/replication.js';
 import { stabilityBugs } from './bugs/stability.js';
 import { knetBugs } from './knet/bugs.js';
 import { readFound } from './knet/found.js';
@@ -12,7 +13,7 @@ export function plantedBugsPage(table: Table): string {
   return `# Planted bugs
 
 Generated from \`test/planted\`. A planted bug is a change that only a test process sees: it shows that the tests would notice the
-bug. Those that corosync had are in [known bugs](../known-bugs/README.md). Below are those of safe delivery, of leases and of the transport knet, and how many changes of
+bug. Those that corosync had are in [known bugs](../known-bugs/README.md). Below are those of safe delivery, of leases, of replication, of the service layer and of the transport knet, and how many changes of
 single operators the tests of the protocol notice.
 
 ## In safe delivery
@@ -25,6 +26,11 @@ ${table(['Bug', 'What is wrong'], rowsOf(stabilityBugs))}
 With these bugs a node that is cut off loses quorum too late. Property Q8, which every schedule checks, finds them.
 
 ${table(['Bug', 'What is wrong'], rowsOf(cutOffBugs))}
+## In replication
+
+Each node's own assertions find these bugs, and suspend the engine.
+
+${table(['Bug', 'What is wrong'], rowsOf(replicationBugs))}
 ## In the transport knet
 
 The bugs are in what the transport gets from outside: its sockets, encryption, settings and time. Random schedules over several

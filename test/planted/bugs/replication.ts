@@ -1,0 +1,39 @@
+import type { PlantedBug } from '../bug.js';
+
+const folder = 'sdk/dist/replication';
+
+/** Each breaks one of the invariants that a node asserts, with the words of that assertion. */
+export const replicationBugs: readonly (PlantedBug & { readonly found: string })[] = [
+  {
+    name: 'one-save-confirms',
+    what: 'an epoch is writable when one member has saved it',
+    file: `${folder}/epoch-decision.js`,
+    find: 'unsaved.length === 0 || this.isMajority(saved)',
+    replace: 'unsaved.length < this.reports.size',
+    found: 'is writable, although only',
+  },
+  {
+    name: 'epochs-count-down',
+    what: 'a new epoch has a lower number than the one before',
+    file: `${folder}/epoch-decision.js`,
+    find: 'Math.max(this.round.view.ring.sequence, before.epoch + 1)',
+    replace: '1000 - this.round.view.ring.sequence',
+    found: 'would go back from epoch',
+  },
+  {
+    name: 'commit-without-epoch',
+    what: 'a node commits to its store on a ring that is not writable',
+    file: `${folder}/durable-state.js`,
+    find: 'this.ring !== undefined && this.epochs.writable &&',
+    replace: 'this.ring !== undefined &&',
+    found: 'is not the writable epoch',
+  },
+  {
+    name: 'worst-state-wins',
+    what: 'the members take over the state that ranks lowest',
+    file: `${folder}/election.js`,
+    find: 'resolve(ranked, reports)',
+    replace: '{ winner: ranked.at(-1) }',
+    found: 'lacks the acknowledged write',
+  },
+];
