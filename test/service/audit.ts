@@ -4,7 +4,7 @@ import { Model, hasDuplicates, type Items } from './model.js';
 import { CRON_PERIOD_MS, type Answer, type Entry } from './operations.js';
 
 /** How far the engine's time may be from the true time. */
-export const CLOCK_TOLERANCE_MS = 5000;
+const CLOCK_TOLERANCE_MS = 5000;
 /** A healthy cluster runs a timer, and updates a live query, within this time. */
 const PROMPT_MS = 1000;
 
@@ -14,6 +14,8 @@ export interface Final {
   readonly items: Items;
   readonly wall: number;
   readonly calmSince: number;
+  /** False: without a majority of right clocks, a downtime may not have counted for timers. */
+  readonly clocksWereRight: boolean;
 }
 
 /** Holds what the programs have seen against the reference model, which replays the journal. @throws Violation */
@@ -39,8 +41,10 @@ export function audit(history: History, final: Final): void {
       const inOrder = event.position > (events[at - 1]?.position ?? 0);
       demand(isEntry(event) && inOrder, 'event', () => `${shown(event)} is out of order, or not committed`);
     });
-  const [late] = [...model.timers].filter(([, due]) => due < final.wall - PROMPT_MS - CLOCK_TOLERANCE_MS);
-  demand(late === undefined, 'timer', () => `that of ${late![0]} has not run`);
+  for (const [origin, { wall, ms }] of model.timers) {
+    const since = final.clocksWereRight ? wall : Math.max(wall, final.calmSince);
+    demand(final.wall - since < ms + PROMPT_MS, 'timer', () => `that of ${origin} has not run`);
+  }
   auditActions(history, journal);
   auditCron(final);
 }
@@ -67,10 +71,12 @@ function auditOnce({ calls }: History, journal: readonly Entry[]): void {
 function replay(journal: readonly Entry[]): Model {
   const model = new Model();
   for (const entry of journal) {
-    const { operation, now, result } = entry;
+    const { operation, now, wall, result } = entry;
     if (operation.kind === 'expire') {
-      const due = model.timers.get(operation.origin) ?? Infinity;
-      demand(now >= due, 'timer', () => `${operation.id} has run too early, or was cancelled`);
+      const set = model.timers.get(operation.origin);
+      const isDue =
+        set !== undefined && now >= set.now + set.ms && wall >= set.wall + set.ms - CLOCK_TOLERANCE_MS;
+      demand(isDue, 'timer', () => `${operation.id} has run too early, or was cancelled`);
     }
     const expected = model.apply(entry);
     const rule = operation.kind === 'cancel' ? 'timer' : 'rows';

@@ -14,14 +14,14 @@ export type Items = ReadonlyMap<number, Item>;
 export class Model {
   /** By the number of operations so far. */
   readonly states: Items[] = [new Map()];
-  /** The timers that have neither run nor been cancelled: when each is due, by the id of its operation. */
-  readonly timers = new Map<string, number>();
+  /** The timers that have neither run nor been cancelled, by the id of the operation that has set each. */
+  readonly timers = new Map<string, Pick<Entry, 'now' | 'wall'> & { readonly ms: number }>();
 
   /** Returns the result that the entry must have. The numbers of timers are the engine's own. */
-  apply({ operation, now, result }: Entry): unknown {
+  apply({ operation, now, wall, result }: Entry): unknown {
     const items = new Map(this.states.at(-1));
     this.states.push(items);
-    if (operation.kind === 'later') this.timers.set(operation.id, now + operation.ms);
+    if (operation.kind === 'later') this.timers.set(operation.id, { now, wall, ms: operation.ms });
     if (operation.kind === 'later' || operation.kind === 'order') return result;
     if (operation.kind === 'cancel') return this.timers.delete(operation.origin);
     if (operation.kind === 'expire') this.timers.delete(operation.origin);

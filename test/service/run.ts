@@ -142,6 +142,7 @@ class Run {
       items: new Map(current),
       wall: site.wall,
       calmSince,
+      clocksWereRight: site.clocksWereRight,
     });
     const [harm] = [
       ...workload.errors,

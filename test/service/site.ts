@@ -26,6 +26,7 @@ export class Site {
   offered: readonly Version[] = [1];
   /** The true time that has passed while the simulation stood still. */
   skippedMs = 0;
+  clocksWereRight = true;
   private readonly running = new Map<NodeId, Version>();
 
   constructor(seed: number) {
@@ -82,6 +83,7 @@ export class Site {
   }
 
   setClockError(node: NodeId, errorMs: number): void {
+    this.clocksWereRight &&= errorMs === 0;
     this.cluster.setClock(node, this.skippedMs + errorMs);
   }
 
