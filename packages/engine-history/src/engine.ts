@@ -1,6 +1,7 @@
 import {
   Clock,
   Cluster,
+  Database,
   Delivery,
   History,
   Logger,
@@ -17,8 +18,10 @@ import {
   type Infer,
   type KeptLines,
   type NodeId,
+  type ViewChange,
 } from '@coterie/sdk';
 import { Answers } from './answers.js';
+import { ProblemExchange } from './problem-exchange.js';
 import { Questions } from './questions.js';
 import { RollCall } from './roll-call.js';
 import { Shelf } from './shelf.js';
@@ -28,17 +31,19 @@ import {
   HistoryRequest,
   LinesQuery,
   Present,
+  Problems,
   Question,
   Roll,
   SERVICE,
 } from './wire.js';
 
-/** Shows programs what all nodes have recorded. The members have no common state, so they synchronise nothing. */
+/** Shows programs what all nodes have recorded, and their present problems. The members have no common state, so they synchronise nothing. */
 @ServiceEngine({ name: 'history', service: SERVICE })
 export class HistoryEngine implements Engine {
   private readonly roll: RollCall;
   private readonly questions: Questions;
   private readonly answers: Answers;
+  private readonly problems: ProblemExchange | undefined;
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
@@ -48,14 +53,17 @@ export class HistoryEngine implements Engine {
     @inject(Logger) log: Logger,
     @inject(History) history: KeptLines,
     @inject(RecentLog, { optional: true }) recentLog?: KeptLines,
+    @inject(Database, { optional: true }) database?: Database,
   ) {
     this.roll = new RollCall(cluster, outbox, timers);
     const shelf = new Shelf([history, recentLog], clock, log);
     this.questions = new Questions(cluster, outbox, shelf, timers);
     this.answers = new Answers(outbox, shelf);
+    this.problems = database && new ProblemExchange(cluster.nodeId, database, outbox, timers);
   }
 
-  onView(): void {
+  onView(change?: ViewChange): void {
+    this.problems?.ringChanged(change?.left ?? []);
     this.roll.check();
     this.questions.ringChanged();
   }
@@ -89,6 +97,11 @@ export class HistoryEngine implements Engine {
   @Delivery(HistoryMessage.question, Question)
   onQuestion(question: Infer<typeof Question>, from: NodeId): void {
     if (question.query.node === this.cluster.nodeId) this.answers.to(from, question);
+  }
+
+  @Delivery(HistoryMessage.problems, Problems)
+  onProblems(keys: Problems, from: NodeId): void {
+    this.problems?.heard(from, keys);
   }
 
   @Delivery(HistoryMessage.answer, Answer)

@@ -1,4 +1,4 @@
-import { f64, list, rest, safeU64, struct, u32, type Infer } from '@coterie/sdk';
+import { bytes, f64, list, rest, safeU64, struct, u16, u32, type Infer } from '@coterie/sdk';
 
 export const SERVICE = 74;
 
@@ -6,7 +6,7 @@ export const SERVICE = 74;
 export const HistoryRequest = { nodes: 0, lines: 1 } as const;
 
 /** The messages between members. */
-export const HistoryMessage = { roll: 0, present: 1, question: 2, answer: 3 } as const;
+export const HistoryMessage = { roll: 0, present: 1, question: 2, answer: 3, problems: 4 } as const;
 
 /** The lines that a node keeps. */
 export const Kind = { history: 0, log: 1 } as const;
@@ -26,6 +26,12 @@ export type Lines = Infer<typeof Lines>;
 /** `state` is a value of {@link State}. */
 export const Nodes = list(struct({ node: u32, state: u32 }));
 export const State = { answers: 0, silent: 1, absent: 2 } as const;
+
+/** All of the sender's keys that tell of a problem, without `runtime.` in front. */
+export const Problems = list(
+  struct({ keySize: u16, textSize: u16, key: bytes('keySize'), text: bytes('textSize') }),
+);
+export type Problems = Infer<typeof Problems>;
 
 /** The sender's number of a question, which is also in the answers. */
 export const Roll = struct({ number: u32 });

@@ -299,6 +299,14 @@ export const catalogue: readonly Metric[] = [
       for (const { name, problems } of engines) for (const kind of new Set(problems)) give(1, name, kind);
     },
   ),
+  gauge(
+    'coterie_problem',
+    ['source', 'kind'],
+    '1: an engine or another plugin is `full`, has `failing` or `stranded` work, or its `listener` is down; `coterie status` says more',
+    ({ problems }, give) => {
+      for (const [source, kind] of problems) give(1, source, kind);
+    },
+  ),
   ...engineCalls,
   gauge('coterie_ready', [], '1: every replicated engine serves on this node', ({ engines }, give) =>
     give(Number(engines.every(({ waiting }) => waiting === undefined))),

@@ -8,6 +8,7 @@ import {
   Logger,
   Nodelist,
   Observations,
+  reportProblem,
   Timers,
   Votes,
   type FrontEnd,
@@ -71,6 +72,7 @@ export class MetricsFrontEnd implements FrontEnd {
     this.changed = this.changed.then(async () => {
       await this.close();
       if (this.config.present && !this.stopped) await this.open(this.config.section as unknown as Section);
+      else this.setFault(undefined);
     });
     return this.changed;
   }
@@ -92,13 +94,24 @@ export class MetricsFrontEnd implements FrontEnd {
       this.retry.start(RETRY);
       const fault = `cannot serve metrics at ${listen}: ${(error as Error).message}`;
       if (fault !== this.fault) this.log.warn(`COTERIE_W_METRICS_ADDRESS: ${fault}`);
-      this.fault = fault;
-      return;
+      return this.setFault(fault);
     }
-    this.fault = undefined;
+    this.setFault(undefined);
     this.log.info(`metrics are at http://${listen}/metrics`);
     if (!isLoopback(address))
       this.log.warn(`COTERIE_W_METRICS_EXPOSED: other machines can read the metrics at ${listen}`);
+  }
+
+  private setFault(fault: string | undefined): void {
+    this.fault = fault;
+    const hint =
+      'Free the address, or change "listen" in the section metrics. The node tries again by itself.';
+    reportProblem(
+      this.ports.database,
+      'metrics',
+      'listener',
+      fault ? { what: `The node ${fault}.`, hint } : undefined,
+    );
   }
 
   private async close(): Promise<void> {

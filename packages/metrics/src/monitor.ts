@@ -1,13 +1,14 @@
-import type {
-  Clock,
-  Database,
-  HttpAnswer,
-  HttpRequest,
-  Links,
-  Nodelist,
-  Observations,
-  Timers,
-  Votes,
+import {
+  PROBLEM_KEYS,
+  type Clock,
+  type Database,
+  type HttpAnswer,
+  type HttpRequest,
+  type Links,
+  type Nodelist,
+  type Observations,
+  type Timers,
+  type Votes,
 } from '@coterie/sdk';
 import { createExposition, type Exposition } from './exposition.js';
 import { LoopDelay } from './loop-delay.js';
@@ -90,6 +91,10 @@ export class Monitor {
       interruptions: this.ring.interruptions,
       changes: this.ring.changes,
       loopDelays: this.loop.delays,
+      problems: database.keys(PROBLEM_KEYS).map((key) => {
+        const [source = '', kind = ''] = key.slice(PROBLEM_KEYS.length).split('.');
+        return [source, kind];
+      }),
       setting: (key) => String(database.get(key)?.value ?? ''),
     };
   }

@@ -24,6 +24,8 @@ export interface Reading {
   readonly loopDelays: Durations;
   /** New rings by the reason. */
   readonly changes: ReadonlyMap<string, number>;
+  /** What plugins of this node have reported with `reportProblem`. */
+  readonly problems: readonly (readonly [source: string, kind: string])[];
   /** The text of a key of the database; empty if there is none. */
   setting(key: string): string;
 }

@@ -147,6 +147,12 @@ tests:
         values: 1x30
       - series: 'coterie_ring_stalled_seconds{job="shop", instance="a"}'
         values: 4+60x30
+      - series: 'coterie_problem{job="shop", instance="a", source="shop", kind="full"}'
+        values: 1x30
+      - series: 'coterie_problem{job="shop", instance="a", source="shop", kind="stranded"}'
+        values: 1x30
+      - series: 'coterie_problem{job="shop", instance="a", source="http", kind="listener"}'
+        values: 1x30
       - series: 'coterie_quorum_device_votes{job="shop", instance="a"}'
         values: 0x30
       - series: 'coterie_link_loss_ratio{job="shop", instance="a", link="0", peer="2"}'
@@ -171,5 +177,8 @@ tests:
           - { labels: '{alertname="NotReady"}', value: 1 }
           - { labels: '{alertname="EngineFailing"}', value: 1 }
           - { labels: '{alertname="ActionsFailing"}', value: 1 }
+          - { labels: '{alertname="EngineNearlyFull"}', value: 1 }
+          - { labels: '{alertname="WorkStranded"}', value: 1 }
+          - { labels: '{alertname="ListenerDown"}', value: 1 }
           - { labels: '{alertname="ClientsBehind"}', value: 1 }
           - { labels: '{alertname="ConfigurationDiffers"}', value: 1 }

@@ -184,6 +184,7 @@ export { listedNodes, settingDifferences } from './setting-differences.js';
 export { attempt } from './attempt.js';
 export { Complaints } from './complaints.js';
 export { CoterieError } from './coterie-error.js';
+export { PROBLEM_KEYS, reportProblem, type Problem } from './problems.js';
 export { CsError, csErrorName } from './cs-error.js';
 export { declareErrors, describeError, type ErrorText } from './declared-errors.js';
 export { type DeclaredErrors, type ErrorCode, errors } from './errors.js';

@@ -5,6 +5,7 @@ import { deviceFindings } from './device-findings.js';
 import { diskFindings, waitsForDisk } from './disk-findings.js';
 import { engineFindings } from './engine-findings.js';
 import { isIsolated, linkFindings, nodesWithOtherKey } from './link-findings.js';
+import { pluginFindings } from './plugin-problems.js';
 import { programFindings } from './program-findings.js';
 import { slowFindings } from './slow-findings.js';
 import type { NodeStatus, Snapshot } from './snapshot.js';
@@ -45,7 +46,12 @@ export function findings(now: Snapshot): Finding[] {
       hint: 'Programs cannot connect to it here. The log says more. Fix the cause or install the version of the other nodes, then restart the daemon.',
     });
   }
-  found.push(...engineFindings(now), ...programFindings(now.failing), ...differenceFindings(now));
+  found.push(
+    ...engineFindings(now),
+    ...pluginFindings(now),
+    ...programFindings(now.failing),
+    ...differenceFindings(now),
+  );
   const explained = [...nodesWithOtherKey(now), ...nodesApart(now), ...(now.hungDisks ?? [])];
   const missing = absent.filter(({ nodeId }) => !explained.includes(nodeId));
   if (missing.length > 0 && now.quorate && !isolated) {

@@ -2,6 +2,7 @@ import type { RingStatus, VoteStatus } from '@coterie/engine-quorum/internal';
 import { legacyGatherCode, legacyLinkCode } from '@coterie/engine-history/internal';
 import type { DatabaseValue, GatherReason, LinkDownReason } from '@coterie/sdk';
 import { clockErrors, type ClockError } from './clock-errors.js';
+import { pluginProblems, type PluginProblem } from './plugin-problems.js';
 import { toleratedFailures } from './tolerance.js';
 
 export type { RingStatus };
@@ -188,6 +189,7 @@ export interface Snapshot {
   readonly discarded: string | undefined;
   readonly aside: readonly SuspendedEngine[];
   readonly bugs?: readonly EngineBug[];
+  readonly pluginProblems?: readonly PluginProblem[];
   readonly clocks?: readonly ClockError[];
   readonly failing: readonly FailingProgram[];
   /** How the configuration files of the nodes differ, or else the settings with which they run. */
@@ -236,6 +238,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     discarded: text(keys, 'runtime.state.discarded')?.replace(/^\d+: /, ''),
     aside: suspendedEngines(keys),
     bugs: engineBugs(keys),
+    pluginProblems: pluginProblems(keys),
     clocks: clockErrors(keys),
     failing: failingPrograms(keys),
     differences: {

@@ -6,6 +6,7 @@ import {
   Logger,
   Timers,
   inject,
+  reportProblem,
   type FrontEnd,
   type Timer,
 } from '@coterie/sdk';
@@ -49,6 +50,7 @@ export class HttpFrontEnd implements FrontEnd {
     return (this.changed = this.changed.then(async () => {
       await this.close();
       if (this.config.present && !this.stopped) this.open(this.config.section);
+      else this.setFault(undefined);
     }));
   }
 
@@ -77,7 +79,7 @@ export class HttpFrontEnd implements FrontEnd {
   }
 
   private listening({ listen, engines, tls_cert_file: certificate }: Section): void {
-    this.fault = undefined;
+    this.setFault(undefined);
     this.log.info(`serves ${engines} at ${certificate === undefined ? 'http' : 'https'}://${listen}/`);
     if (certificate === undefined && !/^(127\.|\[::1\]|localhost:)/.test(listen))
       this.log.warn(`COTERIE_W_HTTP_CLEARTEXT: ${listen} has no TLS certificate`);
@@ -85,8 +87,15 @@ export class HttpFrontEnd implements FrontEnd {
 
   private failed(reason: string): void {
     if (reason !== this.fault) this.log.warn(`COTERIE_W_HTTP_START: cannot serve HTTP: ${reason}`);
-    this.fault = reason;
+    this.setFault(reason);
     this.retry.start(RETRY_MS);
+  }
+
+  private setFault(reason: string | undefined): void {
+    this.fault = reason;
+    const hint = 'Remove the cause, or correct the section http. The node tries again by itself.';
+    const problem = reason ? { what: `The node cannot serve HTTP: ${reason}.`, hint } : undefined;
+    reportProblem(this.database, 'http', 'listener', problem);
   }
 
   private async close(): Promise<void> {

@@ -160,8 +160,35 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Actions of the engine {{ $labels.engine }} keep failing.'
+          summary: 'Timers, cron jobs or actions of the engine {{ $labels.engine }} keep failing.'
           description: '"coterie inspect {{ $labels.engine }} --failing" has their errors.'
+
+      - alert: EngineNearlyFull
+        expr: max by (job, source) (coterie_problem{kind="full"}) == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The engine {{ $labels.source }} is over 80 % full.'
+          description: 'At its limit it refuses to grow. "coterie status" says which limit, and what to do.'
+
+      - alert: WorkStranded
+        expr: max by (job, source) (coterie_problem{kind="stranded"}) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The engine {{ $labels.source }} has timers or actions for which no node has code.'
+          description: '"coterie status" names them.'
+
+      - alert: ListenerDown
+        expr: coterie_problem{kind="listener"} == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The {{ $labels.source }} listener of {{ $labels.instance }} is down.'
+          description: '"coterie status" on any node says why.'
 
       - alert: ClientsBehind
         expr: increase(coterie_clients_disconnected_total{reason="behind"}[5m]) > 0

@@ -1,0 +1,57 @@
+import type { Finding } from './findings.js';
+import type { Keys, Snapshot } from './snapshot.js';
+
+/** What a plugin has reported about this node or a member, or what a member has said about one of its engines. */
+export interface PluginProblem extends Finding {
+  /** Undefined: this node. */
+  readonly node: number | undefined;
+  readonly source: string;
+  readonly kind: string;
+}
+
+const REPORTED = /^runtime\.(?:peers\.(\d+)\.)?problem\.([^.]+)\.([^.]+)$/;
+const OF_PEER = /^runtime\.peers\.(\d+)\.(?:state\.problem|services)\.([^.]+)\.([^.]+)$/;
+/** This node finds that itself. */
+const KNOWN_HERE = 'diverged';
+/** The kinds of problems with the state that suspend an engine. */
+const SUSPENSIONS = ['failed', 'conflict', 'foreign', 'unreadable'];
+const PEER_HINT = 'Run "coterie status" on that node for the remedy. Do not stop another node until then.';
+
+export function pluginProblems(keys: Keys): PluginProblem[] {
+  return [...keys].flatMap(([key, { value }]): PluginProblem[] => {
+    const reported = REPORTED.exec(key);
+    const [, id, source, kind] = reported ?? OF_PEER.exec(key) ?? [];
+    if (source === undefined || kind === undefined || kind === KNOWN_HERE) return [];
+    const about = {
+      node: id === undefined ? undefined : Number(id),
+      source,
+      kind,
+      severity: 'warning',
+    } as const;
+    const [what = '', hint = ''] = String(value).split('\n');
+    if (reported !== null) return [{ ...about, what, hint }];
+    const explains = (other: string): boolean =>
+      keys.has(`runtime.peers.${id}.state.problem.${source}.${other}`);
+    if (kind === 'held' && SUSPENSIONS.some(explains)) return [];
+    const verb = kind === 'held' ? 'does not serve: ' : kind === 'failure' ? 'has failed: ' : '';
+    return [{ ...about, what: `The engine ${source} ${verb}${what}.`, hint: PEER_HINT }];
+  });
+}
+
+/** Equal problems of several nodes are one finding. It names the nodes, unless all members have it. */
+export function pluginFindings({
+  pluginProblems: all = [],
+  node: own,
+  nodes,
+  corosync = [],
+}: Snapshot): Finding[] {
+  const members = nodes.filter(({ member, nodeId }) => member && !corosync.includes(nodeId)).length;
+  const byText = new Map<string, PluginProblem[]>();
+  for (const problem of all) byText.set(problem.what, [...(byText.get(problem.what) ?? []), problem]);
+  return Array.from(byText.values(), (same) => {
+    const { severity, what, hint } = same[0]!;
+    const ids = same.map(({ node }) => node ?? own ?? 0).sort((a, b) => a - b);
+    const where = `${ids.length === 1 ? 'Node' : 'Nodes'} ${ids.join(' ')}: `;
+    return { severity, what: ids.length >= members ? what : where + what, hint };
+  });
+}
