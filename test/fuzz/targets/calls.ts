@@ -4,12 +4,14 @@ import { defineEngine, event, table } from '@coterie/sdk/define';
 import { cluster, type Prng, type SimulatedClient, type SimulatedCluster } from '@coterie/testkit';
 import type * as values from '../../../packages/sdk/dist/define/values.js';
 import type * as wire from '../../../packages/sdk/dist/define/wire.js';
+import type * as layout from '../../../packages/sdk/dist/define/wire/layout.js';
 import { mutateJson } from '../mutate-json.js';
 import { privateModule } from '../private-module.js';
 import { decoder, type Target } from '../target.js';
 
 const { readValue, writeValue } = await privateModule<typeof values>('sdk', 'define/values');
-const { EventId, Lines, RequestId, VALUE } = await privateModule<typeof wire>('sdk', 'define/wire');
+const { EventId, RequestId, isSuccess } = await privateModule<typeof wire>('sdk', 'define/wire');
+const { Slots } = await privateModule<typeof layout>('sdk', 'define/wire/layout');
 
 const samples = [
   { rank: 1, tags: ['a', null] },
@@ -107,9 +109,9 @@ const requests: readonly (readonly [id: number, text: string])[] = [
   [RequestId.attach, '"caller"'],
   [RequestId.leave, ''],
 ];
-/** For `first` and `floor`. Any other index stands for the number that a correct client would send. */
+/** For `first` and `second`. Any other index stands for the number that a correct client would send. */
 const NUMBERS = [0, 1, 2, 1025, 2 ** 32, Number.MAX_SAFE_INTEGER - 1024, Number.MAX_SAFE_INTEGER];
-/** In front of the text: the engine, the request, and the indexes of `first` and `floor`. */
+/** In front of the text: the engine, the request, and the indexes of `first` and `second`. */
 const HEAD_BYTES = 4;
 /** After so many the clients connect again: a caller that has left, or has skipped all numbers, is only refused. */
 const INPUTS_PER_SESSION = 16;
@@ -167,12 +169,12 @@ export const engineCalls: Target = {
       const client = pair.node(1).connect(service);
       client.onFrame = ({ kind, id, body }) => {
         if (kind !== 'event') return;
-        const lines = Lines.decode(body, 0, body.byteLength);
+        const lines = Slots.decode(body, 0, body.byteLength);
         assert.ok(lines.ok, 'an event cannot be read');
         if (id === EventId.answers)
-          outcome = `${name} ${lines.value.text[0] === VALUE ? 'answered' : 'failed'}`;
+          outcome = `${name} ${isSuccess(lines.value.text) ? 'answered' : 'failed'}`;
       };
-      client.request(RequestId.attach, Lines, { first: 0, floor: 0, text: caller });
+      client.request(RequestId.attach, Slots, { first: 0, second: 0, text: caller });
       return client;
     };
     for (let count = 0, input; (input = source.next(generate)) !== undefined; count++) {
@@ -181,16 +183,16 @@ export const engineCalls: Target = {
         clients = engines.map((engine) => attach(engine, `caller ${count}`));
         await pair.run(5);
       }
-      const [engine = 0, id = 0, first = 0, floor = 0] = input;
+      const [engine = 0, id = 0, first = 0, second = 0] = input;
       // Leaves room for the lines of a batch.
       const next = 1 + 4 * count;
       const text = Buffer.from(input.subarray(HEAD_BYTES)).toString();
       outcome = 'other';
       // The time limit of handlers waits for a thread, so elapsed time would measure the load of the machine.
       const began = process.cpuUsage();
-      clients[engine % clients.length]!.request(id, Lines, {
+      clients[engine % clients.length]!.request(id, Slots, {
         first: NUMBERS[first] ?? next,
-        floor: NUMBERS[floor] ?? next,
+        second: NUMBERS[second] ?? next,
         text,
       });
       await pair.run(2);

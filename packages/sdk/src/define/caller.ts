@@ -12,13 +12,20 @@ import type { ClientHost, Link } from './host.js';
 import type { Subscriptions } from './subscriptions.js';
 import { writeValue } from './values.js';
 import {
+  Again,
+  AnswerBatch,
+  Attach,
+  CallBatch,
+  EventBatch,
   EventId,
-  KEYED,
-  LINEARIZABLE,
-  Lines,
-  NO_LINES,
+  Leave,
+  Listen,
+  Missed,
+  QueryRequest,
+  QueryResult,
   RequestId,
   WINDOW,
+  encodeKeyedCommand,
   inBatches,
   isIdempotencyKey,
 } from './wire.js';
@@ -83,12 +90,13 @@ export class Caller {
     const site = new Error();
     return new Promise((resolve, reject) => {
       const { commands, queries } = this;
-      const { timeout = this.timeout, signal } = options;
+      const { timeout = this.timeout, signal, linearizable = false } = options;
       const line = this.admit(name, args, options);
       const deadline = this.host.now() + timeout;
       const call = {
         name,
         line,
+        linearizable,
         timeout,
         deadline,
         signal,
@@ -120,7 +128,7 @@ export class Caller {
 
   /** The client listens to other events now. */
   subscribe(): void {
-    this.link?.send(RequestId.listen, Lines, { ...NO_LINES, text: this.subscriptions.names.join('\n') });
+    this.link?.send(RequestId.listen, Listen, { events: this.subscriptions.names });
     this.flushSoon();
   }
 
@@ -135,7 +143,7 @@ export class Caller {
     this.subscriptions.end(undefined);
     this.host.waiting(0, false);
     this.host.end?.();
-    if (phase === 'attached') link?.send(RequestId.leave, Lines, NO_LINES);
+    if (phase === 'attached') link?.send(RequestId.leave, Leave, undefined);
     await link?.close();
   }
 
@@ -143,8 +151,7 @@ export class Caller {
     try {
       if (this.phase === 'closed') throw this.closed();
       if (options.signal?.aborted === true) throw this.aborted(name, options.signal);
-      if (this.commands.size + this.queries.size < MAX_PENDING_CALLS)
-        return this.prefix(name, options) + writeValue([name, ...args]);
+      if (this.commands.size + this.queries.size < MAX_PENDING_CALLS) return this.lineOf(name, args, options);
       throw new CoterieError(
         'COTERIE_E_CLIENT_OVERFLOW',
         `${this.engine.name}: ${MAX_PENDING_CALLS} calls wait already`,
@@ -156,12 +163,12 @@ export class Caller {
     }
   }
 
-  private prefix(name: string, { linearizable, idempotencyKey, idempotencyExpires }: CallOptions): string {
-    if (this.queryNames.has(name)) return linearizable ? LINEARIZABLE : '';
-    if (idempotencyKey === undefined) return '';
-    if (!isIdempotencyKey(idempotencyKey)) throw new TypeError('an idempotency key has 1 to 255 characters');
-    const key = idempotencyExpires === undefined ? idempotencyKey : [idempotencyKey, idempotencyExpires];
-    return `${KEYED}${JSON.stringify(key)}\t`;
+  private lineOf(name: string, args: readonly unknown[], options: CallOptions): string {
+    const { idempotencyKey: key, idempotencyExpires: expires } = options;
+    const call = writeValue([name, ...args]);
+    if (key === undefined || this.queryNames.has(name)) return call;
+    if (!isIdempotencyKey(key)) throw new TypeError('an idempotency key has 1 to 255 characters');
+    return encodeKeyedCommand({ call, key, expires });
   }
 
   private flushSoon(): void {
@@ -193,7 +200,11 @@ export class Caller {
       // A query sees the commands that the program has made before it.
       if (query !== undefined && query.after >= commands.floor) return;
       if (query !== undefined)
-        link.send(RequestId.query, Lines, { first: queries.unsent, floor: 0, text: query.line });
+        link.send(RequestId.query, QueryRequest, {
+          query: queries.unsent,
+          call: query.line,
+          linearizable: query.linearizable,
+        });
     }
   }
 
@@ -210,12 +221,14 @@ export class Caller {
       call.unresolvedSends++;
       commands.sentChars += call.line.length;
     }
-    inBatches(lines, (text, from) => link.send(RequestId.calls, Lines, { first: first + from, floor, text }));
+    inBatches(lines, (text, from) =>
+      link.send(RequestId.calls, CallBatch, { firstCall: first + from, oldestPending: floor, lines: text }),
+    );
   }
 
   private attach(link: Link): void {
     this.phase = 'attaching';
-    link.ask(RequestId.attach, Lines, { first: Number(this.known), floor: 0, text: this.id }, (error) => {
+    link.ask(RequestId.attach, Attach, { callerId: this.id, mustBeKnown: this.known }, (error) => {
       if (this.link !== link) return;
       this.phase = error === CsError.OK ? 'attached' : 'open';
       if (error === CsError.OK) {
@@ -261,29 +274,29 @@ export class Caller {
     this.phase = 'open';
     this.connected = true;
     this.waitReason = undefined;
-    link.on(EventId.answers, Lines, ({ first, text }) => {
-      text.split('\n').forEach((line, at) => commands.answer(first + at, line));
+    link.on(EventId.answers, AnswerBatch, ({ firstCall, lines }) => {
+      lines.split('\n').forEach((line, at) => commands.answer(firstCall + at, line));
       this.flushSoon();
     });
-    link.on(EventId.again, Lines, ({ first, floor, text }) => {
-      for (let number = first; number < Math.min(floor, first + WINDOW); number++) {
+    link.on(EventId.again, Again, ({ firstCall, refusedCalls, waitReason }) => {
+      for (let number = firstCall; number < firstCall + Math.min(refusedCalls, WINDOW); number++) {
         const call = commands.get(number);
         if (call !== undefined) call.unresolvedSends--;
       }
       if (this.phase !== 'attached') return;
       this.phase = 'open';
-      this.wait(text || NO_QUORUM);
+      this.wait(waitReason ?? NO_QUORUM);
     });
-    link.on(EventId.result, Lines, ({ first, floor, text }) => {
-      if (text !== '') queries.answer(first, text);
+    link.on(EventId.result, QueryResult, ({ query, outcome }) => {
+      if (outcome.kind === 'answered') queries.answer(query, outcome.answer);
       else {
         queries.rewind();
-        this.wait(floor === 1 ? 'an index is being built' : NO_QUORUM);
+        this.wait(outcome.kind === 'waitsForIndex' ? 'an index is being built' : NO_QUORUM);
       }
       this.flushSoon();
     });
-    link.on(EventId.emitted, Lines, ({ text }) => subscriptions.receive(text));
-    link.on(EventId.missed, Lines, () => subscriptions.resync());
+    link.on(EventId.emitted, EventBatch, ({ lines }) => subscriptions.receive(lines));
+    link.on(EventId.missed, Missed, () => subscriptions.resync());
     subscriptions.live.connected(link);
     queries.rewind();
     if (subscriptions.any) this.subscribe();

@@ -1,6 +1,6 @@
 import { keyOf } from '../by-session.js';
 import type { Session } from '../ports/sessions.js';
-import { StepKind, VALUE, WINDOW, failure, type Step } from './wire.js';
+import { WINDOW, failure, isSuccess, type CallBatch, type Step } from './wire.js';
 
 /** Milliseconds for which the members remember a caller that has lost its connection, and how many such callers at most. */
 const SESSION_RETENTION_MS = 10 * 60_000;
@@ -77,10 +77,11 @@ export class Callers {
   }
 
   /** Follows the steps that begin and end sessions. False: an `attach` was refused. */
-  apply({ kind, session, first, text }: Step, now: number): boolean {
-    if (kind === StepKind.attach) return this.attach(text, session, first === 1, now);
-    if (kind === StepKind.leave) this.forget(this.end(session, now) ?? '');
-    if (kind === StepKind.ended) this.end(session, now);
+  apply(step: Step, now: number): boolean {
+    const { kind, session } = step;
+    if (kind === 'attach') return this.attach(step.callerId, session, step.mustBeKnown, now);
+    if (kind === 'leave') this.forget(this.end(session, now) ?? '');
+    if (kind === 'ended') this.end(session, now);
     return true;
   }
 
@@ -89,20 +90,21 @@ export class Callers {
    * @param answer for each call that has not run before; undefined leaves out this one and the rest
    */
   run(
-    { session, first, floor }: Pick<Step, 'session' | 'first' | 'floor'>,
+    session: Session,
+    { firstCall, oldestPending }: Omit<CallBatch, 'lines'>,
     count: number,
     answer: (at: number, record: CallerRecord) => string | undefined,
   ): string[] | undefined {
     const record = this.of(session);
-    if (record === undefined || first < floor) return undefined;
+    if (record === undefined || firstCall < oldestPending) return undefined;
     this.changed?.(record.id, false);
-    acknowledge(record, floor);
+    acknowledge(record, oldestPending);
     // An earlier call was refused. The caller sends them again in their order.
-    if (first > record.last + 1) return undefined;
+    if (firstCall > record.last + 1) return undefined;
     const answers: string[] = [];
     for (let at = 0; at < count; at++) {
-      const isRepeated = first + at <= record.last;
-      const line = isRepeated ? cachedAnswer(record, first + at) : answer(at, record);
+      const isRepeated = firstCall + at <= record.last;
+      const line = isRepeated ? cachedAnswer(record, firstCall + at) : answer(at, record);
       if (line === undefined) break;
       if (!isRepeated) cacheAnswer(record, line);
       answers.push(line);
@@ -184,7 +186,7 @@ export class Callers {
 export function unreadChars({ answers, last }: CallerRecord, floor: number): number {
   let chars = 0;
   for (let at = Math.max(0, answers.length - 1 - (last - floor)); at < answers.length; at++)
-    if (answers[at]![0] === VALUE) chars += answers[at]!.length;
+    if (isSuccess(answers[at]!)) chars += answers[at]!.length;
   return chars;
 }
 

@@ -1,7 +1,7 @@
 import { withEffect } from '../client/effect.js';
 import { CoterieError } from '../coterie-error.js';
 import { readValue } from './values.js';
-import { VALUE, type Failure } from './wire.js';
+import { decodeAnswer, type Failure } from './wire.js';
 
 export interface CallOptions {
   /** Milliseconds, in place of the client's. */
@@ -25,6 +25,8 @@ export interface CallOptions {
 export interface Call {
   readonly name: string;
   readonly line: string;
+  /** Only counts for a query. */
+  readonly linearizable: boolean;
   readonly timeout: number;
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;
@@ -72,8 +74,9 @@ export class Calls {
     const call = this.take(number);
     if (call === undefined) return;
     try {
-      if (line[0] === VALUE) return call.resolve(readValue(line.slice(1)));
-      const failure = JSON.parse(line.slice(1)) as Failure;
+      const answer = decodeAnswer(line);
+      if (answer.kind === 'value') return call.resolve(readValue(answer.value));
+      const { failure } = answer;
       reject(call, errorOf(failure), failure.kind !== 'INVALID' && failure.rolledBack !== true);
     } catch (cause) {
       reject(

@@ -19,7 +19,7 @@ import { Watches } from './live/watches.js';
 import { randomId, tokenTrigger, type Ports } from './ports.js';
 import { Queries, type Query } from './queries.js';
 import { Replica } from './replica.js';
-import { refuse } from './replies.js';
+import { refuseBatch } from './replies.js';
 import { jsonSchemaOf } from './schemas.js';
 import { StateForm } from './state/form.js';
 import { Importer } from './state/importer.js';
@@ -28,28 +28,33 @@ import { scan } from './storage/scan.js';
 import { TablesForm } from './tables/form.js';
 import type { Version } from './version.js';
 import {
-  Lines,
+  Attach,
+  CallBatch,
+  JsonResponse,
+  Leave,
+  Listen,
   MessageId,
-  NO_LINES,
-  NO_STEP,
+  QueryRequest,
   RequestId,
+  ScanPage,
+  ScanRequest,
   Step,
-  StepKind,
   TABLES_VERSION,
   WINDOW,
+  WatchRequest,
   hasCalls,
   isTime,
-  lineCount,
-  shiftOf,
+  sessionEnded,
+  stepOf,
+  type QueryOutcome,
+  type StepBody,
+  type StepOf,
 } from './wire.js';
 
 /** Milliseconds that a node which leaves waits for the snapshot to reach the disks. */
 const FINAL_SNAPSHOT_TIMEOUT_MS = 5000;
-/** A tick for which linearizable queries wait. */
-const BARRIER: Lines = { ...NO_LINES, first: 1 };
 /** Replies and steps count on from the first call of a batch, and must stay within `safeU64`. */
 const MAX_CALL_NUMBER = Number.MAX_SAFE_INTEGER - WINDOW;
-const MAX_EVENT_NAMES = 1000;
 const MAX_CALLER_ID_CHARS = 64;
 
 /** Whether the state after a step is safe. Undefined: not known yet. */
@@ -89,15 +94,15 @@ export class DefinedEngine implements Engine {
     this.cluster = ports.Cluster;
     this.clock = new EngineClock(ports, {
       machine: () => this.replica.machine,
-      proposeShift: (byMs) => this.refusal === undefined && this.sendShift(byMs),
-      confirm: () => this.refusal === undefined && this.send(StepKind.provisional),
+      proposeShift: (byMs) => this.refusal === undefined && this.send({ kind: 'shift', byMs }),
+      confirm: () => this.refusal === undefined && this.send({ kind: 'provisional', isProvisional: false }),
       adjusted: () => this.announce(),
     });
     const environment = { injected, threw: errorLog(ports), randomId: () => randomId(ports) };
     const sender: StepSender = {
       writable: () => this.refusal === undefined,
       now: () => this.clock.now(),
-      send: (kind, lines, client) => this.send(kind, lines, client),
+      send: (body, client) => this.send(body, client),
       requestToken: tokenTrigger(ports, () => this.form.atToken()),
     };
     const results = new ResultCheck(ports, sender.requestToken);
@@ -126,14 +131,14 @@ export class DefinedEngine implements Engine {
       evaluate: (queries) => this.evaluate(queries),
       whenSafe: (listener) =>
         this.stability.safe === undefined ? (this.stability.waiting ??= []).push(listener) : listener(true),
-      sendBarrier: () => sender.writable() && (this.send(StepKind.tick, BARRIER), true),
+      sendBarrier: () => sender.writable() && (this.send({ kind: 'tick', isBarrier: true }), true),
     });
     // Negative, so that the time limit tells each run from all others.
     let run = 0;
     this.watches = new Watches(ports, {
       isCurrent: () => this.isCurrent,
-      ask: (client, text, watcher) =>
-        this.queries.add(client, { first: --run, floor: 0, text }, replica.usesTables, watcher),
+      ask: (client, call, linearizable, watcher) =>
+        this.queries.add(client, { query: --run, call, linearizable }, replica.usesTables, watcher),
     });
     ports.Sessions.onEnd((ended, only) => this.ended(ended, only));
     ports.Cluster.onQuorum((quorate) =>
@@ -184,7 +189,7 @@ export class DefinedEngine implements Engine {
     this.replica.state.close();
     if (this.tablesForm !== undefined) this.tablesForm.runner.accepts = false;
     if (!this.replica.state.hasSteps || this.refusal !== undefined) return Promise.resolve();
-    this.send(StepKind.snapshot);
+    this.send({ kind: 'snapshot' });
     return new Promise((resolve) => {
       this.snapshotStored = resolve;
       this.ports.Timers.timer(resolve).start(FINAL_SNAPSHOT_TIMEOUT_MS);
@@ -204,49 +209,49 @@ export class DefinedEngine implements Engine {
     return { ...own, now: machine.now, callers: machine.callers.size };
   }
 
-  @Request(RequestId.attach, Lines, { flowControl: true })
-  attach(lines: Lines, client: Client): void {
+  @Request(RequestId.attach, Attach, { flowControl: true })
+  attach({ callerId, mustBeKnown }: Attach, client: Client): void {
     const refusal =
-      lines.text === '' || lines.text.length > MAX_CALLER_ID_CHARS ? CsError.INVALID_PARAM : this.refusal;
-    if (refusal === undefined) this.send(StepKind.attach, lines, client);
+      callerId.length === 0 || callerId.length > MAX_CALLER_ID_CHARS ? CsError.INVALID_PARAM : this.refusal;
+    if (refusal === undefined) this.send({ kind: 'attach', callerId, mustBeKnown }, client);
     else client.respond(RequestId.attach, refusal);
   }
 
-  @Request(RequestId.calls, Lines, { flowControl: true, oneWay: true })
-  calls(lines: Lines, client: Client): void {
-    if (lines.first > MAX_CALL_NUMBER) client.close('the number of its call is out of range');
-    else if (this.refusal === undefined) this.form.submit(lines, client);
-    else refuse(client, lines.first, lineCount(lines.text));
+  @Request(RequestId.calls, CallBatch, { flowControl: true, oneWay: true })
+  calls(batch: CallBatch, client: Client): void {
+    if (batch.firstCall > MAX_CALL_NUMBER) client.close('the number of its call is out of range');
+    else if (this.refusal === undefined) this.form.submit(batch, client);
+    else refuseBatch(client, batch);
   }
 
-  @Request(RequestId.leave, Lines, { oneWay: true })
-  leave(_: Lines, client: Client): void {
+  @Request(RequestId.leave, Leave, { oneWay: true })
+  leave(_: undefined, client: Client): void {
     this.tablesForm?.drop(client);
-    if (this.refusal === undefined) this.send(StepKind.leave, NO_LINES, client);
+    if (this.refusal === undefined) this.send({ kind: 'leave' }, client);
   }
 
-  @Request(RequestId.query, Lines, { oneWay: true, readOnly: true })
-  query(lines: Lines, client: Client): void {
-    this.queries.add(client, lines, this.replica.usesTables);
+  @Request(RequestId.query, QueryRequest, { oneWay: true, readOnly: true })
+  query(request: QueryRequest, client: Client): void {
+    this.queries.add(client, request, this.replica.usesTables);
   }
 
-  @Request(RequestId.watch, Lines, { oneWay: true, readOnly: true })
-  watch(lines: Lines, client: Client): void {
-    this.watches.set(client, lines);
+  @Request(RequestId.watch, WatchRequest, { oneWay: true, readOnly: true })
+  watch(request: WatchRequest, client: Client): void {
+    this.watches.set(client, request);
   }
 
   /** Not `readOnly`: it shows what the engine's queries may hide. */
-  @Request(RequestId.scan, Lines)
-  scan(lines: Lines, client: Client): void {
+  @Request(RequestId.scan, ScanRequest)
+  scan(request: ScanRequest, client: Client): void {
     if (!this.replica.complete) client.respond(RequestId.scan, CsError.TRY_AGAIN);
     else if (!this.replica.usesTables) client.respond(RequestId.scan, CsError.NOT_SUPPORTED);
-    else client.respond(RequestId.scan, CsError.OK, Lines, scan(this.replica.tables.store, lines));
+    else client.respond(RequestId.scan, CsError.OK, ScanPage, scan(this.replica.tables.store, request));
   }
 
   /** Nodes with later code may emit events that this one does not declare. */
-  @Request(RequestId.listen, Lines, { oneWay: true, readOnly: true })
-  listen({ text }: Lines, client: Client): void {
-    this.listeners.set(client, text === '' ? [] : text.split('\n', MAX_EVENT_NAMES));
+  @Request(RequestId.listen, Listen, { oneWay: true, readOnly: true })
+  listen({ events }: Listen, client: Client): void {
+    this.listeners.set(client, events);
   }
 
   @Request(RequestId.describe, empty, { readOnly: true })
@@ -255,9 +260,9 @@ export class DefinedEngine implements Engine {
     const argumentSchemas = Object.fromEntries(
       schemas.map(([name, list]) => [name, list!.map(jsonSchemaOf)]),
     );
-    client.respond(RequestId.describe, CsError.OK, Lines, {
-      ...NO_LINES,
-      text: JSON.stringify({ ...this.description, ...(schemas.length > 0 && { argumentSchemas }) }),
+    client.respond(RequestId.describe, CsError.OK, JsonResponse, {
+      ...this.description,
+      ...(schemas.length > 0 && { argumentSchemas }),
     });
   }
 
@@ -265,11 +270,7 @@ export class DefinedEngine implements Engine {
   reportClock(_: undefined, client: Client): void {
     if (!this.replica.complete || this.cluster.synchronising)
       client.respond(RequestId.clock, CsError.TRY_AGAIN);
-    else
-      client.respond(RequestId.clock, CsError.OK, Lines, {
-        ...NO_LINES,
-        text: JSON.stringify(this.clockReport),
-      });
+    else client.respond(RequestId.clock, CsError.OK, JsonResponse, this.clockReport);
   }
 
   /** @param confirmedMs the shift to which the operator has agreed */
@@ -277,15 +278,14 @@ export class DefinedEngine implements Engine {
   resetClock(confirmedMs: number, client: Client): void {
     const { reset } = this.clockReport;
     if ('byMs' in reset && Math.abs(reset.byMs - confirmedMs) <= MAX_SKEW_MS)
-      this.sendShift(reset.byMs, client);
+      this.send({ kind: 'shift', byMs: reset.byMs }, client);
     else client.respond(RequestId.resetClock, CsError.BAD_OPERATION);
   }
 
   @Delivery(MessageId.step, Step)
   delivered(step: Step, from: NodeId): void {
     const { cluster } = this;
-    if (step.session.node !== from || step.kind === StepKind.ended || step.kind > StepKind.provisional)
-      return;
+    if (step.session.node !== from || step.kind === 'ended' || step.kind === 'unknown') return;
     const client = this.ports.Sessions.client(step.session);
     // A step that has waited for the next ring was sent without knowing whether that ring has quorum.
     if (!sameRing(step, cluster.view.ring)) {
@@ -295,25 +295,25 @@ export class DefinedEngine implements Engine {
     const isOwn = from === cluster.nodeId;
     const applied = this.apply(step);
     if (applied?.significant !== true) this.sync.housekeeping?.();
-    if (isOwn && step.kind === StepKind.tick && step.first === BARRIER.first) {
+    if (isOwn && step.kind === 'tick' && step.isBarrier) {
       if (applied === undefined) this.queries.reset();
       else this.queries.barrierDelivered();
     }
-    if (isOwn && step.kind === StepKind.settings && step.text === this.proposal?.text)
-      this.proposal = applied === undefined ? { text: step.text } : undefined;
+    if (isOwn && step.kind === 'settings' && step.json === this.proposal?.text)
+      this.proposal = applied === undefined ? { text: step.json } : undefined;
     if (applied === undefined) return client && refuseStep(client, step);
     const stability: StepStability = (this.stability = { safe: undefined, waiting: undefined });
-    if (applied.significant === true || step.kind === StepKind.settings) this.watches.changed(applied.writes);
+    if (applied.significant === true || step.kind === 'settings') this.watches.changed(applied.writes);
     this.ports.Stability.reached((safe) => {
       stability.safe = safe;
       if (applied.events.length > 0) this.listeners.tell(applied.events, safe);
       applied.reply?.(safe);
-      if (step.kind === StepKind.attach)
+      if (step.kind === 'attach')
         client?.respond(RequestId.attach, this.attached(step, applied.unknownCaller === true, safe));
-      if (step.kind === StepKind.shift)
+      if (step.kind === 'shift')
         client?.respond(RequestId.resetClock, safe ? CsError.OK : CsError.BAD_OPERATION);
       if (stability.waiting !== undefined) for (const tell of stability.waiting.splice(0)) tell(safe);
-      if (isOwn && step.kind === StepKind.snapshot) this.snapshotStored?.();
+      if (isOwn && step.kind === 'snapshot') this.snapshotStored?.();
     });
     this.alarm.update();
   }
@@ -322,32 +322,28 @@ export class DefinedEngine implements Engine {
   private apply(step: Step): Applied | undefined {
     const { clock, unshifted } = this;
     clock.resume();
-    if (step.kind === StepKind.shifted) return void unshifted.delete(step.session.node);
+    if (step.kind === 'shifted') return void unshifted.delete(step.session.node);
     const isUnshifted = unshifted.has(step.session.node);
     if (!isUnshifted) clock.advanceTo(step.now);
     if (!this.isOfThisForm(step)) return undefined;
     // Several members may have asked for the same shift.
-    if (step.kind === StepKind.shift) return isUnshifted ? undefined : this.shift(step);
+    if (step.kind === 'shift') return isUnshifted ? undefined : this.shift(step);
     return this.form.apply(isUnshifted ? { ...step, now: this.replica.machine.now } : step);
   }
 
-  private shift(step: Step): Applied | undefined {
+  private shift(step: StepOf<'shift'>): Applied | undefined {
     const { started, now } = this.replica.machine;
-    const byMs = shiftOf(step);
+    const { byMs } = step;
     const applied = started && isTime(Math.max(now, step.now) + byMs) ? this.form.apply(step) : undefined;
     if (applied === undefined) return undefined;
     this.clock.shift(byMs);
     for (const node of this.cluster.view.members) this.unshifted.add(node);
-    this.transmit(StepKind.shifted, NO_LINES);
+    this.transmit({ kind: 'shifted' });
     this.ports.Logger.info(
       `has shifted its time and its timers by ${byMs / 1000} s, to the clocks of the nodes`,
     );
     this.alarm.restart();
     return applied;
-  }
-
-  private sendShift(byMs: number, client?: Client): void {
-    this.send(StepKind.shift, { first: Math.abs(byMs), floor: Number(byMs < 0), text: '' }, client);
   }
 
   private get clockReport(): ClockReport {
@@ -373,17 +369,17 @@ export class DefinedEngine implements Engine {
     return unknown ? CsError.NOT_EXIST : CsError.OK;
   }
 
-  private evaluate(queries: readonly Query[]): string[] | undefined {
+  private evaluate(queries: readonly Query[]): QueryOutcome[] | undefined {
     if (!this.isCurrent) return undefined;
     if (this.stability.safe !== false || !this.replica.machine.started) return this.form.evaluate(queries);
-    if (this.refusal === undefined) this.send(StepKind.tick);
+    if (this.refusal === undefined) this.send({ kind: 'tick', isBarrier: false });
     return undefined;
   }
 
   private ended(ended: (session: Session) => boolean, only: Session | undefined): void {
     const { callers } = this.replica.machine;
     for (const session of only === undefined ? callers.sessions.filter(ended) : [only])
-      if (callers.of(session) !== undefined) this.form.apply({ ...NO_STEP, kind: StepKind.ended, session });
+      if (callers.of(session) !== undefined) this.form.apply(sessionEnded(session));
     this.alarm.update();
   }
 
@@ -403,44 +399,40 @@ export class DefinedEngine implements Engine {
   private announce(): void {
     if (this.refusal !== undefined) return;
     const isAnnounced = this.announcedTo !== undefined && sameRing(this.announcedTo, this.cluster.view.ring);
-    if (this.replica.machine.started && !isAnnounced) this.send(StepKind.tick);
+    if (this.replica.machine.started && !isAnnounced) this.send({ kind: 'tick', isBarrier: false });
     this.alarm.restart();
   }
 
-  private send(kind: number, lines: Lines = NO_LINES, client?: Client): void {
+  private send(body: StepBody, client?: Client): void {
     const { proposal } = this;
     const { ring } = this.cluster.view;
     if (proposal !== undefined && (proposal.sent === undefined || !sameRing(proposal.sent, ring))) {
       proposal.sent = ring;
-      this.send(StepKind.settings, { ...NO_LINES, text: proposal.text });
+      this.transmit({ kind: 'settings', json: proposal.text });
     }
     this.announcedTo = ring;
-    if (kind !== StepKind.settings && this.clock.startsProvisionally)
-      this.transmit(StepKind.provisional, { ...NO_LINES, first: 1 });
-    this.transmit(kind, lines, client);
+    if (this.clock.startsProvisionally) this.transmit({ kind: 'provisional', isProvisional: true });
+    this.transmit(body, client);
   }
 
-  private transmit(kind: number, { first, floor, text }: Lines, client?: Client): void {
+  private transmit(body: StepBody, client?: Client): void {
     const { cluster, ports } = this;
     const { ring } = cluster.view;
-    ports.Outbox.send(MessageId.step, Step, {
+    const header = {
       sequence: ring.sequence,
       now: this.clock.now(),
-      first,
-      floor,
       representative: ring.representative,
-      kind,
       version: this.form.stepVersion,
       seed: ports.Random.below(0xffffffff),
       session:
         client === undefined ? { node: cluster.nodeId, life: 0, client: 0 } : ports.Sessions.of(client),
-      text,
-    });
+    };
+    ports.Outbox.send(MessageId.step, Step, stepOf(header, body));
   }
 }
 
 function refuseStep(client: Client, step: Step): void {
-  if (step.kind === StepKind.attach) client.respond(RequestId.attach, CsError.TRY_AGAIN);
-  else if (step.kind === StepKind.shift) client.respond(RequestId.resetClock, CsError.BAD_OPERATION);
-  else if (hasCalls(step)) refuse(client, step.first, lineCount(step.text));
+  if (step.kind === 'attach') client.respond(RequestId.attach, CsError.TRY_AGAIN);
+  else if (step.kind === 'shift') client.respond(RequestId.resetClock, CsError.BAD_OPERATION);
+  else if (hasCalls(step)) refuseBatch(client, step);
 }

@@ -1,7 +1,7 @@
 import type { Client } from '../ports/clients.js';
 import type { Emitted } from './invocation.js';
 import type { Query } from './queries.js';
-import type { Lines, Step } from './wire.js';
+import type { CallBatch, QueryOutcome, Step, StepBody } from './wire.js';
 
 /** What a form needs of its engine. */
 export interface StepSender {
@@ -9,8 +9,8 @@ export interface StepSender {
   writable(): boolean;
   /** The agreed time. */
   now(): number;
-  send(kind: number, lines?: Lines, client?: Client): void;
-  /** Has {@link Form.atToken} called. */
+  send(body: StepBody, client?: Client): void;
+  /** Schedules {@link Form.atToken} for the next visit of the token. */
   requestToken(): void;
 }
 
@@ -36,9 +36,9 @@ export interface Form {
   wake(): void;
   /** This node's copy, for tests. */
   readonly contents: object;
-  submit(calls: Lines, client: Client): void;
+  submit(batch: CallBatch, client: Client): void;
   /** As in `QuerySource`. */
-  evaluate(queries: readonly Query[]): string[] | undefined;
+  evaluate(queries: readonly Query[]): QueryOutcome[] | undefined;
   /** Undefined: it was refused, and has changed nothing. */
   apply(step: Step): Applied | undefined;
   atToken(): void;

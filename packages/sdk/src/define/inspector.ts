@@ -8,13 +8,12 @@ import type { ClockReport } from './clock/report.js';
 import { serviceOf } from './define-engine.js';
 import { decodeKey } from './storage/keys.js';
 import { Prefix, type Pair } from './storage/keyspace.js';
-import { pairsOf } from './storage/scan.js';
 import { rowPrefix, type Catalog } from './tables/catalog.js';
 import { storedRow } from './tables/rows.js';
 import { timerOf } from './timer-queue.js';
 import { use } from './use.js';
 import { readValue } from './values.js';
-import { DROP_ACTION, Lines, RETRY_ACTION, RequestId } from './wire.js';
+import { DROP_ACTION, JsonResponse, RETRY_ACTION, RequestId, ScanPage, ScanRequest } from './wire.js';
 
 export interface EngineOverview {
   readonly tables: readonly { readonly name: string; readonly rows: number }[];
@@ -123,8 +122,7 @@ export class EngineInspector implements AsyncDisposable {
 
   /** The engine's time and the clocks of its nodes. Unlike the rest, it also works with `state`, and for users who may only read. */
   async clock(): Promise<ClockReport> {
-    const { text } = await this.connection.call(RequestId.clock, empty, undefined, Lines);
-    return JSON.parse(text) as ClockReport;
+    return (await this.connection.call(RequestId.clock, empty, undefined, JsonResponse)) as ClockReport;
   }
 
   /**
@@ -146,17 +144,12 @@ export class EngineInspector implements AsyncDisposable {
     return this.connection.close();
   }
 
-  private scan(prefix: string, after: string, limit: number): Promise<Lines> {
-    return this.connection.call(
-      RequestId.scan,
-      Lines,
-      { first: limit, floor: 0, text: `${prefix}\t${after}` },
-      Lines,
-    );
+  private scan(prefix: string, after: string, limit: number): Promise<ScanPage> {
+    return this.connection.call(RequestId.scan, ScanRequest, { prefix, after, limit }, ScanPage);
   }
 
   private async get(key: string): Promise<string | undefined> {
-    const [pair] = pairsOf(await this.scan(key, '', 1));
+    const [pair] = (await this.scan(key, '', 1)).pairs;
     return pair?.[0] === key ? pair[1] : undefined;
   }
 
@@ -167,11 +160,10 @@ export class EngineInspector implements AsyncDisposable {
   ): Promise<InspectedPage<T>> {
     const last = Buffer.from(after, 'base64url').toString();
     if (after !== '' && !last.startsWith(prefix)) throw new RangeError('the cursor is not from this listing');
-    const answer = await this.scan(prefix, last, limit);
-    const pairs = pairsOf(answer);
+    const { pairs, hasMore } = await this.scan(prefix, last, limit);
     const items: T[] = [];
     for (const pair of pairs) items.push(await read(pair));
-    const next = answer.floor === 1 ? pairs.at(-1)?.[0] : undefined;
+    const next = hasMore ? pairs.at(-1)?.[0] : undefined;
     return next === undefined ? { items } : { items, next: Buffer.from(next).toString('base64url') };
   }
 }

@@ -5,7 +5,7 @@ import type { WriteSet } from './storage/write-set.js';
 import { addTimer } from './timer-queue.js';
 import { readValue, writeValue } from './values.js';
 import type { Handler, Version } from './version.js';
-import { failure, type Failure } from './wire.js';
+import { decodeCommand, failure, type Failure } from './wire.js';
 
 /* How a line becomes a call of a handler, and its result an answer: the same with tables and with `state`. */
 
@@ -65,7 +65,7 @@ export function resolve(
 
 /** The command or query of a line, which may have an idempotency key. */
 export function nameOf(line: string): string {
-  return attempt(() => String((readValue(line.slice(line.indexOf('\t') + 1)) as unknown[])[0])) ?? '?';
+  return attempt(() => String((readValue(decodeCommand(line).call) as unknown[])[0])) ?? '?';
 }
 
 /** @throws what the handler throws */

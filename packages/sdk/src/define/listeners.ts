@@ -1,6 +1,6 @@
 import type { Client } from '../ports/clients.js';
 import type { Emitted } from './invocation.js';
-import { EventId, Lines, NO_LINES, inBatches } from './wire.js';
+import { EventBatch, EventId, Missed, inBatches } from './wire.js';
 
 /** The clients of this node that listen to events, each with the names that it wants. */
 export class Listeners {
@@ -15,8 +15,8 @@ export class Listeners {
   tell(events: readonly Emitted[], safe: boolean): void {
     for (const [client, names] of this.names) {
       const lines = events.filter(([name]) => names.has(name)).map(([, line]) => line);
-      if (safe) inBatches(lines, (text) => client.dispatch(EventId.emitted, Lines, { ...NO_LINES, text }));
-      else if (lines.length > 0) client.dispatch(EventId.missed, Lines, NO_LINES);
+      if (safe) inBatches(lines, (text) => client.dispatch(EventId.emitted, EventBatch, { lines: text }));
+      else if (lines.length > 0) client.dispatch(EventId.missed, Missed, undefined);
     }
   }
 }

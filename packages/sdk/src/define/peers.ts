@@ -4,25 +4,14 @@ import { sameRing, type NodeId, type RingId } from '../ring.js';
 import type { EngineClock } from './clock/engine-clock.js';
 import { speakersOf } from './ports.js';
 import type { Version } from './version.js';
-import { Hello, MessageId, isClockSummary } from './wire.js';
-
-/** What other nodes have to know of a node's code. */
-export interface CodeSummary {
-  readonly version: number;
-  readonly gone: boolean;
-  /** Absent: it has `state`. */
-  readonly tables?:
-    | readonly { readonly name: string; readonly shape: number; readonly indexes: readonly string[] }[]
-    | undefined;
-}
+import { Hello, MessageId, type CodeSummary } from './wire.js';
 
 /** Learns during each synchronisation which code the members run, and what their clocks show. Those with an SDK from before tables say nothing. */
 export class Peers {
-  readonly delivery: SyncDelivery = on(MessageId.hello, Hello, (hello, from) => {
-    if (this.ring === undefined || !sameRing(hello, this.ring)) return;
-    const { clock, ...code } = JSON.parse(hello.text) as CodeSummary & { clock?: unknown };
+  readonly delivery: SyncDelivery = on(MessageId.hello, Hello, ({ ring, code, clock }, from) => {
+    if (this.ring === undefined || !sameRing(ring, this.ring)) return;
     this.summaryByNode.set(from, code);
-    if (isClockSummary(clock)) this.clock.heard(from, clock);
+    if (clock !== undefined) this.clock.heard(from, clock);
   });
   private readonly summaryByNode = new Map<NodeId, CodeSummary>();
   private readonly own: CodeSummary;
@@ -72,8 +61,9 @@ export class Peers {
   /** False: the send queue is full. */
   announce(): boolean {
     return (this.announced ||= this.cluster.multicast(MessageId.hello, Hello, {
-      ...this.ring!,
-      text: JSON.stringify({ ...this.own, clock: this.clock.summary() }),
+      ring: this.ring!,
+      code: this.own,
+      clock: this.clock.summary(),
     }));
   }
 }

@@ -2,11 +2,12 @@ import type { Client } from '../ports/clients.js';
 import type { Timer } from '../ports/runtime.js';
 import type { KeyInterval } from './live/read-set.js';
 import type { Ports } from './ports.js';
-import { EventId, LINEARIZABLE, Lines } from './wire.js';
+import { EventId, QueryResult, type QueryOutcome, type QueryRequest } from './wire.js';
 
 /** Of the queries that wait on a node. A query counts somewhat more than its text. */
 const MAX_QUEUED_CHARS = 32 * 1024 * 1024;
 const QUERY_OVERHEAD_CHARS = 200;
+const UNAVAILABLE: QueryOutcome = { kind: 'unavailable' };
 
 export interface Query {
   readonly client: Client;
@@ -19,13 +20,12 @@ export interface Query {
 export interface Watcher {
   /** The query has just read these keys. */
   read(intervals: readonly KeyInterval[]): void;
-  /** Undefined or empty: it has to run again. */
-  answer(text: string | undefined): void;
+  answer(outcome: QueryOutcome): void;
 }
 
 export interface QuerySource {
-  /** The answers to the first of these queries; an empty one has to wait for an index. Undefined: this node cannot answer now. */
-  evaluate(queries: readonly Query[]): string[] | undefined;
+  /** The outcomes of the first of these queries. Undefined: this node cannot answer now. */
+  evaluate(queries: readonly Query[]): QueryOutcome[] | undefined;
   /** Tells whether the present state is safe. */
   whenSafe(listener: (safe: boolean) => void): void;
   /** False: this node cannot send now. */
@@ -52,11 +52,15 @@ export class Queries {
   }
 
   /** @param batched it may wait for other queries of this turn of the event loop */
-  add(client: Client, { first: number, text }: Lines, batched: boolean, watcher?: Watcher): void {
-    const linearizable = text[0] === LINEARIZABLE;
-    const query = { client, number, line: linearizable ? text.slice(1) : text, watcher };
+  add(
+    client: Client,
+    { query: number, call, linearizable }: QueryRequest,
+    batched: boolean,
+    watcher?: Watcher,
+  ): void {
+    const query = { client, number, line: call, watcher };
     this.chars += query.line.length + QUERY_OVERHEAD_CHARS;
-    if (this.chars > MAX_QUEUED_CHARS) return this.answer(query, undefined);
+    if (this.chars > MAX_QUEUED_CHARS) return this.answer(query, UNAVAILABLE);
     if (linearizable) {
       this.unfenced.push(query);
       return this.fence();
@@ -89,18 +93,18 @@ export class Queries {
     if (answers === undefined) return this.refuse(this.ready);
     const done = this.ready.splice(0, answers.length);
     this.source.whenSafe((safe) =>
-      done.forEach((query, at) => this.answer(query, safe ? answers[at] : undefined)),
+      done.forEach((query, at) => this.answer(query, safe ? answers[at]! : UNAVAILABLE)),
     );
     if (this.ready.length > 0) this.timer.start(1);
   }
 
   private refuse(list: Query[]): void {
-    for (const query of list.splice(0)) this.answer(query, undefined);
+    for (const query of list.splice(0)) this.answer(query, UNAVAILABLE);
   }
 
-  private answer({ client, number, line, watcher }: Query, text: string | undefined): void {
+  private answer({ client, number, line, watcher }: Query, outcome: QueryOutcome): void {
     this.chars -= line.length + QUERY_OVERHEAD_CHARS;
-    if (watcher !== undefined) return watcher.answer(text);
-    client.dispatch(EventId.result, Lines, { first: number, floor: Number(text === ''), text: text ?? '' });
+    if (watcher !== undefined) return watcher.answer(outcome);
+    client.dispatch(EventId.result, QueryResult, { query: number, outcome });
   }
 }

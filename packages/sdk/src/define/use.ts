@@ -10,7 +10,7 @@ import { clientOn, type EngineClient, type UseOptions } from './client.js';
 import { serviceOf } from './define-engine.js';
 import type { EngineDescription } from './definition.js';
 import type { ClientHost, Link, LinkListener } from './host.js';
-import { Lines, RequestId } from './wire.js';
+import { JsonResponse, RequestId } from './wire.js';
 
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
@@ -39,8 +39,7 @@ export async function describeEngine(
 ): Promise<EngineDescription> {
   const connection = await connect({ ...daemon, service, requests: RequestId });
   try {
-    const { text } = await connection.call(RequestId.describe, empty, undefined, Lines);
-    return JSON.parse(text) as EngineDescription;
+    return (await connection.call(RequestId.describe, empty, undefined, JsonResponse)) as EngineDescription;
   } finally {
     await connection.close();
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { CsError, empty, f64, type Codec } from '@coterie/sdk';
 import { defineEngine, table, type ClockReport, type EngineDescription } from '@coterie/sdk/define';
 import type { SimulatedCluster } from '@coterie/testkit';
-import { Lines, RequestId } from '../../../sdk/dist/define/wire.js';
+import { JsonResponse, RequestId } from '../../../sdk/dist/define/wire.js';
 import {
   DAY,
   HOUR,
@@ -26,10 +26,10 @@ let c: SimulatedCluster;
 
 async function ask<T>(engine: EngineDescription, node: number, id: number, codec: Codec<T>, value: T) {
   const client = c.node(node).connect(engine.service);
-  let answer: { error: number; text: string } | undefined;
+  let answer: { error: number; value: unknown } | undefined;
   client.onFrame = ({ error, body }) => {
-    const decoded = Lines.decode(body, 0, body.byteLength);
-    answer = { error, text: decoded.ok ? decoded.value.text : '' };
+    const decoded = JsonResponse.decode(body, 0, body.byteLength);
+    answer = { error, value: decoded.ok ? decoded.value : undefined };
   };
   client.request(id, codec, value);
   assert.ok(await c.runUntil(() => answer !== undefined));
@@ -37,7 +37,7 @@ async function ask<T>(engine: EngineDescription, node: number, id: number, codec
 }
 
 async function report(engine: EngineDescription, node = 1): Promise<ClockReport> {
-  return JSON.parse((await ask(engine, node, RequestId.clock, empty, undefined)).text) as ClockReport;
+  return (await ask(engine, node, RequestId.clock, empty, undefined)).value as ClockReport;
 }
 
 async function reset(engine: EngineDescription, node = 1): Promise<void> {

@@ -1,7 +1,7 @@
 import { errorOf } from '../calls.js';
 import type { Link } from '../host.js';
 import { readValue } from '../values.js';
-import { EventId, Lines, RequestId, VALUE, type Failure } from '../wire.js';
+import { EventId, RequestId, WatchRequest, WatchResult, decodeAnswer } from '../wire.js';
 
 type Step = IteratorResult<unknown, undefined>;
 
@@ -17,9 +17,10 @@ class Results implements AsyncIterableIterator<unknown, undefined> {
     private readonly left: () => void,
   ) {}
 
-  put(text: string): void {
-    if (text[0] !== VALUE) return this.end(errorOf(JSON.parse(text.slice(1)) as Failure));
-    this.latest = text;
+  put(line: string): void {
+    const answer = decodeAnswer(line);
+    if (answer.kind === 'failure') return this.end(errorOf(answer.failure));
+    this.latest = answer.value;
     for (const wake of this.readers.splice(0)) wake();
   }
 
@@ -33,8 +34,7 @@ class Results implements AsyncIterableIterator<unknown, undefined> {
   async next(): Promise<Step> {
     while (this.latest === this.lastRead && this.ending === undefined)
       await new Promise<void>((wake) => this.readers.push(wake));
-    if (this.ending === undefined)
-      return { done: false, value: readValue((this.lastRead = this.latest!).slice(1)) };
+    if (this.ending === undefined) return { done: false, value: readValue((this.lastRead = this.latest!)) };
     const { reason } = this.ending;
     this.ending.reason = undefined;
     if (reason !== undefined) throw reason;
@@ -75,12 +75,12 @@ export class LiveQueries {
     const results: Results = new Results(line, () => {
       signal?.removeEventListener('abort', abort);
       this.all.delete(number);
-      this.send(number, '');
+      this.send({ kind: 'end', watch: number });
       if (this.all.size === 0) this.changed();
     });
     signal?.addEventListener('abort', abort);
     this.all.set(number, results);
-    this.send(number, line);
+    this.send({ kind: 'begin', watch: number, call: line });
     if (this.all.size === 1) this.changed();
     return results;
   }
@@ -88,15 +88,15 @@ export class LiveQueries {
   /** Undefined: the connection has ended. */
   connected(link: Link | undefined): void {
     this.link = link;
-    link?.on(EventId.watched, Lines, ({ first, text }) => this.all.get(first)?.put(text));
-    for (const [number, { line }] of this.all) this.send(number, line);
+    link?.on(EventId.watched, WatchResult, ({ watch, answer }) => this.all.get(watch)?.put(answer));
+    for (const [number, { line }] of this.all) this.send({ kind: 'begin', watch: number, call: line });
   }
 
   end(reason: Error | undefined): void {
     for (const results of this.all.values()) results.end(reason);
   }
 
-  private send(number: number, text: string): void {
-    this.link?.send(RequestId.watch, Lines, { first: number, floor: 0, text });
+  private send(request: WatchRequest): void {
+    this.link?.send(RequestId.watch, WatchRequest, request);
   }
 }

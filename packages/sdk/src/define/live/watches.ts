@@ -5,7 +5,7 @@ import { invalid } from '../invocation.js';
 import type { Ports } from '../ports.js';
 import type { Watcher } from '../queries.js';
 import { detached } from '../storage/page.js';
-import { EventId, LINEARIZABLE, Lines, VALUE } from '../wire.js';
+import { EventId, WatchResult, isSuccess, type QueryOutcome, type WatchRequest } from '../wire.js';
 import { IntervalTree, type IntervalNode } from './interval-tree.js';
 import { cover, type KeyInterval } from './read-set.js';
 
@@ -33,7 +33,7 @@ export interface WatchSource {
   /** False: this node cannot answer queries now. */
   isCurrent(): boolean;
   /** Runs a query. */
-  ask(client: Client, line: string, watcher: Watcher): void;
+  ask(client: Client, call: string, linearizable: boolean, watcher: Watcher): void;
 }
 
 /**
@@ -64,12 +64,13 @@ export class Watches {
     });
   }
 
-  /** Begins the client's watch with this number, or without a text ends it. */
-  set(client: Client, { first: number, text: line }: Lines): void {
+  set(client: Client, request: WatchRequest): void {
+    const { watch: number } = request;
     const own = this.byClient.get(client) ?? new Map<number, Watch>();
     this.byClient.set(client, own);
     if (own.has(number)) this.end(own.get(number)!);
-    if (line === '') return;
+    if (request.kind === 'end') return;
+    const { call: line } = request;
     if (this.count >= MAX_WATCHES || this.chars + line.length > MAX_CHARS)
       return send(client, number, invalid(`a node takes ${MAX_WATCHES} watches, with 32 MiB of arguments`));
     const watch: Watch = { client, number, line, reads: [], digest: undefined, phase: 'idle' };
@@ -119,9 +120,9 @@ export class Watches {
         continue;
       }
       watch.phase = 'running';
-      this.source.ask(watch.client, (watch.digest === undefined ? LINEARIZABLE : '') + watch.line, {
+      this.source.ask(watch.client, watch.line, watch.digest === undefined, {
         read: (intervals) => this.read(watch, intervals),
-        answer: (text) => this.answered(watch, text),
+        answer: (outcome) => this.answered(watch, outcome),
       });
     }
   }
@@ -133,17 +134,18 @@ export class Watches {
     this.track(watch, cover(intervals, this.tree.size < MAX_INTERVALS ? MAX_INTERVALS_OF_A_WATCH : 2));
   }
 
-  private answered(watch: Watch, text: string | undefined): void {
+  private answered(watch: Watch, outcome: QueryOutcome): void {
     const { phase, client, number } = watch;
     if (phase === 'ended') return;
     watch.phase = 'idle';
-    if (text === undefined || text === '' || client.behind) return this.postpone(watch);
-    const digest = createHash('sha256').update(text).digest('base64');
+    if (outcome.kind !== 'answered' || client.behind) return this.postpone(watch);
+    const { answer } = outcome;
+    const digest = createHash('sha256').update(answer).digest('base64');
     const differs = digest !== watch.digest;
     watch.digest = digest;
-    if (text[0] !== VALUE) this.end(watch);
+    if (!isSuccess(answer)) this.end(watch);
     else if (phase === 'stale') this.invalidate(watch);
-    if (differs) send(client, number, text);
+    if (differs) send(client, number, answer);
   }
 
   private postpone(watch: Watch): void {
@@ -168,6 +170,6 @@ export class Watches {
   }
 }
 
-function send(client: Client, number: number, text: string): void {
-  client.dispatch(EventId.watched, Lines, { first: number, floor: 0, text });
+function send(client: Client, watch: number, answer: string): void {
+  client.dispatch(EventId.watched, WatchResult, { watch, answer });
 }

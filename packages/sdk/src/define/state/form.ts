@@ -8,12 +8,12 @@ import { refuse, reply } from '../replies.js';
 import type { Version } from '../version.js';
 import {
   MIGRATE_LINE,
-  StepKind,
-  WINDOW,
+  callsIn,
+  encodeCheckedCommand,
   hasCalls,
   inBatches,
-  lineCount,
-  type Lines,
+  type CallBatch,
+  type QueryOutcome,
   type Step,
 } from '../wire.js';
 import type { Importer } from './importer.js';
@@ -48,14 +48,14 @@ export class StateForm implements Form {
   }
 
   wake(): void {
-    this.sender.send(StepKind.tick);
+    this.sender.send({ kind: 'tick', isBarrier: false });
   }
 
-  submit(calls: Lines, client: Client): void {
+  submit(batch: CallBatch, client: Client): void {
     const { machine, importer, sender } = this;
-    const { first, floor } = calls;
-    if (!this.replica.peers.allAnnounced) return sender.send(StepKind.calls, calls, client);
-    const lines = calls.text.split('\n', WINDOW);
+    const { firstCall: first, oldestPending } = batch;
+    if (!this.replica.peers.allAnnounced) return sender.send({ kind: 'calls', ...batch }, client);
+    const lines = callsIn(batch.lines);
     if (importer?.running === true) return refuse(client, first, lines.length, IMPORTING);
     // Which schemas count is not known until the migration has run.
     if (machine.version === undefined || machine.precedes(this.stepVersion))
@@ -65,51 +65,58 @@ export class StateForm implements Form {
     for (const line of lines) {
       const result =
         importer !== undefined && line === MIGRATE_LINE
-          ? first + validated.length === floor
+          ? first + validated.length === oldestPending
             ? importer.request(machine)
             : undefined
-          : validate(line, machine.version, outdated);
+          : encodeCheckedCommand(validate(line, machine.version, outdated));
       if (result === undefined) break;
       validated.push(result);
     }
     inBatches(validated, (text, from) =>
-      sender.send(StepKind.validated, { first: first + from, floor, text }, client),
+      sender.send({ kind: 'validated', firstCall: first + from, oldestPending, lines: text }, client),
     );
     // `migrate` has to be sent again too, but it may have had its effect.
     const next = validated.length + 1;
     if (next <= lines.length) refuse(client, first + next, lines.length - next, IMPORTING);
   }
 
-  evaluate(queries: readonly Query[]): string[] | undefined {
+  evaluate(queries: readonly Query[]): QueryOutcome[] | undefined {
     const { machine, agreedVersion } = this;
     if (machine.precedes(agreedVersion.number)) return undefined;
     for (const { watcher } of queries) watcher?.read([]);
-    return queries.map(({ line }) =>
-      machine.query(line, this.sender.now(), agreedVersion, this.ports.Config.section as SettingValues),
-    );
+    return queries.map(({ line }) => ({
+      kind: 'answered',
+      answer: machine.query(
+        line,
+        this.sender.now(),
+        agreedVersion,
+        this.ports.Config.section as SettingValues,
+      ),
+    }));
   }
 
   apply(step: Step): Applied | undefined {
     const { machine, importer, replica } = this;
-    if (step.kind === StepKind.ended) return replica.state.apply(step);
-    if (step.kind === StepKind.import) {
+    if (step.kind === 'ended') return replica.state.apply(step);
+    if (step.kind === 'import') {
       const tables = importer?.delivered(step, machine);
       if (tables === undefined) return undefined;
       replica.adopt(tables);
       this.ports.Logger.info('has migrated its state to tables');
       return { events: [], significant: true };
     }
-    if (importer?.running === true) return step.kind === StepKind.tick ? { events: [] } : undefined;
+    if (importer?.running === true) return step.kind === 'tick' ? { events: [] } : undefined;
     const { answers, events } = replica.state.apply(step);
     const result = this.results.add(machine.digest);
-    const significant = machine.digest !== 0 || step.kind === StepKind.shift;
+    const significant = machine.digest !== 0 || step.kind === 'shift';
     const client = hasCalls(step) ? this.ports.Sessions.client(step.session) : undefined;
-    if (client === undefined) return { events, significant, unknownCaller: answers === undefined };
+    if (client === undefined || !hasCalls(step))
+      return { events, significant, unknownCaller: answers === undefined };
     const answer = (safe: boolean): void => {
-      const [done, count] = [answers?.length ?? 0, lineCount(step.text)];
+      const [done, count] = [answers?.length ?? 0, callsIn(step.lines).length];
       if (done > 0)
-        reply(client, step.first, result.differs ? answers!.map(() => OTHER_RESULTS) : answers!, safe);
-      if (done < count) refuse(client, step.first + done, count - done);
+        reply(client, step.firstCall, result.differs ? answers!.map(() => OTHER_RESULTS) : answers!, safe);
+      if (done < count) refuse(client, step.firstCall + done, count - done);
     };
     return { events, significant, reply: answer };
   }

@@ -8,7 +8,7 @@ import { flatten, unflatten } from './snapshot.js';
 import { encodeKey } from '../storage/keys.js';
 import { Prefix } from '../storage/keyspace.js';
 import { PagedStore } from '../storage/paged-store.js';
-import { NO_LINES, StepKind, type Step } from '../wire.js';
+import type { ImportPart, StepOf } from '../wire.js';
 import { Batch } from '../tables/batch.js';
 import { CallerRows } from '../tables/caller-rows.js';
 import { named } from '../tables/catalog.js';
@@ -17,8 +17,6 @@ import { TableMachine } from '../tables/machine.js';
 import type { Runtime } from '../tables/runtime.js';
 import { SchemaChanges } from '../tables/schema-changes.js';
 
-/** `first` of an `import` step. */
-const Phase = { begin: 0, writes: 1, commit: 2, abort: 3 } as const;
 /** A slice that was stopped cannot be repeated, so it gets more time than a command. */
 const SLICE_TIMEOUT_MS = 5000;
 /** For so long, `migrate` answers with the error of the last attempt: its callers ask again meanwhile. */
@@ -59,7 +57,7 @@ export class Importer {
       return invalid('the state has an earlier version than "upgrade.from"');
     if (failure !== undefined && this.ports.Clock.now() < failure.until)
       return failed(new Error(failure.message), true);
-    if (!this.running) this.send(Phase.begin);
+    if (!this.running) this.send({ phase: 'begin' });
     return undefined;
   }
 
@@ -69,22 +67,22 @@ export class Importer {
   }
 
   /** Returns the tables when they are complete. */
-  delivered(step: Step, source: Machine): TableMachine | undefined {
-    const { first: phase, text, session } = step;
+  delivered(step: StepOf<'import'>, source: Machine): TableMachine | undefined {
+    const { phase, session } = step;
     const isOwn = session.node === this.ports.Cluster.nodeId;
-    if (phase === Phase.begin) {
+    if (phase === 'begin') {
       if (this.running) return undefined;
       this.staging = { node: session.node, machine: new TableMachine() };
       if (isOwn) this.work = this.convert(source);
     }
     if (this.staging?.node !== session.node) return undefined;
     const { machine } = this.staging;
-    if (phase === Phase.abort)
-      this.failure = { message: text, until: this.ports.Clock.now() + FAILURE_KEPT_MS };
-    else if (text !== '') machine.store.apply(text.split('\n'));
-    if (phase >= Phase.commit) this.reset();
+    if (phase === 'abort')
+      this.failure = { message: step.reason, until: this.ports.Clock.now() + FAILURE_KEPT_MS };
+    else if (phase !== 'begin') machine.store.apply(step.writes);
+    if (phase === 'commit' || phase === 'abort') this.reset();
     else if (isOwn) this.timer.start(0);
-    if (phase !== Phase.commit) return undefined;
+    if (phase !== 'commit') return undefined;
     for (const ended of machine.callers.sessions)
       if (source.callers.of(ended) === undefined) machine.callers.end(ended, step.now);
     machine.apply(step);
@@ -93,21 +91,24 @@ export class Importer {
 
   private slice(): void {
     const batch = new Batch(this.staging!.machine, this.runtime, this.ports.Clock, this.sender.now());
-    let phase: number = Phase.writes;
+    let phase: 'writes' | 'commit' = 'writes';
     try {
       const finished = timeLimitOf(this.ports, SLICE_TIMEOUT_MS).runOnce(() => {
         for (batch.beginPhase(1); batch.hasRoom;) {
           const { done, value } = this.work!.next();
-          if (done === true) phase = Phase.commit;
+          if (done === true) phase = 'commit';
           if (value === undefined) return;
           value(batch);
         }
       });
       if (!finished) throw new RangeError(`it was stopped after ${SLICE_TIMEOUT_MS} ms`);
-      this.send(phase, batch.record().writes.join('\n'));
+      this.send({ phase, writes: batch.record().writes });
     } catch (error) {
       this.runtime.environment.threw('the migration to tables', error, false);
-      this.send(Phase.abort, `the state stays as it is: ${describe(error).message.slice(0, 1000)}`);
+      this.send({
+        phase: 'abort',
+        reason: `the state stays as it is: ${describe(error).message.slice(0, 1000)}`,
+      });
     }
   }
 
@@ -145,8 +146,8 @@ export class Importer {
     yield ({ writes }) => writes.put(Prefix.settings, JSON.stringify(source.settings));
   }
 
-  private send(phase: number, text = ''): void {
-    this.sender.send(StepKind.import, { ...NO_LINES, first: phase, text });
+  private send(part: ImportPart): void {
+    this.sender.send({ kind: 'import', ...part });
   }
 }
 

@@ -19,14 +19,13 @@ import { deleteTimer, firstTimer, nextTimerId, putTimer, timerOf } from '../time
 import { writeValue } from '../values.js';
 import type { Version } from '../version.js';
 import {
-  FAILURE,
-  StepKind,
-  UNVALIDATED,
-  VALUE,
-  WINDOW,
+  ANY_FAILURE,
+  callsIn,
+  decodeAnswer,
+  decodeCheckedCommand,
   hasCalls,
-  shiftOf,
-  type Failure,
+  isSuccess,
+  success,
   type Step,
 } from '../wire.js';
 import { nextRandom, reseed, type PrngState } from './prng.js';
@@ -120,7 +119,7 @@ export class Machine {
   hasResults(written: number): boolean {
     return (
       written ===
-      (written >= DIGEST_FLAG ? this.digest : this.results.filter((result) => result === FAILURE).length)
+      (written >= DIGEST_FLAG ? this.digest : this.results.filter((result) => result === ANY_FAILURE).length)
     );
   }
 
@@ -158,20 +157,20 @@ export class Machine {
   apply(step: Step): Outcome {
     this.results = [];
     this.digest = 0;
-    if (step.kind === StepKind.ended) {
+    if (step.kind === 'ended') {
       this.callers.end(step.session, this.now);
       return { answers: NONE, events: NONE };
     }
     this.now = Math.max(this.now, step.now);
-    if (step.kind === StepKind.shift) {
-      this.shift(shiftOf(step));
+    if (step.kind === 'shift') {
+      this.shift(step.byMs);
       return { answers: NONE, events: NONE };
     }
     reseed(this.prng, step.seed);
     if (this.version === undefined) this.begin(this.find(step.version));
     else if (this.precedes(step.version)) this.migrate(this.find(step.version));
-    if (step.kind === StepKind.settings) this.configure(step.text);
-    if (step.kind === StepKind.provisional) this.isTimeProvisional = step.first === 1;
+    if (step.kind === 'settings') this.configure(step.json);
+    if (step.kind === 'provisional') this.isTimeProvisional = step.isProvisional;
     this.runGone();
     this.runTimers();
     const answers = this.perform(step);
@@ -200,12 +199,14 @@ export class Machine {
 
   private perform(step: Step): readonly string[] | undefined {
     if (!hasCalls(step)) return this.callers.apply(step, this.now) ? NONE : undefined;
-    const lines = step.text.split('\n', WINDOW);
-    return this.callers.run(step, lines.length, (at, record) => {
+    const lines = callsIn(step.lines);
+    return this.callers.run(step.session, step, lines.length, (at, record) => {
       const line = lines[at]!;
-      if (step.kind === StepKind.calls) return this.command(line, record.id, true);
+      if (step.kind === 'calls') return this.command(line, record.id, true);
       if (record.size > MAX_UNREAD_CHARS && unreadChars(record, 0) > MAX_UNREAD_CHARS) return undefined;
-      return line[0] === FAILURE ? line : this.command(line.slice(1), record.id, line[0] === UNVALIDATED);
+      const checked = decodeCheckedCommand(line);
+      if (checked.kind === 'refused') return checked.answer;
+      return this.command(checked.call, record.id, checked.kind === 'unvalidated');
     });
   }
 
@@ -217,20 +218,20 @@ export class Machine {
       this.context,
     );
     this.caller = undefined;
-    // The text of an error may differ between versions of Node.js.
-    this.results.push(answer[0] === VALUE ? answer : FAILURE);
+    this.results.push(isSuccess(answer) ? answer : ANY_FAILURE);
     return answer;
   }
 
   private answer(call: Invocation | string, kind: 'command' | 'query', context: object): string {
     const answered = this.caller !== '';
     if (typeof call === 'string') {
-      if (!answered) this.environment.threw('a timer', (JSON.parse(call.slice(1)) as Failure).message, false);
+      const refusal = answered ? undefined : decodeAnswer(call);
+      if (refusal?.kind === 'failure') this.environment.threw('a timer', refusal.failure.message, false);
       return call;
     }
     try {
       const value = invoke(call, context);
-      return answered ? VALUE + writeValue(value) : VALUE;
+      return answered ? success(writeValue(value)) : success();
     } catch (error) {
       this.environment.threw(`${kind} ${call.name}`, error, answered);
       return failed(error, false);
@@ -260,7 +261,7 @@ export class Machine {
     for (const caller of this.callers.takeGone(this.now)) {
       if (this.version!.spec.gone === undefined) continue;
       this.caller = caller;
-      this.results.push(VALUE);
+      this.results.push(success());
       try {
         this.version!.spec.gone(this.context);
       } catch (error) {

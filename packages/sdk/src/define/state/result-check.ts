@@ -62,7 +62,7 @@ export class ResultCheck {
     if (digests.length > 0)
       outbox.send(MessageId.results, Results, {
         ...cluster.view.ring,
-        first: this.steps - digests.length,
+        firstStep: this.steps - digests.length,
         digests,
       });
   }
@@ -71,7 +71,7 @@ export class ResultCheck {
     const { view, nodeId } = this.ports.Cluster;
     if (!sameRing(message, view.ring)) return;
     message.digests.forEach((digest, at) => {
-      const own = this.own.get(message.first + at);
+      const own = this.own.get(message.firstStep + at);
       if (own === undefined || own.digest === digest) return;
       own.differs = true;
       if (!this.reported)

@@ -3,7 +3,7 @@ import { describe, unusable, type HandlerEnvironment } from '../invocation.js';
 import { auditOf, type Ports } from '../ports.js';
 import { EntryKind, textEntry } from '../storage/entry.js';
 import type { Version } from '../version.js';
-import { StepKind, type Step } from '../wire.js';
+import { hasCalls, type Step } from '../wire.js';
 import { Journal, stepsOf } from './journal.js';
 import { Machine, type Outcome } from './machine.js';
 import { flatten } from './snapshot.js';
@@ -41,12 +41,12 @@ export class StateReplica {
     this.checkTimer = ports.Timers.timer(() => this.checkSlice());
   }
 
-  /** True: a restart would have to replay steps. */
   /** The node is leaving, while the others may go on with commands. */
   close(): void {
     this.journal.closing = true;
   }
 
+  /** True: a restart would have to replay steps. */
   get hasSteps(): boolean {
     return this.durable && this.journal.hasSteps;
   }
@@ -59,7 +59,7 @@ export class StateReplica {
     if (migrated) this.ports.Logger.info(`has migrated its state to version ${machine.version!.number}`);
     journal.add(step, machine.digest);
     // An earlier release cannot replay a shift.
-    if (journal.hasSteps && (migrated || step.kind === StepKind.snapshot || step.kind === StepKind.shift))
+    if (journal.hasSteps && (migrated || step.kind === 'snapshot' || step.kind === 'shift'))
       journal.truncate();
     this.unchecked ||= machine.digest !== 0;
     this.scheduleCheck();
@@ -103,7 +103,7 @@ export class StateReplica {
         throw unusable(
           'its journal has commands whose outcome differs with this code: start the code that has written it',
         );
-      chars += 100 + step.text.length;
+      chars += 100 + (hasCalls(step) ? step.lines.length : 0);
       if (chars < REPLAY_SLICE_CHARS) continue;
       chars = 0;
       yield;

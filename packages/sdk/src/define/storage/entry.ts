@@ -1,5 +1,5 @@
 import type { Codec } from '../../codec/codec.js';
-import { bufferOf } from '../wire.js';
+import { bufferOf } from '../wire/layout.js';
 
 /**
  * The first byte of an entry. A definition with `state` has a `snapshot` and `steps`, or in `unusable` the reason why it has none.

@@ -4,7 +4,7 @@ import { MAX_UNREAD_CHARS, unreadChars, type CallerRecord } from '../callers.js'
 import { refuse } from '../replies.js';
 import { encodePart } from '../storage/keys.js';
 import { Prefix, firstWith } from '../storage/keyspace.js';
-import { WINDOW, type Lines } from '../wire.js';
+import { callsIn, type CallBatch } from '../wire.js';
 import type { Batch } from './batch.js';
 
 /** Of the calls that wait on a node. A call counts somewhat more than its text. */
@@ -15,7 +15,7 @@ const CALL_OVERHEAD_CHARS = 200;
 export interface Queued {
   readonly client: Client;
   readonly session: Session;
-  readonly floor: number;
+  readonly oldestPending: number;
   /** By the monotonic clock. */
   readonly arrived: number;
   first: number;
@@ -24,11 +24,11 @@ export interface Queued {
   sent: number;
 }
 
-/** What a batch has taken of queued calls. With a `waitReason`, their client has to send the rest again. */
+/** What a batch has taken of queued calls. With a `refusal`, their client has to send the rest again. */
 export interface Taken {
   readonly queued: Queued;
   readonly count: number;
-  readonly waitReason: string | undefined;
+  readonly refusal: { readonly waitReason?: string } | undefined;
 }
 
 /** Returns the answer, or what the call has to wait for. */
@@ -55,12 +55,13 @@ export class CallQueue {
     return this.queue.size === 0;
   }
 
-  add(client: Client, session: Session, { first, floor, text }: Lines, arrived: number): void {
-    const lines = text.split('\n', WINDOW);
+  add(client: Client, session: Session, batch: CallBatch, arrived: number): void {
+    const { firstCall: first, oldestPending } = batch;
+    const lines = callsIn(batch.lines);
     if (this.chars > MAX_QUEUED_CHARS)
       return refuse(client, first, lines.length, 'too many calls wait on the node');
     this.chars += charsOf(lines);
-    this.queue.add({ client, session, first, floor, arrived, lines, sent: 0 });
+    this.queue.add({ client, session, first, oldestPending, arrived, lines, sent: 0 });
   }
 
   drop(client: Client): void {
@@ -82,17 +83,17 @@ export class CallQueue {
     const anyGone = firstWith(batch.writes, Prefix.gone) !== undefined;
     for (const queued of this.queue) {
       if (!batch.hasRoom) break;
-      const { session, first, floor, lines } = queued;
+      const { session, first, oldestPending, lines } = queued;
       const caller = batch.machine.callers.of(session);
       const known =
-        caller && (progress.get(caller) ?? { last: caller.last, unread: unreadChars(caller, floor) });
+        caller && (progress.get(caller) ?? { last: caller.last, unread: unreadChars(caller, oldestPending) });
       if (
         caller === undefined ||
         known === undefined ||
-        first < floor ||
-        first > Math.max(known.last + 1, floor)
+        first < oldestPending ||
+        first > Math.max(known.last + 1, oldestPending)
       ) {
-        taken.push({ queued, count: 0, waitReason: '' });
+        taken.push({ queued, count: 0, refusal: {} });
         continue;
       }
       progress.set(caller, known);
@@ -117,8 +118,8 @@ export class CallQueue {
         }
         count++;
       }
-      if (count > 0) batch.addGroup([session.client, session.life, first, floor, count]);
-      taken.push({ queued, count, waitReason });
+      if (count > 0) batch.addGroup([session.client, session.life, first, oldestPending, count]);
+      taken.push({ queued, count, refusal: waitReason === undefined ? undefined : { waitReason } });
     }
     return taken;
   }
@@ -126,10 +127,10 @@ export class CallQueue {
   /** The record of the batch was sent. */
   sent(taken: readonly Taken[]): void {
     this.underway = taken;
-    for (const { queued, count, waitReason } of taken) {
+    for (const { queued, count, refusal } of taken) {
       queued.sent = count;
-      if (waitReason === undefined) continue;
-      refuse(queued.client, queued.first + count, queued.lines.length - count, waitReason);
+      if (refusal === undefined) continue;
+      refuse(queued.client, queued.first + count, queued.lines.length - count, refusal.waitReason);
       this.remove(queued, count, Infinity);
     }
   }

@@ -2,6 +2,7 @@ import type { Clock } from '../../ports/runtime.js';
 import { failed, nameOf, resolve } from '../invocation.js';
 import { ReadSet } from '../live/read-set.js';
 import type { Query } from '../queries.js';
+import type { QueryOutcome } from '../wire.js';
 import type { TableMachine } from './machine.js';
 import type { Runtime } from './runtime.js';
 import { Transaction } from './transaction.js';
@@ -15,8 +16,8 @@ export function evaluate(
   { store, catalog }: TableMachine,
   clock: Clock,
   now: number,
-): string[] {
-  const answers: string[] = [];
+): QueryOutcome[] {
+  const answers: QueryOutcome[] = [];
   const reads: (ReadSet | undefined)[] = [];
   const errors: (readonly [line: string, error: unknown])[] = [];
   runtime.limited(() => {
@@ -34,7 +35,9 @@ export function evaluate(
         if (transaction.blocked === undefined) errors.push([line, error]);
         answer = failed(error, true);
       }
-      answers.push(transaction.blocked === undefined ? answer : '');
+      answers.push(
+        transaction.blocked === undefined ? { kind: 'answered', answer } : { kind: 'waitsForIndex' },
+      );
       if (clock.now() >= until) return;
     }
   });

@@ -7,11 +7,11 @@ import type { CallStatistics } from '../call-statistics.js';
 import type { StepSender } from '../form.js';
 import type { Peers } from '../peers.js';
 import type { Ports } from '../ports.js';
-import { MIGRATE_LINE, NO_LINES, StepKind } from '../wire.js';
+import { MIGRATE_LINE } from '../wire.js';
 import { Batch } from './batch.js';
 import { CallQueue, type Taken } from './call-queue.js';
 import type { TableMachine } from './machine.js';
-import { EMPTY_RECORD, encodeRecord } from './record.js';
+import { EMPTY_RECORD, encodeRecord, type CommitRecord } from './record.js';
 import { runCall } from './run-call.js';
 import type { Runtime } from './runtime.js';
 import { Scheduled } from './scheduled.js';
@@ -86,14 +86,18 @@ export class Executor {
     if (this.underway || place > 0) return;
     if (!sender.writable()) {
       this.calls.refuseAll();
-      if (place === 0) this.send(StepKind.commit, encodeRecord(EMPTY_RECORD));
+      if (place === 0) this.commit(EMPTY_RECORD);
     } else if (place < 0 && this.calls.isEmpty && this.due > sender.now()) return;
-    else if (place < 0 && turns.length > 0) this.send(StepKind.claim, '');
+    else if (place < 0 && turns.length > 0) this.claim();
     else this.execute();
   }
 
   /** A record or a claim was delivered. For a committed record of this node, returns what has to hear whether it is safe. */
-  delivered(kind: number, from: NodeId, committed: boolean): ((safe: boolean) => void) | undefined {
+  delivered(
+    kind: 'commit' | 'claim',
+    from: NodeId,
+    committed: boolean,
+  ): ((safe: boolean) => void) | undefined {
     const { nodeId } = this.ports.Cluster;
     const whenSafe = from === nodeId && committed ? this.committed() : undefined;
     const place = this.turns.indexOf(from);
@@ -103,7 +107,7 @@ export class Executor {
       this.underway = false;
       this.calls.settled(committed);
       this.pending = undefined;
-      if (!committed && kind === StepKind.commit) this.conflicts.value++;
+      if (!committed && kind === 'commit') this.conflicts.value++;
     }
     if (!this.calls.isEmpty || this.turns[0] === nodeId || this.dependencies.runner.finished.size > 0)
       this.sender.requestToken();
@@ -149,14 +153,19 @@ export class Executor {
     });
     this.maxCount = finished ? Infinity : Math.max(1, batch.count);
     // The token has waited long enough: the next attempt comes at its next visit.
-    if (!finished) return this.send(StepKind.claim, '');
+    if (!finished) return this.claim();
     this.pending = { errors: batch.errors, outcomes: batch.outcomes, ...plan };
-    this.send(StepKind.commit, encodeRecord(batch.record()));
+    this.commit(batch.record());
     calls.sent(taken);
   }
 
-  private send(kind: number, text: string): void {
+  private commit(record: CommitRecord): void {
     this.underway = true;
-    this.sender.send(kind, { ...NO_LINES, first: this.machine().revision, text });
+    this.sender.send({ kind: 'commit', readRevision: this.machine().revision, record: encodeRecord(record) });
+  }
+
+  private claim(): void {
+    this.underway = true;
+    this.sender.send({ kind: 'claim', readRevision: this.machine().revision });
   }
 }

@@ -11,7 +11,7 @@ import type { Replica } from '../replica.js';
 import { reply } from '../replies.js';
 import { Prefix } from '../storage/keyspace.js';
 import type { Version } from '../version.js';
-import { StepKind, TABLES_VERSION, shiftOf, type Lines, type Step } from '../wire.js';
+import { TABLES_VERSION, type CallBatch, type QueryOutcome, type Step } from '../wire.js';
 import { named } from './catalog.js';
 import { evaluate } from './evaluate.js';
 import { Executor } from './executor.js';
@@ -90,8 +90,8 @@ export class TablesForm implements Form {
     this.sender.requestToken();
   }
 
-  submit(calls: Lines, client: Client): void {
-    this.executor.calls.add(client, this.ports.Sessions.of(client), calls, this.ports.Clock.now());
+  submit(batch: CallBatch, client: Client): void {
+    this.executor.calls.add(client, this.ports.Sessions.of(client), batch, this.ports.Clock.now());
     this.sender.requestToken();
   }
 
@@ -99,19 +99,17 @@ export class TablesForm implements Form {
     this.executor.calls.drop(client);
   }
 
-  evaluate(queries: readonly Query[]): string[] {
+  evaluate(queries: readonly Query[]): QueryOutcome[] {
     return evaluate(queries, this.runtime, this.replica.tables, this.ports.Clock, this.sender.now());
   }
 
   apply(step: Step): Applied | undefined {
     const { tables } = this.replica;
     const { kind, session } = step;
-    if (kind === StepKind.shift)
-      return tables.shift(step, shiftOf(step)) ? { events: [], significant: true } : undefined;
-    if (kind !== StepKind.commit && kind !== StepKind.claim)
-      return { events: [], unknownCaller: !tables.apply(step) };
-    const record = kind === StepKind.commit ? decodeRecord(step.text) : undefined;
-    const replies = record && tables.commit(step, record);
+    if (kind === 'shift') return tables.shift(step) ? { events: [], significant: true } : undefined;
+    if (kind !== 'commit' && kind !== 'claim') return { events: [], unknownCaller: !tables.apply(step) };
+    const record = kind === 'commit' ? decodeRecord(step.record) : undefined;
+    const replies = kind === 'commit' && record !== undefined ? tables.commit(step, record) : undefined;
     const whenSafe = this.executor.delivered(kind, session.node, replies !== undefined);
     if (replies === undefined) return undefined;
     const answer = (safe: boolean): void => {

@@ -1,11 +1,10 @@
 import { createHash } from 'node:crypto';
-import { attempt } from '../../attempt.js';
 import { invalid } from '../invocation.js';
 import { decodeParts, encodePart, skipParts } from '../storage/keys.js';
 import { Prefix, firstWith, type Keyspace } from '../storage/keyspace.js';
 import type { WriteSet } from '../storage/write-set.js';
 import { writeValue } from '../values.js';
-import { KEYED, VALUE, failure, isIdempotencyKey } from '../wire.js';
+import { failure, isSuccess, type KeyedCommand } from '../wire.js';
 
 const RETENTION_MS = 24 * 3_600_000;
 /** Keys expire together, so that not each costs a record. */
@@ -21,22 +20,13 @@ interface Place {
 
 interface KeyedCall {
   readonly key: string;
-  /** From then on the call must not run. Undefined: its key is kept for the whole retention. */
   readonly expires: number | undefined;
-  readonly line: string;
   readonly digest: string;
 }
 
-/** Undefined: the line has no key. Returns the answer if the key is invalid. */
-export function keyedCall(keyed: string): KeyedCall | string | undefined {
-  if (keyed[0] !== KEYED) return undefined;
-  const tab = keyed.indexOf('\t');
-  const [key, expires] = [attempt((): unknown => JSON.parse(keyed.slice(1, tab)))].flat() as unknown[];
-  if (!isIdempotencyKey(key) || (expires !== undefined && !Number.isSafeInteger(expires)))
-    return invalid('the idempotency key cannot be read');
-  const line = keyed.slice(tab + 1);
-  const digest = createHash('sha256').update(line).digest('base64').slice(0, DIGEST_CHARS);
-  return { key: encodePart(key), expires: expires as number | undefined, line, digest };
+export function keyedCall({ key, expires, call }: KeyedCommand): KeyedCall {
+  const digest = createHash('sha256').update(call).digest('base64').slice(0, DIGEST_CHARS);
+  return { key: encodePart(key), expires, digest };
 }
 
 /** The answer for a call that must not run. */
@@ -58,7 +48,7 @@ export function remember(
   { key, expires, digest }: KeyedCall,
   answer: string,
 ): string {
-  if (answer[0] !== VALUE && expires === undefined) return answer;
+  if (!isSuccess(answer) && expires === undefined) return answer;
   const step = expires === undefined ? EXPIRY_STEP_MS : SHORT_EXPIRY_STEP_MS;
   const expiry = Math.ceil(Math.min(expires ?? Infinity, now + RETENTION_MS) / step) * step;
   writes.set(Prefix.idempotency + key, digest + answer, null);

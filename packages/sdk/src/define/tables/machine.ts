@@ -5,7 +5,7 @@ import type { SettingValues } from '../definition.js';
 import { decodeKey, encodePart } from '../storage/keys.js';
 import { Prefix, writeLine } from '../storage/keyspace.js';
 import { PagedStore } from '../storage/paged-store.js';
-import { StepKind, WINDOW, type Step } from '../wire.js';
+import { WINDOW, type Step, type StepOf } from '../wire.js';
 import { CallerRows } from './caller-rows.js';
 import { readCatalog, rowPrefix, type Catalog } from './catalog.js';
 import type { CommitRecord } from './record.js';
@@ -86,31 +86,37 @@ export class TableMachine {
   /** Applies a step that is no record. False: it was refused. */
   apply(step: Step): boolean {
     const now = Math.max(this.now, step.now);
-    const writes = step.kind === StepKind.attach ? this.takeGone(now) : [];
-    if (step.kind === StepKind.settings) {
-      this.cache.settings = attempt(() => ({ ...(JSON.parse(step.text) as SettingValues) })) ?? this.settings;
+    const writes = step.kind === 'attach' ? this.takeGone(now) : [];
+    if (step.kind === 'settings') {
+      this.cache.settings = attempt(() => ({ ...(JSON.parse(step.json) as SettingValues) })) ?? this.settings;
       writes.push(writeLine(Prefix.settings, JSON.stringify(this.settings)));
     }
-    if (step.kind === StepKind.provisional)
-      writes.push(writeLine(Prefix.provisionalTime, step.first === 1 ? '1' : undefined));
+    if (step.kind === 'provisional')
+      writes.push(writeLine(Prefix.provisionalTime, step.isProvisional ? '1' : undefined));
     const accepted = this.callers.apply(step, now);
-    this.write(step.kind === StepKind.ended ? writes : writes.concat(this.takeGone(now)), now);
+    this.write(step.kind === 'ended' ? writes : writes.concat(this.takeGone(now)), now);
     return accepted;
   }
 
   /** Undefined: the record is stale, and has changed nothing. */
-  commit(step: Step, { groups, answers, writes }: CommitRecord): Reply[] | undefined {
+  commit(step: StepOf<'commit'>, { groups, answers, writes }: CommitRecord): Reply[] | undefined {
     const { callers } = this;
     const sessions = groups.map(([client, life]): Session => ({ node: step.session.node, life, client }));
-    if (step.first !== this.revision || sessions.some((session) => callers.of(session) === undefined))
+    if (step.readRevision !== this.revision || sessions.some((session) => callers.of(session) === undefined))
       return undefined;
     let next = 0;
-    const replies = groups.map(([, , first, floor, count], at): Reply => {
+    const replies = groups.map(([, , first, oldestPending, count], at): Reply => {
       const session = sessions[at]!;
       return {
         session,
         first,
-        answers: callers.run({ session, first, floor }, Math.min(count, WINDOW), () => answers[next++]) ?? [],
+        answers:
+          callers.run(
+            session,
+            { firstCall: first, oldestPending },
+            Math.min(count, WINDOW),
+            () => answers[next++],
+          ) ?? [],
       };
     });
     const now = Math.max(this.now, step.now);
@@ -120,11 +126,11 @@ export class TableMachine {
   }
 
   /** Moves the time. Records then move the deadlines. False: those of an earlier shift have yet to follow. */
-  shift(step: Step, byMs: number): boolean {
+  shift({ now, byMs }: StepOf<'shift'>): boolean {
     if (isShifting(this.store)) return false;
     this.callers.shift(byMs);
     this.head.revision++;
-    this.write([beginShift(this.store, byMs)], Math.max(this.now, step.now) + byMs);
+    this.write([beginShift(this.store, byMs)], Math.max(this.now, now) + byMs);
     return true;
   }
 

@@ -1,7 +1,13 @@
 import type { Emitted } from '../invocation.js';
 
 /** Consecutive calls of one client of the sending node. Those that have run before get their kept answers. */
-export type CallGroup = readonly [client: number, life: number, first: number, floor: number, count: number];
+export type CallGroup = readonly [
+  client: number,
+  life: number,
+  firstCall: number,
+  oldestPending: number,
+  count: number,
+];
 
 /** The effects of some transactions, which all members apply or reject as a whole. */
 export interface CommitRecord {

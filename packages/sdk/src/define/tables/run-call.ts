@@ -2,7 +2,7 @@ import { attempt } from '../../attempt.js';
 import { dropAction, retryAction } from '../actions/action-rows.js';
 import { failed, invalid, nameOf, resolve } from '../invocation.js';
 import { readValue, writeValue } from '../values.js';
-import { DROP_ACTION, RETRY_ACTION, VALUE } from '../wire.js';
+import { DROP_ACTION, RETRY_ACTION, decodeCommand, isSuccess, success } from '../wire.js';
 import type { Batch } from './batch.js';
 import type { RunCall } from './call-queue.js';
 import { keyedCall, recall, remember } from './idempotency.js';
@@ -19,11 +19,12 @@ export interface ClientCall {
 /** Runs a client's command as a transaction of the batch. */
 export function runCall(batch: Batch, call: ClientCall): ReturnType<RunCall> {
   const { runtime } = batch;
-  const keyed = keyedCall(call.line);
-  if (typeof keyed === 'string') return keyed;
+  const command = decodeCommand(call.line);
+  if (command.kind === 'unreadableKey') return invalid('the idempotency key cannot be read');
+  const keyed = command.kind === 'keyed' ? keyedCall(command) : undefined;
   const known = keyed && recall(batch, keyed);
   if (known !== undefined) return known;
-  const { line } = keyed ?? call;
+  const line = command.call;
   let name: string | undefined;
   const run = (transaction: Transaction): string => {
     const invocation = resolve(
@@ -41,7 +42,7 @@ export function runCall(batch: Batch, call: ClientCall): ReturnType<RunCall> {
   );
   if (typeof result !== 'string' && result.blocked !== undefined) return { blocked: result.blocked };
   name ??= nameOf(line);
-  batch.outcomes.push([name, typeof result !== 'string' || result[0] !== VALUE, call.arrived]);
+  batch.outcomes.push([name, typeof result !== 'string' || !isSuccess(result), call.arrived]);
   if (typeof result === 'string') return result;
   batch.errors.push([`command ${name}`, result.error, true]);
   return keyed === undefined
@@ -55,7 +56,7 @@ function operate({ writes, now }: Transaction, line: string): string | undefined
   if (name !== RETRY_ACTION && name !== DROP_ACTION) return undefined;
   if (typeof timer !== 'number' || !Number.isSafeInteger(timer))
     return invalid(`${name} takes the number of a timer`);
-  return (
-    VALUE + writeValue(name === RETRY_ACTION ? retryAction(writes, timer, now) : dropAction(writes, timer))
+  return success(
+    writeValue(name === RETRY_ACTION ? retryAction(writes, timer, now) : dropAction(writes, timer)),
   );
 }

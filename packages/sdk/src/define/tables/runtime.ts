@@ -3,7 +3,7 @@ import type { SettingValues } from '../definition.js';
 import { effectsContext, invoke, type Invocation, type HandlerEnvironment } from '../invocation.js';
 import { writeValue } from '../values.js';
 import type { Version } from '../version.js';
-import { VALUE } from '../wire.js';
+import { success } from '../wire.js';
 import type { TableSchema } from './schema.js';
 import { TableView } from './table-view.js';
 import type { Transaction } from './transaction.js';
@@ -71,6 +71,6 @@ export class Runtime {
   answer(invocation: Invocation): string {
     const value = invoke(invocation, this.context);
     // An arrow function that ends with `set` returns the table.
-    return value instanceof TableView ? VALUE : VALUE + writeValue(value);
+    return value instanceof TableView ? success() : success(writeValue(value));
   }
 }

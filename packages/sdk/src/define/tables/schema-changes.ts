@@ -4,7 +4,7 @@ import { decodeKey } from '../storage/keys.js';
 import { firstWith, prefixEnd, successor } from '../storage/keyspace.js';
 import type { WriteSet } from '../storage/write-set.js';
 import { writeValue } from '../values.js';
-import { VALUE } from '../wire.js';
+import { success } from '../wire.js';
 import type { Batch } from './batch.js';
 import {
   indexPrefix,
@@ -101,7 +101,7 @@ export class SchemaChanges {
     const stuck = tasks.find(({ backfill }) => backfill.error !== undefined);
     if (stuck !== undefined && changed.length === 0)
       return failed(new Error(`${titleOf(stuck)} is stuck: ${stuck.backfill.error}`), true);
-    return VALUE + writeValue(tasks.length > 0 ? 'running' : 'done');
+    return success(writeValue(tasks.length > 0 ? 'running' : 'done'));
   }
 
   private differs({ tables }: Catalog): boolean {

@@ -1,0 +1,47 @@
+/* An answer is one line: a character for its kind, and a value or a failure. It is also stored, and digested, in that form. */
+
+const VALUE = '=';
+const FAILURE = '!';
+const MAX_MESSAGE_CHARS = 10_000;
+
+export interface Failure {
+  readonly kind: 'FAILED' | 'INVALID' | 'UNANSWERED';
+  readonly message: string;
+  /** The name of the error that was thrown. */
+  readonly name?: string;
+  readonly code?: string;
+  /** Its data fields, as a value. */
+  readonly data?: string;
+  /** True: the call has changed nothing. */
+  readonly rolledBack?: boolean;
+}
+
+export type Answer =
+  | { readonly kind: 'value'; readonly value: string }
+  | { readonly kind: 'failure'; readonly failure: Failure };
+
+/** Stands for any failure where members compare answers: the text of an error may differ between versions of Node.js. */
+export const ANY_FAILURE = FAILURE;
+
+/** @param value serialised. Default: undefined. */
+export function success(value = ''): string {
+  return VALUE + value;
+}
+
+export function failure(what: Failure): string {
+  return FAILURE + JSON.stringify({ ...what, message: what.message.slice(0, MAX_MESSAGE_CHARS) });
+}
+
+export function isSuccess(answer: string): boolean {
+  return answer[0] === VALUE;
+}
+
+export function isFailure(answer: string): boolean {
+  return answer[0] === FAILURE;
+}
+
+/** @throws SyntaxError for a line that is no answer */
+export function decodeAnswer(answer: string): Answer {
+  if (isSuccess(answer)) return { kind: 'value', value: answer.slice(1) };
+  return { kind: 'failure', failure: JSON.parse(answer.slice(1)) as Failure };
+}

@@ -1,0 +1,61 @@
+import { attempt } from '../../attempt.js';
+import { isFailure } from './answers.js';
+
+/* The lines of a batch of commands. */
+
+/** The command that every engine with tables has. */
+export const MIGRATE = 'migrate';
+export const MIGRATE_LINE = `j["${MIGRATE}"]`;
+/** An operator's commands, which take the number of a timer. */
+export const RETRY_ACTION = '$retry';
+export const DROP_ACTION = '$drop';
+
+/** Before a call: this character, the idempotency key or `[key, expiry]` in JSON, and a tab. */
+const KEYED = '@';
+const VALIDATED = '=';
+const UNVALIDATED = '?';
+
+export interface KeyedCommand {
+  readonly kind: 'keyed';
+  readonly call: string;
+  readonly key: string;
+  /** From then on the call must not run. Undefined: its key is kept for the whole retention. */
+  readonly expires: number | undefined;
+}
+
+/** A command as its client sends it. */
+export type Command = { readonly kind: 'plain' | 'unreadableKey'; readonly call: string } | KeyedCommand;
+
+export function isIdempotencyKey(key: unknown): key is string {
+  return typeof key === 'string' && key.length > 0 && key.length <= 255;
+}
+
+/** A command without a key is the line of its call. */
+export function encodeKeyedCommand({ call, key, expires }: Omit<KeyedCommand, 'kind'>): string {
+  return `${KEYED}${JSON.stringify(expires === undefined ? key : [key, expires])}\t${call}`;
+}
+
+export function decodeCommand(line: string): Command {
+  if (line[0] !== KEYED) return { kind: 'plain', call: line };
+  const tab = line.indexOf('\t');
+  const call = line.slice(tab + 1);
+  const [key, expires] = [attempt((): unknown => JSON.parse(line.slice(1, tab)))].flat() as unknown[];
+  if (!isIdempotencyKey(key) || (expires !== undefined && !Number.isSafeInteger(expires)))
+    return { kind: 'unreadableKey', call };
+  return { kind: 'keyed', call, key, expires: expires as number | undefined };
+}
+
+/** A line of a `validated` step. `unvalidated`: the members have to run the schemas. `refused`: the caller's node has its answer. */
+export type CheckedCommand =
+  | { readonly kind: 'validated' | 'unvalidated'; readonly call: string }
+  | { readonly kind: 'refused'; readonly answer: string };
+
+export function encodeCheckedCommand(command: CheckedCommand): string {
+  if (command.kind === 'refused') return command.answer;
+  return (command.kind === 'validated' ? VALIDATED : UNVALIDATED) + command.call;
+}
+
+export function decodeCheckedCommand(line: string): CheckedCommand {
+  if (isFailure(line)) return { kind: 'refused', answer: line };
+  return { kind: line[0] === UNVALIDATED ? 'unvalidated' : 'validated', call: line.slice(1) };
+}

@@ -1,0 +1,81 @@
+import { Signal, Slots, named, slots } from './layout.js';
+
+/* From a node to its client. */
+
+export const EventId = { answers: 0, again: 1, result: 2, emitted: 3, missed: 4, watched: 5 } as const;
+
+/** The answers to commands with consecutive numbers. */
+export interface AnswerBatch {
+  readonly firstCall: number;
+  /** A line for each. */
+  readonly lines: string;
+}
+export const AnswerBatch = named<Slots, AnswerBatch>(
+  Slots,
+  ({ firstCall, lines }) => slots(firstCall, 0, lines),
+  ({ first, text }) => ({ firstCall: first, lines: text }),
+);
+
+/** The client has to attach again, and repeat all commands that have no answer. */
+export interface Again {
+  /** So many calls from this one on have certainly changed nothing. */
+  readonly firstCall: number;
+  readonly refusedCalls: number;
+  /** What they wait for, unless that is a ring with quorum. */
+  readonly waitReason: string | undefined;
+}
+export const Again = named<Slots, Again>(
+  Slots,
+  ({ firstCall, refusedCalls, waitReason }) => slots(firstCall, firstCall + refusedCalls, waitReason),
+  ({ first, second, text }) => ({
+    firstCall: first,
+    refusedCalls: Math.max(0, second - first),
+    waitReason: text === '' ? undefined : text,
+  }),
+);
+
+/** Without an answer, the query has to be asked again. */
+export type QueryOutcome =
+  | { readonly kind: 'answered'; readonly answer: string }
+  | { readonly kind: 'unavailable' | 'waitsForIndex' };
+
+export interface QueryResult {
+  readonly query: number;
+  readonly outcome: QueryOutcome;
+}
+export const QueryResult = named<Slots, QueryResult>(
+  Slots,
+  ({ query, outcome }) =>
+    slots(query, Number(outcome.kind === 'waitsForIndex'), outcome.kind === 'answered' ? outcome.answer : ''),
+  ({ first, second, text }) => ({
+    query: first,
+    outcome:
+      text === ''
+        ? { kind: second === 1 ? 'waitsForIndex' : 'unavailable' }
+        : { kind: 'answered', answer: text },
+  }),
+);
+
+export interface EventBatch {
+  /** A line for each event. */
+  readonly lines: string;
+}
+export const EventBatch = named<Slots, EventBatch>(
+  Slots,
+  ({ lines }) => slots(0, 0, lines),
+  ({ text }) => ({ lines: text }),
+);
+
+/** The client may have missed events. */
+export const Missed = Signal;
+
+/** The next result of a live query. */
+export interface WatchResult {
+  readonly watch: number;
+  readonly answer: string;
+}
+export const WatchResult = named<Slots, WatchResult>(
+  Slots,
+  ({ watch, answer }) => slots(watch, 0, answer),
+  ({ first, text }) => ({ watch: first, answer: text }),
+);

@@ -1,0 +1,18 @@
+/** A caller sends no call that is so many numbers ahead of the first one for which it waits. */
+export const WINDOW = 1024;
+/** Characters from which on further lines go into another message. */
+export const BATCH_CHARS = 16 * 1024;
+
+/** The calls of a batch. Those beyond the window do not count. */
+export function callsIn(lines: string): string[] {
+  return lines.split('\n', WINDOW);
+}
+
+/** Joins lines to texts of about {@link BATCH_CHARS} characters. A longer line has a text of its own. */
+export function inBatches(lines: readonly string[], send: (text: string, from: number) => void): void {
+  for (let from = 0, to = 1; from < lines.length; from = to++) {
+    let text = lines[from]!;
+    while (to < lines.length && text.length + lines[to]!.length < BATCH_CHARS) text += `\n${lines[to++]}`;
+    send(text, from);
+  }
+}

@@ -1,0 +1,68 @@
+import type { Infer } from '../../codec/codec.js';
+import { list } from '../../codec/list.js';
+import { safeU64, u32 } from '../../codec/scalars.js';
+import { struct } from '../../codec/struct.js';
+import type { RingId } from '../../ring.js';
+import { named, withText } from './layout.js';
+
+/* The messages between members, other than steps. */
+
+/** An SDK from before tables knows only steps, up to the kind `ended`. */
+export const MessageId = { step: 0, hello: 1, results: 2, wall: 3 } as const;
+
+/** The last millisecond that a `Date` can have. */
+export const LATEST_TIME = 8.64e15;
+
+export function isTime(value: unknown): value is number {
+  return Number.isInteger(value) && (value as number) >= 0 && (value as number) <= LATEST_TIME;
+}
+
+/** What other nodes have to know of a node's code. */
+export interface CodeSummary {
+  readonly version: number;
+  readonly gone: boolean;
+  /** Absent: it has `state`. */
+  readonly tables?:
+    | readonly { readonly name: string; readonly shape: number; readonly indexes: readonly string[] }[]
+    | undefined;
+}
+
+export interface ClockSummary {
+  readonly wall: number;
+  /** The engine's time by the node's clock, and the time in its state. Absent: that clock is stopped. */
+  readonly running?: { readonly time: number; readonly stateTime: number } | undefined;
+}
+
+/** What a node tells the members in each synchronisation. */
+export interface Hello {
+  readonly ring: RingId;
+  readonly code: CodeSummary;
+  /** Undefined: the node runs an earlier release. */
+  readonly clock: ClockSummary | undefined;
+}
+export const Hello = named(
+  withText(struct({ sequence: safeU64, representative: u32 }), { sequence: 0, representative: 0 }),
+  ({ ring, code, clock }: Hello) => ({ ...ring, text: JSON.stringify({ ...code, clock }) }),
+  ({ sequence, representative, text }): Hello => {
+    const { clock, ...code } = JSON.parse(text) as CodeSummary & { clock?: unknown };
+    return { ring: { sequence, representative }, code, clock: isClockSummary(clock) ? clock : undefined };
+  },
+);
+
+function isClockSummary(value: unknown): value is ClockSummary {
+  const { wall, running } = (value ?? {}) as Partial<ClockSummary>;
+  return isTime(wall) && (running === undefined || (isTime(running?.time) && isTime(running.stateTime)));
+}
+
+/** The digests of the results of a ring's steps, from number `firstStep` on. */
+export const Results = struct({
+  sequence: safeU64,
+  firstStep: safeU64,
+  representative: u32,
+  digests: list(u32),
+});
+export type Results = Infer<typeof Results>;
+
+/** A member's answer to a poll of the wall clocks. The first answer begins the poll. */
+export const WallReading = struct({ sequence: safeU64, wall: safeU64, representative: u32, poll: u32 });
+export type WallReading = Infer<typeof WallReading>;

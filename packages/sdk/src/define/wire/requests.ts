@@ -1,0 +1,122 @@
+import type { Codec } from '../../codec/codec.js';
+import { writeLine, type Pair } from '../storage/keyspace.js';
+import { Signal, Slots, named, slots } from './layout.js';
+
+/* From a client to its node, and the responses. */
+
+/** Tools send `describe` to any engine, so it has a number that no other kind of engine uses. */
+export const RequestId = {
+  attach: 0,
+  calls: 1,
+  query: 2,
+  listen: 3,
+  leave: 4,
+  watch: 5,
+  scan: 6,
+  clock: 7,
+  resetClock: 8,
+  describe: 0x64657363,
+} as const;
+
+const LINEARIZABLE = '^';
+const MAX_EVENT_NAMES = 1000;
+
+/** From now on this connection speaks for the caller. */
+export interface Attach {
+  readonly callerId: string;
+  /** True: it must be refused if the members have forgotten the caller. */
+  readonly mustBeKnown: boolean;
+}
+export const Attach = named<Slots, Attach>(
+  Slots,
+  ({ callerId, mustBeKnown }) => slots(Number(mustBeKnown), 0, callerId),
+  ({ first, text }) => ({ callerId: text, mustBeKnown: first === 1 }),
+);
+
+/** Commands with consecutive numbers. */
+export interface CallBatch {
+  readonly firstCall: number;
+  /** The caller waits for no call below this one. */
+  readonly oldestPending: number;
+  /** A line for each. */
+  readonly lines: string;
+}
+export const CallBatch = named<Slots, CallBatch>(
+  Slots,
+  ({ firstCall, oldestPending, lines }) => slots(firstCall, oldestPending, lines),
+  ({ first, second, text }) => ({ firstCall: first, oldestPending: second, lines: text }),
+);
+
+export const Leave = Signal;
+
+export interface QueryRequest {
+  readonly query: number;
+  readonly call: string;
+  readonly linearizable: boolean;
+}
+export const QueryRequest = named<Slots, QueryRequest>(
+  Slots,
+  ({ query, call, linearizable }) => slots(query, 0, linearizable ? LINEARIZABLE + call : call),
+  ({ first, text }) => {
+    const linearizable = text[0] === LINEARIZABLE;
+    return { query: first, call: linearizable ? text.slice(1) : text, linearizable };
+  },
+);
+
+/** Begins or ends the live query with this number. */
+export type WatchRequest =
+  | { readonly kind: 'begin'; readonly watch: number; readonly call: string }
+  | { readonly kind: 'end'; readonly watch: number };
+export const WatchRequest = named<Slots, WatchRequest>(
+  Slots,
+  (request) => slots(request.watch, 0, request.kind === 'begin' ? request.call : ''),
+  ({ first: watch, text }) => (text === '' ? { kind: 'end', watch } : { kind: 'begin', watch, call: text }),
+);
+
+/** The names of all events that the client wants. */
+export interface Listen {
+  readonly events: readonly string[];
+}
+export const Listen = named<Slots, Listen>(
+  Slots,
+  ({ events }) => slots(0, 0, events.join('\n')),
+  ({ text }) => ({ events: text === '' ? [] : text.split('\n', MAX_EVENT_NAMES) }),
+);
+
+export interface ScanRequest {
+  readonly prefix: string;
+  /** Only keys above this one count. */
+  readonly after: string;
+  readonly limit: number;
+}
+export const ScanRequest = named<Slots, ScanRequest>(
+  Slots,
+  ({ prefix, after, limit }) => slots(limit, 0, `${prefix}\t${after}`),
+  ({ first, text }) => {
+    const [prefix = '', after = ''] = text.split('\t', 2);
+    return { prefix, after, limit: first };
+  },
+);
+
+export interface ScanPage {
+  readonly pairs: readonly Pair[];
+  readonly hasMore: boolean;
+}
+export const ScanPage = named<Slots, ScanPage>(
+  Slots,
+  ({ pairs, hasMore }) =>
+    slots(pairs.length, Number(hasMore), pairs.map((pair) => writeLine(...pair)).join('\n')),
+  ({ first, second, text }) => ({
+    pairs: text
+      .split('\n', first)
+      .map((line) => [line.slice(0, line.indexOf('\t')), line.slice(line.indexOf('\t') + 1)]),
+    hasMore: second === 1,
+  }),
+);
+
+/** The response to `describe` or `clock`. */
+export const JsonResponse: Codec<unknown> = named(
+  Slots,
+  (value) => slots(0, 0, JSON.stringify(value)),
+  ({ text }): unknown => JSON.parse(text),
+);
