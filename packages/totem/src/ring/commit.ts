@@ -8,10 +8,8 @@ import { stateReasons } from './gather-reasons.js';
 import { prepareGoodbye } from './goodbyes.js';
 import { nodeSet, sameSet, without } from './node-set.js';
 import { Preference } from './preference.js';
+import { RING_SEQUENCE_STEP } from './ring-sequences.js';
 import { goWithout } from './sides.js';
-
-/** The sequence of a new ring is higher by this than the highest one heard of (Totem §6.2). */
-export const RING_SEQUENCE_STEP = 4;
 
 /** All agree, and this node is the representative: it proposes the new ring, unless its tokens have no way. */
 export function proposeRing(r: RingContext): void {

@@ -1,9 +1,9 @@
 import type { NodeId, RingId, Timer } from '@coterie/sdk';
 import { DISK_NOTICE_SIZE, encodeDiskNotice } from '../wire/disk-notice.js';
 import { MAX_NODES } from '../wire/header.js';
-import { RING_SEQUENCE_STEP } from './commit.js';
 import type { RingContext } from './context.js';
 import { nodeSet, type NodeSet } from './node-set.js';
+import { RING_SEQUENCE_STEP } from './ring-sequences.js';
 import { broadcastLeave } from './send-join.js';
 
 /** A busy disk may take this long for one write, however short the token timeout is. */

@@ -1,6 +1,9 @@
 import type { NodeId } from '@coterie/sdk';
 import { MAX_NODES } from '../wire/header.js';
 
+/** The sequence of a new ring is higher by this than the highest one heard of (Totem §6.2). */
+export const RING_SEQUENCE_STEP = 4;
+
 /** The ring sequence cannot have grown by more than this since this node heard of it last: more is not believed at once. */
 const MAX_JUMP = 2 ** 32;
 
