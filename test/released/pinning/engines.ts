@@ -130,8 +130,8 @@ export function defineShop({ defineEngine, table }: typeof Define, stage: Stage,
 
 /** Makes the wall clock of this thread run from `time` on. Returns what restores it. */
 export function setClock(time: number): () => void {
-  const { now } = Date;
+  const real = Object.getOwnPropertyDescriptor(Date, 'now')!;
   const began = performance.now();
-  Date.now = () => Math.floor(time + performance.now() - began);
-  return () => void (Date.now = now);
+  Object.defineProperty(Date, 'now', { value: () => Math.floor(time + performance.now() - began) });
+  return () => void Object.defineProperty(Date, 'now', real);
 }

@@ -33,6 +33,7 @@ export async function formatsOf(build: Build): Promise<Formats> {
     long: [200, () => [put(below(6000), 1000 + below(9000))]],
     bulk: [6, () => Array.from({ length: 400 }, () => put(below(6000), below(100)))],
     deletions: [1500, () => Array.from({ length: 10 }, () => remove(below(6000)))],
+    burst: [1, () => Array.from({ length: 400 }, () => put(below(6000), 600))],
   };
   const pages = Object.entries(phases).map(([phase, [count, writes]]) => {
     for (let i = 0; i < count; i++) store.apply(writes(i));
