@@ -13,6 +13,7 @@ export { backup } from '@coterie/store-leveldb/client';
 export { CoterieError, CsError } from '@coterie/sdk';
 export { ServiceError } from '@coterie/sdk/client';
 export {
+  TerminalError,
   defineEngine,
   event,
   table,

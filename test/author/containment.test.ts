@@ -177,7 +177,7 @@ describeWith([program('setpriv')], 'the bugs of an engine, on three daemons', fu
     await short.call('roll');
     await logged(/\[SHORT ?\].* the replicated state has diverged/);
     const shown = await status(2);
-    assert.match(shown, /The engine short has failed on this node: command typo threw TypeError/);
+    assert.match(shown, /A handler of the engine short has a bug: command typo threw TypeError/);
     assert.match(shown, /state of the engine short has diverged/);
     // The engine may restart before it has answered.
     await short.call('forget').catch(() => undefined);

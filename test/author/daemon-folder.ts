@@ -12,13 +12,17 @@ interface PackageJson {
 export class DaemonFolder {
   private readonly dependencies: Record<string, string>;
 
-  constructor(readonly folder: string) {
-    const root = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
+  /** @param checkout has the plugins */
+  constructor(
+    readonly folder: string,
+    checkout: string = ROOT,
+  ) {
+    const root = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')) as {
       dependencies: Record<string, string>;
     };
     this.dependencies = root.dependencies;
     mkdirSync(join(folder, 'node_modules'), { recursive: true });
-    symlinkSync(join(ROOT, 'node_modules/@coterie'), join(folder, 'node_modules/@coterie'));
+    symlinkSync(join(checkout, 'node_modules/@coterie'), join(folder, 'node_modules/@coterie'));
   }
 
   /**

@@ -1,15 +1,19 @@
-import { Args, DaemonCommand } from '@coterie/cli-kit';
+import { Args, DaemonCommand, Flags } from '@coterie/cli-kit';
+import { confirmed } from '../confirmed.js';
 import { inspecting, usage } from './defined-engine.js';
 
-/** What an operator does with an action that keeps failing. */
+/** What an operator does with timers, cron jobs and actions that have failed. */
 export abstract class ActionCommand extends DaemonCommand {
   static override args = {
     engine: Args.string({ description: 'Name of the engine', required: true, ignoreStdin: true }),
     timer: Args.string({
       description: 'Its number in "coterie inspect ENGINE --failing"',
-      required: true,
       ignoreStdin: true,
     }),
+  };
+  static override flags = {
+    all: Flags.boolean({ summary: 'All failed work', exclusive: ['name'] }),
+    name: Flags.string({ summary: 'All failed work with this name, or all of it if no member has its code' }),
   };
 
   protected abstract readonly operation: 'retry' | 'drop';
@@ -17,10 +21,26 @@ export abstract class ActionCommand extends DaemonCommand {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(this.ctor as typeof ActionCommand);
     const { engine, timer } = args;
+    const { all, name } = flags;
+    const { operation } = this;
+    if ((timer === undefined) === (!all && name === undefined))
+      throw usage('give the number of a timer, or --all, or --name');
+    if (timer !== undefined) return this.one(engine, timer, this.runDir(flags));
+    if (operation === 'drop') {
+      this.log(
+        `This deletes ${name === undefined ? 'all failed work' : `the work "${name}"`} of ${engine}, for good.`,
+      );
+      if (!(await confirmed())) return this.log('Nothing was changed.');
+    }
+    const count = await inspecting(engine, this.runDir(flags), (inspector) =>
+      inspector[`${operation}All`](name),
+    );
+    this.log(`${operation === 'drop' ? 'Dropped' : 'Due again'}: ${count}.`);
+  }
+
+  private async one(engine: string, timer: string, runDir: string): Promise<void> {
     if (!/^\d{1,15}$/.test(timer)) throw usage(`"${timer}" is not the number of a timer`);
-    if (
-      !(await inspecting(engine, this.runDir(flags), (inspector) => inspector[this.operation](Number(timer))))
-    )
+    if (!(await inspecting(engine, runDir, (inspector) => inspector[this.operation](Number(timer)))))
       throw usage(
         `${engine} has no failing action ${timer}: "coterie inspect ${engine} --failing" lists them`,
       );

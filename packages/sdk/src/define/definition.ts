@@ -170,6 +170,8 @@ export interface TablesSpec<
   readonly actionOptions?: NoInfer<{ readonly [K in M]?: ActionOptions }>;
   /** Schedules for commands and actions without arguments: `{ report: '0 3 * * *' }`. UTC, or `CRON_TZ=Europe/Oslo 0 3 * * *`. */
   readonly cron?: NoInfer<{ readonly [K in N | M | keyof C]?: string }>;
+  /** After so many failed attempts, a timer, cron job or action of this name waits for an operator. Default: no limit. */
+  readonly maxAttempts?: NoInfer<{ readonly [K in N | M | keyof C]?: number }>;
   /** Each is a serialisable transaction on its caller's node. One that throws changes nothing. */
   readonly commands: C & Handlers<NoInfer<TransactionContext<B, P & A, E, Widened<T>> & Injected<I>>>;
   /** Runs as a command when `caller` has closed its client or lost its connection, or its node has left. */

@@ -11,7 +11,7 @@ import { EngineClock } from './clock/engine-clock.js';
 import { MAX_SKEW_MS } from './clock/majority.js';
 import { reportOf, type ClockReport } from './clock/report.js';
 import type { EngineDescription } from './definition.js';
-import { errorLog } from './error-log.js';
+import { ErrorLog } from './error-log.js';
 import type { Applied, Form, StepSender } from './form.js';
 import { unusable } from './invocation.js';
 import { Listeners } from './listeners.js';
@@ -71,6 +71,7 @@ export class DefinedEngine implements Engine {
   private readonly clock: EngineClock;
   /** The members whose steps may still be in the time before the last shift. */
   private readonly unshifted = new Set<NodeId>();
+  private readonly errorLog: ErrorLog;
   private readonly listeners = new Listeners();
   private readonly tablesForm: TablesForm | undefined;
   private readonly stateForm: StateForm;
@@ -98,7 +99,8 @@ export class DefinedEngine implements Engine {
       confirm: () => this.refusal === undefined && this.send({ kind: 'provisional', isProvisional: false }),
       adjusted: () => this.announce(),
     });
-    const environment = { injected, threw: errorLog(ports), randomId: () => randomId(ports) };
+    this.errorLog = new ErrorLog(description.name, ports);
+    const environment = { injected, threw: this.errorLog.threw, randomId: () => randomId(ports) };
     const sender: StepSender = {
       writable: () => this.refusal === undefined,
       now: () => this.clock.now(),
@@ -169,7 +171,7 @@ export class DefinedEngine implements Engine {
     this.replica.complete = true;
     this.clock.resume();
     this.tablesForm?.checkShapes();
-    if (this.replica.tables.started) this.tablesForm?.gauges.changed();
+    if (this.replica.tables.started) this.tablesForm?.report();
     this.watches.changed();
     this.announce();
   }
@@ -197,7 +199,8 @@ export class DefinedEngine implements Engine {
   }
 
   stop(): void {
-    this.tablesForm?.runner.stop();
+    this.tablesForm?.stop();
+    this.errorLog.clear();
   }
 
   dump(): unknown {

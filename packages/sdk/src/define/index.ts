@@ -49,3 +49,4 @@ export {
   type TableType,
 } from './tables/table.js';
 export { describeEngine, use } from './use.js';
+export { TerminalError } from './work/terminal-error.js';

@@ -14,6 +14,7 @@ import { timerOf } from './timer-queue.js';
 import { use } from './use.js';
 import { readValue } from './values.js';
 import { DROP_ACTION, JsonResponse, RETRY_ACTION, RequestId, ScanPage, ScanRequest } from './wire.js';
+import type { WorkSelection, WorkSlice } from './work/operator-commands.js';
 
 export interface EngineOverview {
   readonly tables: readonly { readonly name: string; readonly rows: number }[];
@@ -40,7 +41,7 @@ export interface InspectedTimer {
   readonly timer: number;
   readonly name: string;
   readonly args: readonly unknown[];
-  /** For an action that runs, the end of its lease. */
+  /** For an action that runs, the end of its lease. Invalid for work that was given up. */
   readonly due: Date;
 }
 
@@ -54,7 +55,7 @@ export interface FailingAction extends InspectedTimer {
 export class EngineInspector implements AsyncDisposable {
   private constructor(
     private readonly connection: Connection,
-    private readonly command: (name: string, timer: number) => Promise<boolean>,
+    private readonly command: (name: string, which: number | WorkSelection) => Promise<unknown>,
   ) {}
 
   /** @throws CoterieError as `connect` */
@@ -64,9 +65,9 @@ export class EngineInspector implements AsyncDisposable {
   ): Promise<EngineInspector> {
     return new EngineInspector(
       await connect({ ...daemon, service, requests: RequestId }),
-      async (command, timer) => {
+      async (command, which) => {
         await using client = use({ name, service, commands: [], queries: [], events: [], arity: {} }, daemon);
-        return (await client.call(command, timer)) as boolean;
+        return await client.call(command, which);
       },
     );
   }
@@ -97,7 +98,7 @@ export class EngineInspector implements AsyncDisposable {
     return this.page(Prefix.timer, page, inspected);
   }
 
-  /** The actions whose last attempt has failed, the oldest first. */
+  /** The timers, cron jobs and actions whose last attempt has failed, the oldest first. */
   failingActions(page: PageRequest = {}): Promise<InspectedPage<FailingAction>> {
     return this.page(Prefix.failure, page, async ([key, text]) => {
       const timer = decodeKey(key.slice(1)) as number;
@@ -110,14 +111,24 @@ export class EngineInspector implements AsyncDisposable {
     });
   }
 
-  /** Ends the backoff of a failing action. False: there is none with this number. */
-  retry(timer: number): Promise<boolean> {
-    return this.command(RETRY_ACTION, timer);
+  /** Runs failed work again now. False: there is none with this number. */
+  async retry(timer: number): Promise<boolean> {
+    return (await this.command(RETRY_ACTION, timer)) as boolean;
   }
 
-  /** Gives a failing action up. False: there is none with this number. */
-  drop(timer: number): Promise<boolean> {
-    return this.command(DROP_ACTION, timer);
+  /** Deletes work that has failed, or for which no member has code. False: there is none with this number. */
+  async drop(timer: number): Promise<boolean> {
+    return (await this.command(DROP_ACTION, timer)) as boolean;
+  }
+
+  /** As {@link retry}, for all failed work or that with this name. Returns how much that was. */
+  retryAll(name?: string): Promise<number> {
+    return this.inSlices(RETRY_ACTION, name);
+  }
+
+  /** As {@link drop}, for all failed work or that with this name. Work without code is deleted only by its name. */
+  dropAll(name?: string): Promise<number> {
+    return this.inSlices(DROP_ACTION, name);
   }
 
   /** The engine's time and the clocks of its nodes. Unlike the rest, it also works with `state`, and for users who may only read. */
@@ -142,6 +153,16 @@ export class EngineInspector implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.connection.close();
+  }
+
+  private async inSlices(command: string, name: string | undefined): Promise<number> {
+    let total = 0;
+    for (let from: number | undefined = 0; from !== undefined;) {
+      const slice = (await this.command(command, { name, from })) as WorkSlice;
+      total += slice.count;
+      from = slice.next;
+    }
+    return total;
   }
 
   private scan(prefix: string, after: string, limit: number): Promise<ScanPage> {

@@ -20,12 +20,13 @@ export class Peers {
 
   constructor(
     private readonly cluster: Cluster,
-    { number, spec, tables }: Version,
+    { number, spec, tables, commands, actions }: Version,
     private readonly clock: EngineClock,
   ) {
     this.own = {
       version: number,
       gone: spec.gone !== undefined,
+      names: tables && [...commands.keys(), ...actions.keys()],
       tables: tables?.map(({ name, shape, indexes }) => ({
         name,
         shape,
@@ -41,6 +42,13 @@ export class Peers {
   /** True: no member runs the engine with an SDK from before tables. */
   get allAnnounced(): boolean {
     return speakersOf(this.cluster).every((node) => this.summaryByNode.has(node));
+  }
+
+  /** True: each member is known to lack a command or an action of this name. */
+  noneRuns(name: string): boolean {
+    return (
+      this.allAnnounced && this.codes.every(({ names }) => Array.isArray(names) && !names.includes(name))
+    );
   }
 
   /** The nodes of the cluster that are absent, or whose code fails the test. */

@@ -1,6 +1,7 @@
 import type { Audit } from '../ports/audit.js';
 import { Cluster } from '../ports/cluster.js';
 import { Config } from '../ports/config.js';
+import { Database } from '../ports/database.js';
 import { ClientRouter } from '../ports/front-end.js';
 import { Outbox } from '../ports/outbox.js';
 import { Clock, Counters, Logger, Random, Timers } from '../ports/runtime.js';
@@ -26,6 +27,7 @@ export const PORTS = {
   Logger,
   Counters,
   ClientRouter,
+  Database,
 };
 export const OPTIONAL_PORTS = { ActionFakes, TimeLimits };
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;

@@ -41,19 +41,19 @@ export function deleteTimer(writes: WriteSet, id: number): boolean {
   return true;
 }
 
-/** @param commands only timers of these count */
-export function firstTimer(
-  keyspace: Keyspace,
-  commands?: ReadonlyMap<string, unknown>,
-): AgreedTimer | undefined {
-  let first: AgreedTimer | undefined;
+/** The first timer of each queue. */
+export function firstTimers(keyspace: Keyspace): AgreedTimer[] {
+  const timers: AgreedTimer[] = [];
   for (let pair = firstWith(keyspace, Prefix.timer); pair !== undefined;) {
     const timer = timerOf(pair);
-    const isEarlier = first === undefined || (timer.due - first.due || timer.id - first.id) < 0;
-    if (isEarlier && commands?.has(timer.command) !== false) first = timer;
+    timers.push(timer);
     pair = keyspace.seek(prefixEnd(Prefix.timer + encodePart(timer.command)), prefixEnd(Prefix.timer));
   }
-  return first;
+  return timers;
+}
+
+export function firstTimer(keyspace: Keyspace): AgreedTimer | undefined {
+  return firstTimers(keyspace).sort((a, b) => a.due - b.due || a.id - b.id)[0];
 }
 
 export function firstTimerOf(keyspace: Keyspace, command: string): AgreedTimer | undefined {

@@ -14,6 +14,7 @@ export interface Spec extends Omit<Untyped, 'gone'> {
   readonly actions?: Readonly<Record<string, ActionFunction>>;
   readonly actionOptions?: Readonly<Record<string, ActionOptions>>;
   readonly cron?: Readonly<Record<string, string>>;
+  readonly maxAttempts?: Readonly<Record<string, number>>;
   readonly maxBytes?: number;
 }
 type Untyped = EngineSpec<
@@ -46,6 +47,7 @@ export interface Version {
   readonly actions: ReadonlyMap<string, Action>;
   /** By the name of a command or an action. */
   readonly cron: ReadonlyMap<string, Schedule>;
+  readonly maxAttempts: ReadonlyMap<string, number>;
 }
 
 const OPTIONS =
@@ -75,7 +77,7 @@ export function versionOf(spec: Spec, earlier: Version | undefined): Version {
   const named = typeof name === 'string' && /^[a-z][a-z0-9-]{1,39}$/.test(name);
   demand(named, 'a name is a lower-case letter, then 1 to 39 of a-z, 0-9 and -');
   const known =
-    `${spec.tables === undefined ? 'state' : 'tables internal actions actionOptions cron maxBytes'} ${OPTIONS}`.split(
+    `${spec.tables === undefined ? 'state' : 'tables internal actions actionOptions cron maxAttempts maxBytes'} ${OPTIONS}`.split(
       ' ',
     );
   demand((spec.tables === undefined) !== (spec.state === undefined), 'it needs either "tables" or "state"');
@@ -156,6 +158,14 @@ export function versionOf(spec: Spec, earlier: Version | undefined): Version {
       });
     }
   });
+  const maxAttempts = new Map(Object.entries(spec.maxAttempts ?? {}));
+  for (const [key, most] of maxAttempts) {
+    demand(
+      Object.hasOwn({ ...commands, ...internal, ...actions }, key),
+      `"maxAttempts" names ${key}, which it lacks`,
+    );
+    demand(isWithin(most, 1, Infinity), `"maxAttempts" of ${key} must be a whole number from 1`);
+  }
   return {
     number,
     spec,
@@ -165,6 +175,7 @@ export function versionOf(spec: Spec, earlier: Version | undefined): Version {
     queries: handlers(queries),
     actions: actionsOf(actions, spec.actionOptions ?? {}, demand),
     cron: new Map(cron),
+    maxAttempts,
   };
 }
 

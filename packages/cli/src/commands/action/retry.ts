@@ -1,9 +1,12 @@
 import { ActionCommand } from '../../engines/action-command.js';
 
 export default class Retry extends ActionCommand {
-  static override summary = 'Run a failing action of an engine now, without its backoff';
-  static override examples = ['<%= config.bin %> action retry shop 17'];
+  static override summary = 'Run failed timers, cron runs or actions of an engine again now';
+  static override examples = ['17', '--all', '--name charge'].map(
+    (rest) => `<%= config.bin %> action retry shop ${rest}`,
+  );
   // oclif does not see inherited arguments.
   static override args = ActionCommand.args;
+  static override flags = ActionCommand.flags;
   protected readonly operation = 'retry';
 }

@@ -11,6 +11,7 @@ import { deleteTimer, putTimer, timerWith } from '../timer-queue.js';
 
 export type Lease = readonly [timer: number, node: NodeId, attempt: number, expires: number];
 
+/** Also of a command that a timer has run. */
 export interface ActionFailure {
   readonly action: string;
   /** So many attempts have failed. */
@@ -19,6 +20,8 @@ export interface ActionFailure {
   readonly since: number;
   /** The message of the last one. */
   readonly error: string;
+  /** Where it has run. Absent in the rows of earlier releases. */
+  readonly node?: NodeId;
 }
 
 export function actionId(keyspace: Keyspace, timer: number): string | undefined {
@@ -66,15 +69,18 @@ export function moveTimer(writes: WriteSet, id: number, due: number): void {
   putTimer(writes, { ...timer, due });
 }
 
-/** False: no failing action has this number. */
+/** False: no failed work has this number. */
 export function retryAction(writes: WriteSet, timer: number, now: number): boolean {
   const failure = failureOf(writes, timer);
   if (failure === undefined || timerWith(writes, timer) === undefined) return false;
-  if (!leasesOf(writes, failure.action).some(([leased]) => leased === timer)) moveTimer(writes, timer, now);
+  if (leasesOf(writes, failure.action).some(([leased]) => leased === timer)) return true;
+  const { node: _, ...onAnyNode } = failure;
+  setFailure(writes, timer, onAnyNode);
+  moveTimer(writes, timer, now);
   return true;
 }
 
-/** False: no failing action has this number. */
+/** False: no failed work has this number. */
 export function dropAction(writes: WriteSet, timer: number): boolean {
   if (failureOf(writes, timer) === undefined) return false;
   // A node with an SDK from before actions cancels only the timer.

@@ -2,13 +2,12 @@ import { Complaints } from '../../complaints.js';
 import type { CallStatistics } from '../call-statistics.js';
 import { clientOn, type EngineClient } from '../client.js';
 import type { EngineDescription } from '../definition.js';
-import { describe } from '../invocation.js';
 import type { Ports } from '../ports.js';
 import { readValue } from '../values.js';
+import { explain } from '../work/failures.js';
+import { isTerminal } from '../work/terminal-error.js';
 import type { Action } from './action.js';
 import type { Loopback } from './loopback.js';
-
-const MAX_ERROR_CHARS = 500;
 
 /** One run of a scheduled action. */
 export interface Attempt {
@@ -20,6 +19,8 @@ export interface Attempt {
   readonly line: string;
   /** Set when it has failed. */
   error?: string;
+  /** True: it has thrown a `TerminalError`. */
+  terminal?: boolean;
 }
 
 export interface RunnerPorts {
@@ -92,6 +93,7 @@ export class ActionRunner {
       timer.stop();
       if (thrown.length > 0) {
         attempt.error = explain(thrown[0]);
+        attempt.terminal = isTerminal(thrown[0]);
         this.failures.warn(
           `action ${name} ${attempt.timer} failed in attempt ${attempt.number}: ${attempt.error}`,
           name,
@@ -132,11 +134,4 @@ export class ActionRunner {
 
 function keyOf({ timer, number }: Pick<Attempt, 'timer' | 'number'>): string {
   return `${timer} ${number}`;
-}
-
-/** The message of `fetch` says nothing without its cause. */
-function explain(error: unknown): string {
-  const { message } = describe(error);
-  const cause = error instanceof Error && error.cause !== undefined ? describe(error.cause).message : message;
-  return (cause === message ? message : `${message}: ${cause}`).slice(0, MAX_ERROR_CHARS);
 }

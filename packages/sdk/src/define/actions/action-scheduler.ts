@@ -1,7 +1,8 @@
 import type { Cluster } from '../../ports/cluster.js';
 import type { Keyspace } from '../storage/keyspace.js';
 import type { Batch } from '../tables/batch.js';
-import { firstTimerOf, timerWith } from '../timer-queue.js';
+import { firstTimerOf, type AgreedTimer } from '../timer-queue.js';
+import { dueOn, recordFailure } from '../work/failures.js';
 import type { Action } from './action.js';
 import {
   actionId,
@@ -10,7 +11,6 @@ import {
   leasesOf,
   moveTimer,
   setActionId,
-  setFailure,
   setLeases,
   type Lease,
 } from './action-rows.js';
@@ -18,8 +18,6 @@ import type { ActionRunner, Attempt } from './action-runner.js';
 
 /** A lease outlasts the timeout by so much, for the result to reach the other members. */
 const LEASE_MARGIN_MS = 10_000;
-const FIRST_BACKOFF_MS = 1000;
-const MAX_BACKOFF_MS = 600_000;
 
 /** What a batch does with actions. This node acts on it only when the record is committed. */
 export interface ActionPlan {
@@ -43,7 +41,7 @@ export class ActionScheduler {
       const leases = leasesOf(keyspace, name);
       for (const lease of leases) due = Math.min(due, this.endOf(lease));
       if (leases.length < concurrency && this.runner.accepts)
-        due = Math.min(due, firstTimerOf(keyspace, name)?.due ?? Infinity);
+        due = Math.min(due, this.next(keyspace, name)?.due ?? Infinity);
     }
     return due;
   }
@@ -52,12 +50,18 @@ export class ActionScheduler {
     const plan: ActionPlan = { leased: [], reported: [] };
     for (const action of this.actions.values()) {
       const before = leasesOf(batch.writes, action.name);
-      const kept = this.release(batch, action, this.report(batch, action, before, plan));
+      const kept = this.release(batch, this.report(batch, action, before, plan));
       const leases = kept.concat(this.lease(batch, action, kept, plan));
       if (kept.length < before.length || leases.length > kept.length)
         setLeases(batch.writes, action.name, leases);
     }
     return plan;
+  }
+
+  /** With the time at which it is due on this node. */
+  private next(keyspace: Keyspace, name: string): AgreedTimer | undefined {
+    const timer = firstTimerOf(keyspace, name);
+    return timer && { ...timer, due: dueOn(this.cluster.nodeId, keyspace, timer) };
   }
 
   /** 0: its node has left, or has restarted since. */
@@ -70,7 +74,7 @@ export class ActionScheduler {
   private report(batch: Batch, action: Action, leases: Lease[], { reported }: ActionPlan): Lease[] {
     for (const attempt of this.runner.finished) {
       if (attempt.action !== action || !batch.hasRoom) continue;
-      const { timer, number, id, error } = attempt;
+      const { timer, number, id, error, terminal } = attempt;
       const lease = leases.find(
         (each) => each[0] === timer && each[1] === this.cluster.nodeId && each[2] === number,
       );
@@ -79,16 +83,17 @@ export class ActionScheduler {
       if (actionId(batch.writes, timer) !== id) continue;
       // A success counts even if another node has taken over.
       if (error === undefined) cancelTimer(batch.writes, timer);
-      else if (lease !== undefined) fail(batch, action, lease, error);
+      else if (lease !== undefined) recordFailure(batch, { timer, number, node: lease[1], error, terminal });
     }
     return leases;
   }
 
   /** Returns the leases that remain. */
-  private release(batch: Batch, action: Action, leases: readonly Lease[]): Lease[] {
+  private release(batch: Batch, leases: readonly Lease[]): Lease[] {
     return leases.filter((lease) => {
       if (this.endOf(lease) > batch.now || !batch.hasRoom) return true;
-      fail(batch, action, lease, `node ${lease[1]} has not reported its result`);
+      const [timer, node, number] = lease;
+      recordFailure(batch, { timer, number, node, error: `node ${node} has not reported its result` });
       return false;
     });
   }
@@ -98,7 +103,7 @@ export class ActionScheduler {
     const { writes, now } = batch;
     const leases: Lease[] = [];
     while (held.length + leases.length < action.concurrency && batch.hasRoom && this.runner.accepts) {
-      const { id: timer = 0, due = Infinity, line = '' } = firstTimerOf(writes, action.name) ?? {};
+      const { id: timer = 0, due = Infinity, line = '' } = this.next(writes, action.name) ?? {};
       if (due > now || held.some(([other]) => other === timer)) break;
       // In other code, the timer may have been set for a command of this name.
       const id = actionId(writes, timer) ?? setActionId(writes, timer, batch.runtime.environment.randomId());
@@ -110,16 +115,4 @@ export class ActionScheduler {
     }
     return leases;
   }
-}
-
-function fail({ writes, now }: Batch, { name }: Action, [timer, , attempts]: Lease, error: string): void {
-  if (timerWith(writes, timer) === undefined) return;
-  setFailure(writes, timer, { action: name, attempts, since: failureOf(writes, timer)?.since ?? now, error });
-  // The jitter keeps actions that have failed together from being repeated together.
-  const jitter = 1 - ((Math.imul(timer + attempts, 0x9e3779b1) >>> 0) / 2 ** 32) * 0.25;
-  moveTimer(
-    writes,
-    timer,
-    now + Math.ceil(jitter * Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** (attempts - 1))),
-  );
 }

@@ -1,7 +1,10 @@
+import { moveTimer } from '../actions/action-rows.js';
 import { schedule } from '../invocation.js';
 import { encodePart } from '../storage/keys.js';
 import { Prefix, type Keyspace, type Pair } from '../storage/keyspace.js';
+import { timerWith } from '../timer-queue.js';
 import type { Version } from '../version.js';
+import { isGivenUp } from '../work/failures.js';
 import type { Batch } from './batch.js';
 
 /*
@@ -31,8 +34,12 @@ export function startCronJobs({ writes, now, runtime }: Batch): void {
     const row = rowOf(writes, name);
     if (row !== undefined && next(row[0]) > now) continue;
     let timer = row?.[1] ?? 0;
-    if (row !== undefined && writes.get(Prefix.timerId + timer) === undefined)
+    const before = timerWith(writes, timer);
+    if (row !== undefined && (before === undefined || isGivenUp(before)))
       timer = schedule(runtime.version, runtime.environment, writes, now, [name]);
+    // The backoff of a command must not outlast its schedule.
+    else if (before !== undefined && before.due > now && runtime.version.commands.has(name))
+      moveTimer(writes, timer, now);
     writes.put(Prefix.cron + encodePart(name), JSON.stringify([now, timer] satisfies CronRow));
   }
 }

@@ -52,13 +52,13 @@ export class Executor {
   constructor(
     private readonly runtime: Runtime,
     private readonly machine: () => TableMachine,
-    peers: Peers,
+    private readonly peers: Peers,
     private readonly ports: Ports,
     private readonly sender: StepSender,
     private readonly dependencies: ExecutorDependencies,
   ) {
     this.actions = new ActionScheduler(runtime.version.actions, dependencies.runner, ports.Cluster);
-    this.scheduled = new Scheduled(runtime.version, peers);
+    this.scheduled = new Scheduled(runtime.version, peers, ports.Cluster.nodeId, ports.Clock);
     this.schemaChanges = new SchemaChanges(runtime.schemas, peers);
     this.conflicts = ports.Counters.counter('conflicts');
   }
@@ -148,7 +148,11 @@ export class Executor {
       taken = calls.fill(batch, (line, caller, number, { client, arrived }) =>
         line === MIGRATE_LINE
           ? schemaChanges.migrate(batch)
-          : runCall(batch, { line, caller, number, arrived, fromAction: this.dependencies.isAction(client) }),
+          : runCall(
+              batch,
+              { line, caller, number, arrived, fromAction: this.dependencies.isAction(client) },
+              this.peers,
+            ),
       );
     });
     this.maxCount = finished ? Infinity : Math.max(1, batch.count);

@@ -12,6 +12,7 @@ import { reply } from '../replies.js';
 import { Prefix } from '../storage/keyspace.js';
 import type { Version } from '../version.js';
 import { TABLES_VERSION, type CallBatch, type QueryOutcome, type Step } from '../wire.js';
+import { WorkReport } from '../work/work-report.js';
 import { named } from './catalog.js';
 import { evaluate } from './evaluate.js';
 import { Executor } from './executor.js';
@@ -25,7 +26,8 @@ export class TablesForm implements Form {
   readonly runtime: Runtime;
   readonly loopback: Loopback;
   readonly runner: ActionRunner;
-  readonly gauges: SizeGauges;
+  private readonly gauges: SizeGauges;
+  private readonly work: WorkReport;
   private readonly executor: Executor;
 
   constructor(
@@ -54,6 +56,7 @@ export class TablesForm implements Form {
       report: () => void (report.running || report.start(0)),
     });
     this.gauges = new SizeGauges(ports, () => replica.tables);
+    this.work = new WorkReport(engine.name, ports, () => replica.tables.store, replica.peers);
     const dependencies = {
       runner: this.runner,
       statistics,
@@ -84,6 +87,17 @@ export class TablesForm implements Form {
     for (const { name, shape } of this.replica.tables.catalog.tables)
       if (shape > (named(this.runtime.schemas, name)?.shape ?? shape))
         throw unusable(`its table ${name} has had migration ${shape}, which the code of this node lacks`);
+  }
+
+  /** Soon shows the operator how the tables are. */
+  report(): void {
+    this.gauges.changed();
+    this.work.changed();
+  }
+
+  stop(): void {
+    this.runner.stop();
+    this.work.stop();
   }
 
   wake(): void {
@@ -123,7 +137,7 @@ export class TablesForm implements Form {
     const significant =
       answers.length + events.length > 0 ||
       writes.some((write) => write[0] === Prefix.row || write[0] === Prefix.leases);
-    if (writes.length > 0) this.gauges.changed();
+    if (writes.length > 0) this.report();
     return {
       events,
       significant,

@@ -1,8 +1,7 @@
-import { attempt } from '../../attempt.js';
-import { dropAction, retryAction } from '../actions/action-rows.js';
 import { failed, invalid, nameOf, resolve } from '../invocation.js';
-import { readValue, writeValue } from '../values.js';
-import { DROP_ACTION, RETRY_ACTION, decodeCommand, isSuccess, success } from '../wire.js';
+import type { Peers } from '../peers.js';
+import { decodeCommand, isSuccess } from '../wire.js';
+import { operate } from '../work/operator-commands.js';
 import type { Batch } from './batch.js';
 import type { RunCall } from './call-queue.js';
 import { keyedCall, recall, remember } from './idempotency.js';
@@ -17,7 +16,7 @@ export interface ClientCall {
 }
 
 /** Runs a client's command as a transaction of the batch. */
-export function runCall(batch: Batch, call: ClientCall): ReturnType<RunCall> {
+export function runCall(batch: Batch, call: ClientCall, peers: Peers): ReturnType<RunCall> {
   const { runtime } = batch;
   const command = decodeCommand(call.line);
   if (command.kind === 'unreadableKey') return invalid('the idempotency key cannot be read');
@@ -33,7 +32,8 @@ export function runCall(batch: Batch, call: ClientCall): ReturnType<RunCall> {
       call.fromAction ? 'command of an action' : 'command',
       'lossless',
     );
-    if (typeof invocation === 'string') return operate(transaction, line) ?? invocation;
+    if (typeof invocation === 'string')
+      return operate(transaction, line, (work) => peers.noneRuns(work)) ?? invocation;
     name = invocation.name;
     return runtime.answer(invocation);
   };
@@ -48,15 +48,4 @@ export function runCall(batch: Batch, call: ClientCall): ReturnType<RunCall> {
   return keyed === undefined
     ? failed(result.error, true)
     : remember(batch, keyed, failed(result.error, true));
-}
-
-/** Undefined: it is none of an operator's commands. */
-function operate({ writes, now }: Transaction, line: string): string | undefined {
-  const [name, timer] = [attempt(() => readValue(line))].flat() as unknown[];
-  if (name !== RETRY_ACTION && name !== DROP_ACTION) return undefined;
-  if (typeof timer !== 'number' || !Number.isSafeInteger(timer))
-    return invalid(`${name} takes the number of a timer`);
-  return success(
-    writeValue(name === RETRY_ACTION ? retryAction(writes, timer, now) : dropAction(writes, timer)),
-  );
 }

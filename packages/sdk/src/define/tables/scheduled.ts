@@ -1,29 +1,41 @@
-import { cancelTimer } from '../actions/action-rows.js';
+import type { Clock } from '../../ports/runtime.js';
+import type { NodeId } from '../../ring.js';
+import { cancelTimer, failureOf, moveTimer } from '../actions/action-rows.js';
 import { invoke, resolve, synchronous, type Invocation } from '../invocation.js';
 import type { Peers } from '../peers.js';
 import { decodeKey } from '../storage/keys.js';
 import { Prefix, firstWith, type Keyspace, type Pair } from '../storage/keyspace.js';
-import { firstTimer, nextTimerId, putTimer } from '../timer-queue.js';
+import { firstTimers, nextTimerId, type AgreedTimer } from '../timer-queue.js';
 import type { Version } from '../version.js';
+import { dueOn, explain, recordFailure, recordObstacle } from '../work/failures.js';
+import { isTerminal } from '../work/terminal-error.js';
 import type { Aborted, Batch } from './batch.js';
 import { nextCronJob, startCronJobs } from './cron-jobs.js';
 import { expireFirst, nextExpiry } from './idempotency.js';
 import { TemporaryError } from './rows.js';
+import { TimeLimitError } from './terminable.js';
 
 const RETRY_MS = 1000;
-/** Nobody would repeat these transactions, so one long garbage collection must not make them time out. */
-const ATTEMPTS = 3;
+/** Nobody would repeat `gone`, so one long garbage collection must not make it time out. */
+const GONE_ATTEMPTS = 3;
+/** After a timer has run into the time limit, this node starts no other one of that name for so long, and serves calls. */
+const PAUSE_MS = 2000;
 
 /** The transactions that no client calls: `gone`, timers, cron jobs, and the expiry of idempotency keys. Any node with the code runs them. */
 export class Scheduled {
+  /** By the name of a command: when its pause has begun, by the monotonic clock and in the engine's time. */
+  private readonly paused = new Map<string, { readonly at: number; readonly now: number }>();
+
   constructor(
     private readonly version: Version,
     private readonly peers: Peers,
+    private readonly node: NodeId,
+    private readonly clock: Clock,
   ) {}
 
   due(keyspace: Keyspace): number {
     const gone = Number(this.firstGone(keyspace)?.[1] ?? Infinity);
-    const timer = firstTimer(keyspace, this.version.commands)?.due ?? Infinity;
+    const timer = this.nextTimer(keyspace)?.due ?? Infinity;
     return Math.min(gone, timer, nextExpiry(keyspace), nextCronJob(this.version, keyspace));
   }
 
@@ -42,6 +54,20 @@ export class Scheduled {
       : first;
   }
 
+  /** With the time at which it is due on this node. */
+  private nextTimer(keyspace: Keyspace): AgreedTimer | undefined {
+    let next: AgreedTimer | undefined;
+    for (const timer of firstTimers(keyspace)) {
+      if (!this.version.commands.has(timer.command)) continue;
+      const pause = this.paused.get(timer.command);
+      const resumes =
+        pause !== undefined && this.clock.now() < pause.at + PAUSE_MS ? pause.now + PAUSE_MS : 0;
+      const due = Math.max(resumes, dueOn(this.node, keyspace, timer));
+      if (next === undefined || (due - next.due || timer.id - next.id) < 0) next = { ...timer, due };
+    }
+    return next;
+  }
+
   private runGone(batch: Batch): boolean {
     const [key, due] = this.firstGone(batch.writes) ?? [];
     if (key === undefined || Number(due) > batch.now) return false;
@@ -52,37 +78,44 @@ export class Scheduled {
         synchronous(this.version.spec.gone?.(batch.runtime.context));
         return '';
       },
-      ATTEMPTS,
+      GONE_ATTEMPTS,
     );
-    batch.writes.put(key, isPostponed(batch, 'gone', result) ? `${batch.now + RETRY_MS}` : undefined);
+    const aborted = typeof result === 'string' ? undefined : result;
+    if (aborted !== undefined && aborted.blocked === undefined)
+      batch.errors.push(['gone', aborted.error, false]);
+    const isPostponed = aborted?.blocked !== undefined || aborted?.error instanceof TemporaryError;
+    batch.writes.put(key, isPostponed ? `${batch.now + RETRY_MS}` : undefined);
     return true;
   }
 
   /** @param later timers from this id on were set in this batch, and wait for the next */
   private runTimer(batch: Batch, later: number): boolean {
-    const timer = firstTimer(batch.writes, this.version.commands);
+    const timer = this.nextTimer(batch.writes);
     if (timer === undefined || timer.due > batch.now || timer.id >= later) return false;
-    const result = batch.transact(
-      `timer ${timer.id}`,
-      '',
-      ({ writes }) => {
-        cancelTimer(writes, timer.id);
-        // Its arguments come from the engine's own code, perhaps of a later version than this node's schema.
-        invoke(resolve(timer.line, this.version, 'timer', 'none') as Invocation, batch.runtime.context);
-        return '';
-      },
-      ATTEMPTS,
-    );
-    if (typeof result !== 'string') cancelTimer(batch.writes, timer.id);
-    if (isPostponed(batch, `the timer for ${timer.command}`, result))
-      putTimer(batch.writes, { ...timer, due: batch.now + RETRY_MS });
+    const number = (failureOf(batch.writes, timer.id)?.attempts ?? 0) + 1;
+    const result = batch.transact(`timer ${timer.id} ${number}`, '', ({ writes }) => {
+      cancelTimer(writes, timer.id);
+      // Its arguments come from the engine's own code, perhaps of a later version than this node's schema.
+      invoke(resolve(timer.line, this.version, 'timer', 'none') as Invocation, batch.runtime.context);
+      return '';
+    });
+    if (typeof result !== 'string') this.failed(batch, timer, number, result);
     return true;
   }
-}
 
-/** Also notes the error for the log. */
-function isPostponed(batch: Batch, where: string, result: string | Aborted): boolean {
-  if (typeof result === 'string') return false;
-  if (result.blocked === undefined) batch.errors.push([where, result.error, false]);
-  return result.blocked !== undefined || result.error instanceof TemporaryError;
+  private failed(batch: Batch, timer: AgreedTimer, number: number, { error, blocked }: Aborted): void {
+    const { node } = this;
+    if (blocked !== undefined) return moveTimer(batch.writes, timer.id, batch.now + RETRY_MS);
+    batch.errors.push([`the timer for ${timer.command}`, error, false]);
+    if (error instanceof TemporaryError) return recordObstacle(batch, timer, node, explain(error));
+    if (error instanceof TimeLimitError)
+      this.paused.set(timer.command, { at: this.clock.now(), now: batch.now });
+    recordFailure(batch, {
+      timer: timer.id,
+      number,
+      node,
+      error: explain(error),
+      terminal: isTerminal(error),
+    });
+  }
 }

@@ -21,6 +21,8 @@ export function runTerminable(work: () => void, timeoutMs: number): boolean {
   return finished;
 }
 
-export function timeLimitExceeded(limitMs: number): RangeError {
-  return new RangeError(`it was stopped after ${limitMs} ms (handlerTimeout)`);
+export class TimeLimitError extends RangeError {}
+
+export function timeLimitExceeded(limitMs: number): TimeLimitError {
+  return new TimeLimitError(`it was stopped after ${limitMs} ms (handlerTimeout)`);
 }

@@ -6,7 +6,7 @@ import { isFailure } from './answers.js';
 /** The command that every engine with tables has. */
 export const MIGRATE = 'migrate';
 export const MIGRATE_LINE = `j["${MIGRATE}"]`;
-/** An operator's commands, which take the number of a timer. */
+/** An operator's commands, which take the number of a timer, or a `WorkSelection`. */
 export const RETRY_ACTION = '$retry';
 export const DROP_ACTION = '$drop';
 

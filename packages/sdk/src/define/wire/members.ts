@@ -21,6 +21,8 @@ export function isTime(value: unknown): value is number {
 export interface CodeSummary {
   readonly version: number;
   readonly gone: boolean;
+  /** Its commands and actions. Absent: it has `state`, or is of an earlier release. */
+  readonly names?: readonly string[] | undefined;
   /** Absent: it has `state`. */
   readonly tables?:
     | readonly { readonly name: string; readonly shape: number; readonly indexes: readonly string[] }[]

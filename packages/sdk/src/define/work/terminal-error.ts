@@ -1,0 +1,11 @@
+const NAME = 'TerminalError';
+
+/** Ends the attempts of a timer, a cron job or an action that throws it. The work is kept as failed, for an operator. */
+export class TerminalError extends Error {
+  override readonly name: string = NAME;
+}
+
+/** By its name, which survives another copy of the SDK, another thread and a `call`. */
+export function isTerminal(error: unknown): boolean {
+  return error instanceof Error && error.name === NAME;
+}

@@ -1,0 +1,227 @@
+import assert from 'node:assert/strict';
+import { execFile, type ChildProcess } from 'node:child_process';
+import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { serviceOf, use, type EngineClient, type EngineDefinition } from '@coterie/sdk/define';
+import {
+  freeTcpPort,
+  freeUdpPorts,
+  keepFolder,
+  killAll,
+  launch,
+  temporaryFolder,
+  until,
+} from '@coterie/test-support';
+import { DaemonFolder } from '../author/daemon-folder.js';
+import { encryption, newKey, writeKey } from '../interop/keys.js';
+import { project } from '../interop/nodes.js';
+
+export const HOSTS = ['member', 'daemon'] as const;
+export type Host = (typeof HOSTS)[number];
+export const NODES = [1, 2, 3];
+export const PATIENCE_MS = 60_000;
+/** The name that the engine must have. */
+export const NAME = 'app';
+export const TOKEN = 'token-of-the-test-cluster';
+
+/** The built checkout whose nodes run: another one shows that a test has failed before. */
+const CHECKOUT = process.env['SCENARIO_PROJECT'] ?? project;
+
+const MEMBER_PROGRAM = `
+import { createServer } from 'node:http';
+import { join } from '@coterie/member';
+import { plugin } from '${NAME}/plugin.js';
+const { port, ...options } = JSON.parse(process.argv[2]);
+const member = await join({ ...options, engines: [plugin] });
+createServer(member.http({ engines: [plugin], tokens: { full: '${TOKEN}' } })).listen(port, '127.0.0.1');`;
+
+export interface StartOptions {
+  /** In place of the source that the deployment began with. */
+  readonly source?: string;
+  /** For Node.js, such as `--max-old-space-size=256`. */
+  readonly flags?: readonly string[];
+  /** False: a daemon's project does not list the engine. */
+  readonly withEngine?: boolean;
+  /** Further options of `join`. */
+  readonly join?: object;
+}
+
+/** Three members or daemons with default settings on this machine, which run one engine and serve it over HTTP. */
+export class Deployment {
+  /** The definition of the first source, for clients. */
+  engine!: EngineDefinition;
+  readonly folder = temporaryFolder('coterie-containment-');
+  private readonly children = new Map<number, ChildProcess>();
+  private readonly clients: EngineClient[] = [];
+  private installations = 0;
+
+  private constructor(
+    readonly host: Host,
+    private readonly source: string,
+    private readonly ringPorts: readonly number[],
+    readonly httpPorts: readonly number[],
+  ) {}
+
+  /**
+   * Runs a test on nodes that are ready. The logs stay if it fails.
+   * @param source a module that exports the definition as `plugin`
+   */
+  static async of(
+    host: Host,
+    source: string,
+    test: (deployment: Deployment) => Promise<void>,
+    options: StartOptions = {},
+  ): Promise<void> {
+    const httpPorts = [await freeTcpPort(), await freeTcpPort(), await freeTcpPort()];
+    const deployment = new Deployment(host, source, await freeUdpPorts(NODES.length), httpPorts);
+    const { folder, clients } = deployment;
+    try {
+      const module = join(deployment.install(source, project), 'node_modules', NAME, 'plugin.js');
+      deployment.engine = ((await import(pathToFileURL(module).href)) as { plugin: EngineDefinition }).plugin;
+      writeKey(folder, newKey());
+      writeFileSync(join(folder, 'tokens'), TOKEN);
+      for (const node of NODES) deployment.start(node, options);
+      for (const node of NODES) await deployment.ready(node);
+      await test(deployment);
+    } catch (cause) {
+      keepFolder(folder);
+      throw new Error(`${String(cause)}\nThe logs are in ${folder}`, { cause });
+    } finally {
+      await Promise.all(clients.map((client) => client.close()));
+      await deployment.kill(...NODES);
+    }
+    rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  }
+
+  /** The nodes whose processes run. */
+  get running(): number[] {
+    return NODES.filter(
+      (node) => this.process(node).exitCode === null && this.process(node).signalCode === null,
+    );
+  }
+
+  process(node: number): ChildProcess {
+    return this.children.get(node)!;
+  }
+
+  runDir(node: number): string {
+    return join(this.folder, `run${node}`);
+  }
+
+  url(node: number): string {
+    return `http://127.0.0.1:${this.httpPorts[node - 1]}`;
+  }
+
+  log(node: number): string {
+    return readFileSync(join(this.folder, `node${node}.log`), 'utf8');
+  }
+
+  start(
+    node: number,
+    { source = this.source, flags = [], withEngine = true, join: more }: StartOptions = {},
+  ): void {
+    const cwd = this.install(source, CHECKOUT);
+    if (!withEngine) copyFileSync(join(CHECKOUT, 'package.json'), join(cwd, 'package.json'));
+    const state = join(this.folder, `state${node}`);
+    mkdirSync(state, { recursive: true, mode: 0o700 });
+    const args = this.host === 'member' ? this.member(node, cwd, state, more) : this.daemon(node, cwd, state);
+    const log = join(this.folder, `node${node}.log`);
+    this.children.set(node, launch([process.execPath, ...flags, ...args], { cwd, log }));
+  }
+
+  kill(...nodes: readonly number[]): Promise<void> {
+    return killAll(nodes.flatMap((node) => this.children.get(node) ?? []));
+  }
+
+  async stop(node: number): Promise<void> {
+    this.process(node).kill('SIGTERM');
+    await until(() => !this.running.includes(node), `the end of node ${node}`, PATIENCE_MS);
+  }
+
+  /** Waits until the node answers for the engine over HTTP. */
+  async ready(node: number): Promise<void> {
+    const headers = { authorization: `Bearer ${TOKEN}` };
+    const migrates = (): Promise<boolean> =>
+      fetch(`${this.url(node)}/${NAME}/migrate`, { method: 'POST', body: '[]', headers }).then(
+        async (response) => (await response.text(), response.ok),
+        () => new Promise((resolve) => setTimeout(resolve, 100, false)),
+      );
+    const log = (): string => `node ${node}: ${this.log(node).slice(-2000)}`;
+    await until(async () => !this.running.includes(node) || (await migrates()), log, PATIENCE_MS);
+    assert.ok(this.running.includes(node), log());
+  }
+
+  /** A client on this node's socket. It is closed with the deployment. */
+  client(node: number, timeout = PATIENCE_MS): EngineClient {
+    const client = use(
+      this.engine,
+      { runDir: this.runDir(node), wait: timeout },
+      { timeout },
+    ) as EngineClient;
+    this.clients.push(client);
+    return client;
+  }
+
+  /** What the command `coterie` prints on this node, in one line. */
+  coterie(node: number, ...args: string[]): Promise<string> {
+    const command = [join(CHECKOUT, 'packages/cli/bin/coterie.js'), ...args, '--run-dir', this.runDir(node)];
+    return new Promise((resolve) =>
+      execFile(process.execPath, command, (_, out, err) => resolve((out + err).replaceAll(/\s+/g, ' '))),
+    );
+  }
+
+  /** Waits until `coterie status` on this node says so. */
+  async status(node: number, pattern: RegExp): Promise<void> {
+    let shown = '';
+    const matches = async (): Promise<boolean> => pattern.test((shown = await this.coterie(node, 'status')));
+    await until(matches, () => `${pattern} on node ${node}: ${shown}`, PATIENCE_MS);
+  }
+
+  /** Returns a project with the source as its engine, and the packages of a checkout. */
+  private install(source: string, checkout: string): string {
+    const place = join(this.folder, `project${this.installations++}`);
+    const coterie = { manifest: 1, kind: 'engine', name: NAME, entry: './plugin.js', sdk: '^0.1.0' };
+    const json = { name: NAME, version: '1.0.0', type: 'module', files: ['plugin.js'] };
+    const folder = join(place, 'source');
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'plugin.js'), source);
+    writeFileSync(
+      join(folder, 'package.json'),
+      JSON.stringify({ ...json, coterie: { ...coterie, service: { number: serviceOf(NAME) } } }),
+    );
+    new DaemonFolder(place, checkout).install(folder);
+    return place;
+  }
+
+  private member(node: number, cwd: string, folder: string, more: object | undefined): string[] {
+    const members = Object.fromEntries(
+      NODES.map((id) => [id, { ring0_addr: '127.0.0.1', ring0_port: this.ringPorts[id - 1] }]),
+    );
+    const places = { folder, runDir: this.runDir(node), port: this.httpPorts[node - 1] };
+    writeFileSync(join(cwd, 'member.mjs'), MEMBER_PROGRAM);
+    const key = 'a secret that only this test knows';
+    return ['member.mjs', JSON.stringify({ cluster: NAME, key, node, members, ...places, ...more })];
+  }
+
+  private daemon(node: number, cwd: string, state: string): string[] {
+    const nodes = NODES.map(
+      (id) => `node {\nnodeid: ${id}\nring0_addr: 127.0.0.1\nring0_port: ${this.ringPorts[id - 1]}\n}`,
+    );
+    const sections = [
+      `totem {\nversion: 2\ncluster_name: ${NAME}\ntransport: knet\n${encryption(this.folder).join('\n')}\n}`,
+      `nodelist {\n${nodes.join('\n')}\n}`,
+      'quorum {\nprovider: corosync_votequorum\n}',
+      'logging {\nto_stderr: yes\nto_syslog: no\n}',
+      // Three daemons with a real-time priority would starve the test on a small machine.
+      'system {\nsched_rr: no\n}',
+      `http {\nengines: ${NAME}\nlisten: 127.0.0.1:${this.httpPorts[node - 1]}\ntoken_file: ${join(this.folder, 'tokens')}\n}`,
+    ];
+    writeFileSync(join(cwd, 'corosync.conf'), sections.join('\n'));
+    return [
+      join(CHECKOUT, 'packages/core/bin/coteried.js'),
+      ...['-f', '-c', join(cwd, 'corosync.conf'), '--project', cwd, '--node', `${node}`],
+      ...['--run-dir', this.runDir(node), '--state-dir', state],
+    ];
+  }
+}
