@@ -1,5 +1,8 @@
-/** Prints the result of each test file as it ends, and writes all to the file of the option `account` for scripts/verdict.mjs. */
-import { writeFileSync } from 'node:fs';
+/**
+ * Prints the result of each test file as it ends, and writes all to the file of the option `account` for scripts/verdict.mjs.
+ * It appends each failure and each complete test file to the file of the option `progress`: see test/support/progress.ts.
+ */
+import { appendFileSync, writeFileSync } from 'node:fs';
 import Mocha from 'mocha';
 import { sourceOf } from './plan.mjs';
 
@@ -21,6 +24,13 @@ export default class FileReporter extends Mocha.reporters.Base {
     let file;
     let before = { passes: 0, failures: 0, pending: 0, at: now() };
 
+    let { progress } = options.reporterOptions;
+    // mocha then skips the remaining tests, and Ctrl-C also ends the daemons of the one that runs.
+    if (progress !== undefined) process.once('SIGINT', () => (progress = undefined));
+    const record = (unit, account) => {
+      if (progress !== undefined) appendFileSync(progress, `${JSON.stringify([unit, account])}\n`);
+    };
+
     const turnTo = (next) => {
       if (next === file) return;
       if (file !== undefined) {
@@ -31,6 +41,7 @@ export default class FileReporter extends Mocha.reporters.Base {
         const seconds = (durationsMs[file] / 1000).toFixed(1).padStart(6);
         const tests = `${passes} of ${passes + failures + pending}`;
         print(`${failures > 0 ? 'FAIL' : pending > 0 ? 'skip' : 'ok  '} ${seconds} s  ${file} (${tests})`);
+        record(file, { passes, pending, durationsMs: { [file]: durationsMs[file] } });
       }
       file = next;
       before = { ...this.stats, at: now() };
@@ -45,6 +56,7 @@ export default class FileReporter extends Mocha.reporters.Base {
       if (omitted > 1) reason.splice(HEAD, omitted, `[${omitted} lines omitted]`);
       failed.push([`${file ?? 'mocha'}: ${titleOf(test)}`, ...reason].join('\n  '));
       print(failed.at(-1));
+      record(`${file ?? 'mocha'}: ${titleOf(test)}`, { failures: 1, failed: failed.slice(-1) });
     });
     runner.on(EVENT_TEST_PENDING, (test) => print(`skipped: ${titleOf(test)}`));
     runner.on(EVENT_TEST_PASS, (test) => {

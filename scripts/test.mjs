@@ -1,6 +1,7 @@
 /**
- * `npm test -- [TARGET...] [--title TEXT] [--watch]` installs, builds, and runs tests. A target is a tier or a suite of
- * scripts/suites.mjs, a package, a folder of tests or a test file. The last line is the sum.
+ * `npm test -- [TARGET...] [--title TEXT] [--watch] [--resume]` installs, builds, and runs tests. A target is a tier or a suite of
+ * scripts/suites.mjs, a package, a folder of tests or a test file. The last line is the sum. With `--resume`,
+ * which the tier `all` implies, the same command continues an interrupted run.
  */
 import { existsSync, watch } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +16,7 @@ const DEBOUNCE_MS = 200;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { title: { type: 'string' }, watch: { type: 'boolean' } },
+  options: { title: { type: 'string' }, watch: { type: 'boolean' }, resume: { type: 'boolean' } },
 });
 const targets =
   positionals.length > 0 ? positionals.flatMap((name) => TIERS[name] ?? name) : ['lint', 'quick'];
@@ -29,7 +30,7 @@ if (values.watch) {
 }
 for (;;) {
   const saved = new Promise((resolve) => (onSave = resolve));
-  const verdict = await runTests(targets, values.title);
+  const verdict = await runTests(targets, values.title, values.resume || positionals.includes('all'));
   verdict.recordDurations(join(root, 'build', 'test-durations.json'));
   process.exitCode = verdict.tell() ? 0 : 1;
   if (!values.watch) break;

@@ -13,7 +13,7 @@ export class Verdict {
   began = performance.now();
 
   /** @param account the file of scripts/reporter.mjs */
-  add({ passes, failures, pending, failed, durationsMs }) {
+  add({ passes = 0, failures = 0, pending = 0, failed = [], durationsMs = {} }) {
     Object.assign(this.durationsMs, durationsMs);
     this.passes += passes;
     this.failures += failures;

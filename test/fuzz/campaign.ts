@@ -1,11 +1,11 @@
+import type { Progress } from '@coterie/test-support';
 import { Prng } from '@coterie/testkit';
+import { maxInputMs } from './cpu-time.js';
 import { shrink } from './shrink.js';
 import { Source } from './source.js';
 import type { Target } from './target.js';
 
-/** Milliseconds that one input may take. */
-export const TOO_LONG = 5;
-/** How often a slow input is repeated. Only its fastest run counts, because garbage collection or another process may disturb some. */
+/** How often a slow input is repeated. Only its fastest run counts, because garbage collection or a cold compiler may disturb some. */
 const REPEATS = 8;
 /** Milliseconds above which an input is repeated. */
 const WORTH_A_LOOK = 0.2;
@@ -23,48 +23,80 @@ export interface Campaign {
   /** Milliseconds that the slowest input took. */
   readonly slowest: number;
   readonly outcomes: ReadonlyMap<string, number>;
-  /** Bytes of the heap at moments of rest, after a garbage collection. Empty without `node --expose-gc`. */
-  readonly heap: readonly number[];
+  /** For each process of the campaign, bytes of its heap at moments of rest, after a garbage collection. Empty without `node --expose-gc`. */
+  readonly heaps: readonly (readonly number[])[];
   readonly find: Find | undefined;
+}
+
+/** A run without a find. */
+export interface RunRecord {
+  readonly inputs: number;
+  readonly outcomes: readonly (readonly [outcome: string, times: number])[];
+  readonly heap: readonly number[];
+  /** The number of the first run of its process. */
+  readonly firstRun: number;
+  /** These two are those of the campaign so far. */
+  readonly slowest: number;
+  readonly seconds: number;
 }
 
 export interface CampaignOptions {
   readonly count: number;
   readonly seed: number;
+  readonly progress?: Progress<RunRecord>;
   /** Called from time to time with the number of inputs so far. */
   onProgress?(done: number): void;
 }
 
 /** Gives the target `count` inputs, or fewer if one of them fails. The same seed gives the same inputs. */
 export async function campaign(target: Target, options: CampaignOptions): Promise<Campaign> {
-  const { count, seed, onProgress } = options;
+  const { count, seed, progress, onProgress } = options;
   const random = new Prng(seed);
   const outcomes = new Map<string, number>();
-  const memory = new Memory(count);
-  const began = performance.now();
-  let slowest = 0;
-  let done = 0;
+  const heaps = new Map<number, number[]>();
+  let [slowest, done, seconds] = [0, 0, 0];
+  const add = (run: RunRecord): void => {
+    ({ slowest, seconds } = run);
+    done += run.inputs;
+    for (const [outcome, times] of run.outcomes) outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + times);
+    heaps.set(run.firstRun, [...(heaps.get(run.firstRun) ?? []), ...run.heap]);
+  };
+  for (const run of progress?.earlier.values() ?? []) {
+    add(run);
+    random.fork();
+  }
+  const firstRun = progress?.earlier.size ?? 0;
+  const memory = new Memory(count, done);
+  const began = performance.now() - 1000 * seconds;
   let find: Find | undefined;
-  while (done < count && find === undefined) {
+  for (let number = firstRun; done < count && find === undefined; number++) {
     const length = Math.min(target.length, count - done);
     const source = Source.fresh(random.fork(), length, !target.stateless, () => memory.measure());
     const looks = memory.heap.length;
     const error = await attempt(target, source);
-    done += length - source.left;
-    for (const [outcome, times] of source.outcomes)
-      outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + times);
-    if (memory.heap.length === looks) memory.passed(done);
+    const inputs = length - source.left;
+    if (memory.heap.length === looks) memory.passed(done + inputs);
     if (error === undefined) {
       const slow = await slowestOf(target, source, slowest);
       slowest = Math.max(slowest, slow.took);
-      if (slow.took > TOO_LONG) find = { inputs: slow.inputs, error: tookTooLong(slow.took) };
+      if (slow.took > maxInputMs()) find = { inputs: slow.inputs, error: tookTooLong(slow.took) };
     } else {
       find = { inputs: await shrunk(target, source.taken, error), error };
     }
+    const run: RunRecord = {
+      inputs,
+      outcomes: [...source.outcomes],
+      heap: memory.heap.slice(looks),
+      firstRun,
+      slowest,
+      seconds: (performance.now() - began) / 1000,
+    };
+    add(run);
+    // A run with a find is repeated after an interruption, and finds it again.
+    if (find === undefined) progress?.record(`${number}`, run);
     onProgress?.(done);
   }
-  const seconds = (performance.now() - began) / 1000;
-  return { inputs: done, seconds, slowest, outcomes, heap: memory.heap, find };
+  return { inputs: done, seconds, slowest, outcomes, heaps: [...heaps.values()], find };
 }
 
 /** Gives the target recorded inputs. @throws the error of the target, or Error if an input takes too long */
@@ -72,8 +104,8 @@ export async function replay(target: Target, inputs: readonly Uint8Array[]): Pro
   const source = Source.of(inputs);
   const error = await attempt(target, source);
   if (error !== undefined) throw error;
-  const { took } = await bestTimes(target, inputs, source.times, TOO_LONG);
-  if (took > TOO_LONG) throw tookTooLong(took);
+  const { took } = await bestTimes(target, inputs, source.times, maxInputMs());
+  if (took > maxInputMs()) throw tookTooLong(took);
 }
 
 /** Runs the target, and returns its error. This can also be the reason of a rejected promise that the target did not await. */
@@ -151,9 +183,12 @@ class Memory {
   readonly heap: number[] = [];
   private next: number;
 
-  /** @param count number of inputs of the campaign */
-  constructor(private readonly count: number) {
-    this.next = count / LOOKS;
+  /** @param count number of inputs of the campaign @param done those of earlier processes */
+  constructor(
+    private readonly count: number,
+    done: number,
+  ) {
+    this.next = done + count / LOOKS;
   }
 
   measure(): void {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { Prng } from '@coterie/testkit';
 import { campaign, replay } from './campaign.js';
 import { corpus } from './corpus.js';
+import { cpuMs, maxInputMs } from './cpu-time.js';
 import { Mutator, texts } from './mutate.js';
 import { decoder } from './target.js';
 import { targets } from './targets/index.js';
@@ -75,10 +76,17 @@ describe('a campaign', () => {
     assert.equal(find?.error.message, 'lost');
   });
 
+  it('does not blame an input for the time in which its process gets no CPU', async () => {
+    const never = new Int32Array(new SharedArrayBuffer(4));
+    const decode = () => Atomics.wait(never, 0, 0, 2 * maxInputMs());
+    const starved = decoder({ ...about, generate: (random) => mutator.next(random, { seeds }), decode });
+    assert.ifError((await campaign(starved, { count: 2, seed: 1 })).find?.error);
+  });
+
   it('reports an input that takes too long', async () => {
     const decode = (input: Uint8Array) => {
-      const end = performance.now() + (input[0] === 0x61 ? 8 : 0);
-      while (performance.now() < end);
+      const end = cpuMs() + (input[0] === 0x61 ? 1.6 * maxInputMs() : 0);
+      while (cpuMs() < end);
       return '';
     };
     const slow = decoder({ ...about, generate: (random) => mutator.next(random, { seeds }), decode });

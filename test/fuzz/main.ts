@@ -1,10 +1,12 @@
 /**
  * `npm run fuzz -- TARGET [COUNT] [SEED]` gives a target hostile inputs, by default as many as a full campaign has.
+ * The same command resumes an interrupted campaign.
  * `npm run fuzz -- TARGET FILE` repeats the inputs of a file. Without arguments, the program lists the targets.
  */
 import { relative } from 'node:path';
 import { existsSync } from 'node:fs';
-import { campaign, replay, type Campaign } from './campaign.js';
+import { Progress } from '@coterie/test-support';
+import { campaign, replay, type Campaign, type RunRecord } from './campaign.js';
 import { read, store } from './corpus.js';
 import type { Target } from './target.js';
 import { targets } from './targets/index.js';
@@ -30,20 +32,27 @@ if (target === undefined) {
 }
 
 async function run(chosen: Target, count: number, from: number): Promise<boolean> {
+  const progress = new Progress<RunRecord>('fuzz', [chosen.name, count, from]);
+  const earlier = [...progress.earlier.values()].reduce((sum, { inputs }) => sum + inputs, 0);
+  if (earlier > 0) console.log(`Resuming: ${earlier} inputs are done.`);
   let said = performance.now();
   const began = said;
   const result = await campaign(chosen, {
     count,
     seed: from,
+    progress,
     onProgress(done) {
       if (performance.now() < said + PACE) return;
       said = performance.now();
       const share = ((100 * done) / count).toFixed(1).padStart(5);
-      console.log(`${share} %  ${done} inputs  ${Math.round((1000 * done) / (said - began))} a second`);
+      console.log(
+        `${share} %  ${done} inputs  ${Math.round((1000 * (done - earlier)) / (said - began))} a second`,
+      );
     },
   });
+  progress.finish();
   console.log(describe(chosen, from, result));
-  if (result.find === undefined) return growth(result.heap) < GROWTH;
+  if (result.find === undefined) return result.heaps.every((heap) => growth(heap) < GROWTH);
   const { inputs, error } = result.find;
   const file = relative(process.cwd(), store(chosen.name, inputs, error.message));
   console.log(`\n${error.stack}\n\nInput:`);
@@ -55,13 +64,16 @@ async function run(chosen: Target, count: number, from: number): Promise<boolean
 function describe(
   { name: of }: Target,
   from: number,
-  { inputs, seconds, slowest, outcomes, heap }: Campaign,
+  { inputs, seconds, slowest, outcomes, heaps }: Campaign,
 ): string {
   const mebibytes = (bytes: number | undefined) => ((bytes ?? NaN) / 2 ** 20).toFixed(1);
   const lines = [
     `${of}: ${inputs} inputs from seed ${from} in ${seconds.toFixed(1)} s, ${Math.round(inputs / seconds)} a second`,
     `slowest input: ${slowest.toFixed(2)} ms`,
-    `heap at rest: ${mebibytes(heap[0])} MiB first, ${mebibytes(heap.at(-1))} MiB last, of ${heap.length} looks`,
+    ...heaps.map(
+      (heap) =>
+        `heap at rest: ${mebibytes(heap[0])} MiB first, ${mebibytes(heap.at(-1))} MiB last, of ${heap.length} looks`,
+    ),
   ];
   const counted = [...outcomes].sort((a, b) => b[1] - a[1]).map(([outcome, times]) => `${outcome} ${times}`);
   return [...lines, `outcomes: ${counted.join(', ')}`].join('\n');

@@ -1,4 +1,5 @@
 import type { Prng } from '@coterie/testkit';
+import { cpuMs } from './cpu-time.js';
 
 /** The inputs of one run, which are either new or recorded. */
 export class Source {
@@ -55,6 +56,11 @@ export class Source {
   /** Number of inputs that are still to come. */
   get left(): number {
     return this.count - this.at;
+  }
+
+  /** The clock for {@link took}. New inputs get the cheap one, which is an upper bound: those that seem slow are repeated. */
+  now(): number {
+    return this.random === undefined ? cpuMs() : performance.now();
   }
 
   /** Call this after each input with its duration and outcome. */

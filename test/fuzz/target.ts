@@ -33,10 +33,10 @@ export function decoder({ generate, decode, ...about }: DecoderParts): Target {
     stateless: true,
     async play(source) {
       for (let input = source.next(generate); input !== undefined; input = source.next(generate)) {
-        const began = performance.now();
+        const began = source.now();
         const result = decode(input);
         const outcome = typeof result === 'string' ? result : await result;
-        source.took(performance.now() - began, outcome);
+        source.took(source.now() - began, outcome);
       }
     },
   };

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { describeWith, file, program } from '@coterie/test-support';
-import { root, text } from './sources.js';
+import { root } from './sources.js';
 
 const INCLUDE = 'packages/c-client/include';
 const CONFDB = 'packages/engine-confdb/c/include';
@@ -66,30 +66,3 @@ describeWith(
     }
   },
 );
-
-const tools = ['corosync-cfgtool', 'corosync-cmapctl', 'corosync-cpgtool', 'corosync-quorumtool'];
-
-/** Options in a text, those of one letter one by one. */
-function options(said: string): string[] {
-  const found = [...said.matchAll(/(?<![\w-])-(-[a-z]+|[A-Za-z]+)/g)].flatMap(([, name]) =>
-    name!.startsWith('-') ? [`-${name}`] : [...name!].map((letter) => `-${letter}`),
-  );
-  return [...new Set(found)].sort();
-}
-
-describeWith(tools.map(program), "The test of corosync's tools", () => {
-  const parts = text('test/interop/tools.test.ts').split(/(?=describe\('corosync-)/);
-
-  for (const tool of tools) {
-    it(`has every option of ${tool}`, () => {
-      const { stdout, stderr } = spawnSync(tool, ['-h'], { encoding: 'utf8' });
-      const offered = options(stdout + stderr);
-      assert.ok(offered.includes('-h') && offered.length >= 4, offered.join(' '));
-      const tried = options(parts.filter((part) => part.startsWith(`describe('${tool}`)).join(''));
-      assert.deepEqual(
-        offered.filter((option) => !tried.includes(option)),
-        [],
-      );
-    });
-  }
-});

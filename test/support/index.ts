@@ -12,3 +12,5 @@ export { type Served, StreamServer } from './stream-server.js';
 export { until } from './until.js';
 export { ManualTime } from './manual-time.js';
 export { RecordedLog, type LoggedLine } from './recorded-log.js';
+export { Progress } from './progress.js';
+export { runSeeds, type SeedResult } from './seed-campaign.js';

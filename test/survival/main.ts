@@ -1,5 +1,6 @@
 /** The command line of the campaign: see README.md. */
-import { parseArgs } from 'node:util';
+import { inspect, parseArgs } from 'node:util';
+import { runSeeds } from '@coterie/test-support';
 import { generate } from './generate.js';
 import { runOnProcesses } from './processes/run-on-processes.js';
 import type { Outcome } from './run.js';
@@ -19,18 +20,15 @@ const { values: options } = parseArgs({
 const replays = options.replay !== undefined;
 const first = positive(options.replay ?? options.from);
 const count = replays ? 1 : positive(options.count ?? (options.minutes === undefined ? '100' : 'Infinity'));
-const endMs = performance.now() + 60_000 * positive(options.minutes ?? 'Infinity');
-
-const interrupt = new AbortController();
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => interrupt.abort());
+const minutes = positive(options.minutes ?? 'Infinity');
 
 function positive(text: string): number {
   if (Number(text) > 0) return Number(text);
   throw new RangeError(`"${text}" is not a positive number`);
 }
 
-async function run(schedule: Schedule): Promise<Outcome & Pick<Schedule, 'steps'>> {
-  if (options.processes) return { ...schedule, ...(await runOnProcesses(schedule, interrupt.signal)) };
+async function run(schedule: Schedule, interrupted: AbortSignal): Promise<Outcome & Pick<Schedule, 'steps'>> {
+  if (options.processes) return { ...schedule, ...(await runOnProcesses(schedule, interrupted)) };
   const outcome = await simulate(schedule, replays);
   const [rule] = outcome.violations.keys();
   if (!options.shrink || rule === undefined) return { ...schedule, ...outcome };
@@ -38,28 +36,27 @@ async function run(schedule: Schedule): Promise<Outcome & Pick<Schedule, 'steps'
   return { ...shortest, ...(await simulate(shortest, replays)) };
 }
 
-const total = { schedules: 0, failed: 0, acknowledged: 0, withOperator: 0 };
-for (; total.schedules < count && performance.now() < endMs && !interrupt.signal.aborted; total.schedules++) {
-  const schedule = generate(first + total.schedules);
-  const title = `seed ${schedule.seed}: ${describeSetup(schedule.setup)}: ${schedule.incidents.join(' + ')}`;
+const campaign = { name: 'survival', options, from: first, count, minutes };
+const total = await runSeeds(campaign, async (seed, interrupted) => {
+  const schedule = generate(seed);
+  const title = `seed ${seed}: ${describeSetup(schedule.setup)}: ${schedule.incidents.join(' + ')}`;
   try {
-    const { violations, story, steps, acknowledged, interventions } = await run(schedule);
-    total.acknowledged += acknowledged;
-    total.withOperator += Number(interventions > 0);
-    total.failed += Number(violations.size > 0);
+    const { violations, story, steps, acknowledged, interventions } = await run(schedule, interrupted);
+    const counts = { acknowledged, withOperator: Number(interventions > 0) };
     if (replays) console.log(story.join('\n'));
-    if (replays || options.processes || violations.size > 0) console.log(title);
-    if (options.shrink && violations.size > 0) console.log(`  ${steps.map(describeStep).join('; ')}`);
-    for (const [rule, message] of violations) console.log(`  ${rule}: ${message}`);
+    if (violations.size === 0) {
+      if (replays || options.processes) console.log(title);
+      return { counts };
+    }
+    const lines = Array.from(violations, ([rule, message]) => `${rule}: ${message}`);
+    if (options.shrink) lines.unshift(steps.map(describeStep).join('; '));
+    return { counts, failure: [title, ...lines].join('\n  ') };
   } catch (error) {
-    if (interrupt.signal.aborted) break;
-    total.failed++;
-    console.log(`${title}\n  error:`, error);
+    return { failure: `${title}\n  error: ${inspect(error)}` };
   }
-}
+});
 const { user, system } = process.cpuUsage();
 console.log(
-  `${total.schedules} schedules from seed ${first}: ${total.failed} failed, ${total.withOperator} needed an operator, ` +
-    `${total.acknowledged} acknowledged writes, ${((user + system) / 1e6).toFixed(1)} s of CPU in this process`,
+  `${total.seeds} schedules from seed ${first}: ${total.failed} failed, ${total.sum('withOperator')} needed an operator, ` +
+    `${total.sum('acknowledged')} acknowledged writes, ${((user + system) / 1e6).toFixed(1)} s of CPU in this process`,
 );
-process.exitCode = Number(total.failed > 0);

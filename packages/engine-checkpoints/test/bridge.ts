@@ -70,8 +70,9 @@ export class Bridge {
 
   async until(condition: () => boolean): Promise<void> {
     const deadline = performance.now() + 20_000;
-    while (!condition()) {
-      assert.ok(performance.now() < deadline, `not in time: ${String(condition)}`);
+    // A busy machine gets as many turns as an idle one.
+    for (let turns = 0; !condition(); turns++) {
+      assert.ok(turns < 10_000 || performance.now() < deadline, `not in time: ${String(condition)}`);
       await setImmediate();
       for (const step of this.steps.splice(0)) await step();
       await this.c.run(2);

@@ -109,11 +109,13 @@ describeWith(needs, 'the system log', () => {
 import os, socket, subprocess, sys
 log = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
 log.bind('/dev/log')
-log.settimeout(20)
+log.settimeout(120)
+open('heard', 'w').close()
 child = subprocess.Popen(sys.argv[1:])
 while True:
     message = log.recv(65536)
     print(message.decode().replace('\\n', ''), flush=True)
+    with open('heard', 'ab') as heard: heard.write(message)
     if b'the end' in message: break
 child.wait()
 `;
@@ -128,12 +130,17 @@ child.wait()
           writeFileSync(
             join(folder, 'say.mjs'),
             `import { Logging } from ${JSON.stringify(adapters)};
+          import { readFileSync } from 'node:fs';
+          const heard = async (text) => {
+            for (let left = 20_000; left > 0 && !readFileSync('heard', 'utf8').includes(text); left--)
+              await new Promise((resolve) => setTimeout(resolve, 5));
+          };
           const logging = new Logging({ ...${JSON.stringify(settings({ toSyslog: true }))}, subsystems: new Map() }, false);
           const log = logging.logs('main');
           log.warn('a warning');
-          await new Promise((resolve) => setTimeout(resolve, 300));
+          await heard('a warning');
           log.info('long ' + 'é'.repeat(2000) + ' text');
-          await new Promise((resolve) => setTimeout(resolve, 300));
+          await heard(' text');
           log.error('the end');
           await logging.close();`,
           );

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,13 +43,18 @@ describe('A client that starts together with the daemon', () => {
 
   it('says what it has waited for when the timeout expires', async () => {
     await listen(welcome(CsError.TRY_AGAIN));
-    await assert.rejects(open({ wait: 200 }), (error) => {
-      coded(
-        'COTERIE_E_CLIENT_REFUSED',
-        /^timed out after 0\.2 s waiting for .*coteried\.sock to join/,
-      )(error);
-      return error instanceof ServiceError && error.csError === CsError.TRY_AGAIN;
-    });
+    // Attempts let the time pass, so that a busy machine makes no fewer of them.
+    const clock = mock.method(performance, 'now', () => 20 * daemon.greeted);
+    await assert.rejects(
+      open({ wait: 200 }).finally(() => clock.mock.restore()),
+      (error) => {
+        coded(
+          'COTERIE_E_CLIENT_REFUSED',
+          /^timed out after 0\.2 s waiting for .*coteried\.sock to join/,
+        )(error);
+        return error instanceof ServiceError && error.csError === CsError.TRY_AGAIN;
+      },
+    );
     assert.ok(daemon.greeted > 1, `${daemon.greeted} attempts`);
     const before = daemon.greeted;
     await assert.rejects(open({ wait: 0 }), coded('COTERIE_E_CLIENT_REFUSED', /refuses connections/));

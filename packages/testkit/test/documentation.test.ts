@@ -48,24 +48,14 @@ describe('docs/testing-an-engine.md', function () {
 
   it('has an engine and a test of it that pass as they stand there', () => {
     const lines = blocks.get('sum.test.ts')!.trim().split('\n').length;
-    const output = node(folder, 'node_modules/mocha/bin/mocha.js', '--reporter', 'json', 'sum.test.js');
-    const { stats, tests } = JSON.parse(output) as Result;
+    const { stats, tests } = mocha(folder, 'sum.test.js');
     assert.equal(stats.passes, 1);
     console.log(`      its test has ${lines} lines and took ${tests[0]?.duration} ms`);
     assert.ok(lines < FEW, `${lines} lines`);
   });
 
   it('has a test of the short form that passes as it stands there', () => {
-    const output = node(
-      folder,
-      'node_modules/mocha/bin/mocha.js',
-      '--reporter',
-      'json',
-      '--timeout',
-      '60000',
-      'tally.test.js',
-    );
-    assert.equal((JSON.parse(output) as Result).stats.passes, 1);
+    assert.equal(mocha(folder, 'tally.test.js').stats.passes, 1);
   });
 
   it('lists faults that a cluster can be made to suffer, and gets over', async () => {
@@ -87,6 +77,13 @@ describe('docs/testing-an-engine.md', function () {
     }
   });
 });
+
+/** mocha's default timeout of two seconds would measure the machine. */
+function mocha(folder: string, file: string): Result {
+  return JSON.parse(
+    node(folder, 'node_modules/mocha/bin/mocha.js', '--reporter', 'json', '--timeout', '300000', file),
+  ) as Result;
+}
 
 /** What a program prints. @throws Error with that if the program fails */
 function node(folder: string, program: string, ...args: string[]): string {

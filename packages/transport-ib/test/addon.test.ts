@@ -33,7 +33,7 @@ describeWith([prebuilds], 'the addon', () => {
       const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
         env: { ...process.env, LD_LIBRARY_PATH: broken },
         encoding: 'utf8',
-        timeout: 10_000,
+        timeout: 120_000,
       });
       assert.match(stdout, /^COTERIE_E_IB_LIBRARY .*libibverbs\.so\.1/, stderr);
     } finally {

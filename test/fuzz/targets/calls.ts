@@ -5,6 +5,7 @@ import { cluster, type Prng, type SimulatedClient, type SimulatedCluster } from 
 import type * as values from '../../../packages/sdk/dist/define/values.js';
 import type * as wire from '../../../packages/sdk/dist/define/wire.js';
 import type * as layout from '../../../packages/sdk/dist/define/wire/layout.js';
+import { cpuMs } from '../cpu-time.js';
 import { mutateJson } from '../mutate-json.js';
 import { privateModule } from '../private-module.js';
 import { decoder, type Target } from '../target.js';
@@ -189,15 +190,14 @@ export const engineCalls: Target = {
       const text = Buffer.from(input.subarray(HEAD_BYTES)).toString();
       outcome = 'other';
       // The time limit of handlers waits for a thread, so elapsed time would measure the load of the machine.
-      const began = process.cpuUsage();
+      const began = cpuMs();
       clients[engine % clients.length]!.request(id, Slots, {
         first: NUMBERS[first] ?? next,
         second: NUMBERS[second] ?? next,
         text,
       });
       await pair.run(2);
-      const { user, system } = process.cpuUsage(began);
-      source.took((user + system) / 1000, outcome);
+      source.took(cpuMs() - began, outcome);
     }
     await mustServe(pair);
   },

@@ -98,9 +98,9 @@ export const database: Target = {
         return mutator.next(random, material, head);
       });
       if (input === undefined) break;
-      const began = performance.now();
+      const began = source.now();
       const outcome = operate(store, input);
-      source.took(performance.now() - began, outcome);
+      source.took(source.now() - began, outcome);
     }
     assert.deepEqual(failures, []);
     assert.deepEqual([...heard.keys()].sort(), store.keys(), 'who listens knows what is there');

@@ -57,10 +57,10 @@ export const history: Target = {
     const generate = (random: Prng) => mutator.next(random, material);
     for (let input = source.next(generate); input !== undefined; input = source.next(generate)) {
       const file = Buffer.from(input);
-      const began = performance.now();
+      const began = source.now();
       const outcome = read(file.toString());
       await readPages(file);
-      source.took(performance.now() - began, outcome);
+      source.took(source.now() - began, outcome);
     }
   },
 };

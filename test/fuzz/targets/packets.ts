@@ -132,11 +132,11 @@ export const groups: Target = {
     for (;;) {
       const payload = source.next(payloadFrom);
       if (payload === undefined) return;
-      const began = performance.now();
+      const began = source.now();
       const view = new DataView(payload.buffer, payload.byteOffset, payload.length);
       const from = 1 + (payload.length % SENDERS);
       const reason = assembler.receive(from, view, 0, payload.length);
-      source.took(performance.now() - began, reason ?? 'taken');
+      source.took(source.now() - began, reason ?? 'taken');
     }
   },
 };

@@ -99,11 +99,11 @@ async function sendRequests(pair: SimulatedCluster, source: Source): Promise<voi
     if (input === undefined) break;
     const [which = 0, away = 0] = input;
     const program = programs[which % programs.length]!;
-    const began = performance.now();
+    const began = source.now();
     if (away === 1) program.hangUp();
     else program.send(input.subarray(HEAD));
     if (left % BURST === 0) await pair.run(PACE);
-    source.took(performance.now() - began, `service ${program.service}`);
+    source.took(source.now() - began, `service ${program.service}`);
     if (left % 50 === 0) mustLive(pair);
   }
   const answered = await pair.runUntil(() => programs.every(({ settled }) => settled), PATIENCE, 10);

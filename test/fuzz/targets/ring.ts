@@ -85,11 +85,11 @@ async function disturb(ring: SimulatedCluster, source: Source, forger: Forger): 
     if (input === undefined) return false;
     const [pause = 0, to = 1] = input;
     const state = ring.alive(to)?.state ?? 'unknown node';
-    const began = performance.now();
+    const began = source.now();
     forger.inject(to, input.subarray(HEAD));
     // Without a pause, the packet arrives together with the next one.
     if (pause > 0) await ring.run(ARRIVAL);
-    source.took(performance.now() - began, state);
+    source.took(source.now() - began, state);
     if (pause > 0) await ring.run(pauseOf(pause));
     if (left % 50 === 0) mustLive(ring);
   }

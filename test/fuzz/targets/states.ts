@@ -41,9 +41,9 @@ export const states: Target = {
       }
       const { node } = current;
       const { state } = node.totem;
-      const began = performance.now();
+      const began = source.now();
       node.receive(input.subarray(HEAD));
-      const took = performance.now() - began;
+      const took = source.now() - began;
       node.wait(pause);
       assert.equal(node.fatal, undefined);
       node.sent.length = node.own.length = 0;

@@ -225,12 +225,12 @@ async function sendBytes(single: SimulatedCluster, door: Door, source: Source): 
     if (input === undefined) break;
     const [number = 0, away = 0] = input;
     const which = number % CONNECTIONS;
-    const began = performance.now();
+    const began = source.now();
     if (away === 1) connections[which]!.hangUp();
     else connections[which]!.send(input.subarray(HEAD));
     if (left % BURST === 0) await single.run(PACE);
     const { connected, service } = connections[which]!;
-    source.took(performance.now() - began, connected ? `service ${service}` : 'disconnected');
+    source.took(source.now() - began, connected ? `service ${service}` : 'disconnected');
     if (!connected) connections[which] = connect(undefined, which);
     if (left % 50 === 0) mustLive(single);
   }

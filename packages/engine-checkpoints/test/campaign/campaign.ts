@@ -1,9 +1,10 @@
 import { parseArgs } from 'node:util';
+import { runSeeds } from '@coterie/test-support';
 import { plants, type Plant } from './plants.js';
 import { runSchedule } from './schedule.js';
 
 /*
- * Runs many random schedules: `npm run campaign -- --from 1 --count 20000`. Ctrl-C ends it with the sum. With `--plant NAME` the engine has a bug,
+ * Runs many random schedules: `npm run campaign -- --from 1 --count 20000`. It resumes after Ctrl-C. With `--plant NAME` the engine has a bug,
  * and the first schedule that finds it ends the run. Prints the seed of each schedule with a violation.
  */
 const { values } = parseArgs({
@@ -21,17 +22,9 @@ if (!(from >= 0 && count > 0) || (plant !== undefined && !(plant in plants))) {
   process.exit(2);
 }
 
-const began = performance.now();
-let failed = 0;
-let run = 0;
-let stopped = false;
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => (stopped = true));
-for (; run < count && !stopped && (plant === undefined || failed === 0); run++) {
-  const violations = await runSchedule(from + run, plant);
-  if (violations.length === 0) continue;
-  failed++;
-  console.log(`seed ${from + run}: ${violations.slice(0, 3).join('\n')}`);
-}
-const seconds = Math.round((performance.now() - began) / 1000);
-console.log(`${run} schedules in ${seconds} s, ${failed} with a violation`);
-process.exitCode = failed > 0 ? 1 : 0;
+const campaign = { name: 'checkpoints', options: plant, from, count, stopsAtFailure: plant !== undefined };
+const { seeds, seconds, failed } = await runSeeds(campaign, async (seed) => {
+  const violations = await runSchedule(seed, plant);
+  return violations.length === 0 ? {} : { failure: `seed ${seed}: ${violations.slice(0, 3).join('\n')}` };
+});
+console.log(`${seeds} schedules in ${Math.round(seconds)} s, ${failed} with a violation`);

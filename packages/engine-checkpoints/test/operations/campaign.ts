@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util';
+import { runSeeds } from '@coterie/test-support';
 import { runOperations } from './schedule.js';
 
 /* Runs many schedules of operations: `npm run campaign:operations -- --from 1 --count 10000`. Prints each seed with a violation. */
@@ -12,19 +13,11 @@ if (!(from >= 0 && count > 0)) {
   process.exit(2);
 }
 
-const began = performance.now();
-let [run, failed, acknowledged] = [0, 0, 0];
-let stopped = false;
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => (stopped = true));
-for (; run < count && !stopped; run++) {
-  const { violations, writes } = await runOperations(from + run);
-  acknowledged += writes;
-  if (violations.length === 0) continue;
-  failed++;
-  console.log(`seed ${from + run}: ${violations.slice(0, 3).join('\n')}`);
-}
-const seconds = Math.round((performance.now() - began) / 1000);
+const total = await runSeeds({ name: 'checkpoint-operations', from, count }, async (seed) => {
+  const { violations, writes } = await runOperations(seed);
+  const failure = violations.length === 0 ? undefined : `seed ${seed}: ${violations.slice(0, 3).join('\n')}`;
+  return { failure, counts: { writes } };
+});
 console.log(
-  `${run} schedules with ${acknowledged} acknowledged writes in ${seconds} s, ${failed} with a violation`,
+  `${total.seeds} schedules with ${total.sum('writes')} acknowledged writes in ${Math.round(total.seconds)} s, ${total.failed} with a violation`,
 );
-process.exitCode = failed > 0 ? 1 : 0;

@@ -3,23 +3,13 @@
  *
  * usage: node packages/engine-locks/dist-test/schedules/campaign.js [--from 1] [--count 20000]
  */
+import { on, once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { Worker, isMainThread, parentPort, workerData } from 'node:worker_threads';
+import { Worker, isMainThread, parentPort } from 'node:worker_threads';
+import { runSeeds, type SeedResult } from '@coterie/test-support';
 import { runSchedule } from './schedule.js';
-
-interface Found {
-  readonly seed: number;
-  readonly violations: readonly string[];
-  readonly grants: number;
-}
-
-interface Part {
-  readonly from: number;
-  readonly to: number;
-  readonly step: number;
-}
 
 if (isMainThread) {
   const { values } = parseArgs({
@@ -34,30 +24,25 @@ if (isMainThread) {
     number,
     number,
   ];
-  const started = performance.now();
-  let [done, bad, grants] = [0, 0, 0];
-  const part = (first: number): Promise<void> =>
-    new Promise((resolve, reject) => {
-      const data: Part = { from: first, to: from + count, step: workers };
-      const worker = new Worker(fileURLToPath(import.meta.url), { workerData: data });
-      worker.on('message', (found: Found) => {
-        done++;
-        grants += found.grants;
-        if (found.violations.length > 0) {
-          bad++;
-          process.stdout.write(`seed ${found.seed}:\n  ${found.violations.join('\n  ')}\n`);
-        }
-        if (done % 1000 === 0) process.stdout.write(`${done} schedules\n`);
-      });
-      worker.on('error', reject);
-      worker.on('exit', () => resolve());
-    });
-  await Promise.all(Array.from({ length: workers }, (_, i) => part(from + i)));
-  const seconds = ((performance.now() - started) / 1000).toFixed(0);
-  process.stdout.write(`${done} schedules with ${grants} grants in ${seconds} s, ${bad} with violations\n`);
-  process.exitCode = bad === 0 && done === count ? 0 : 1;
+  const threads = new Map<number, Worker>();
+  const total = await runSeeds({ name: 'locks', from, count, jobs: workers }, async (seed, _, job) => {
+    const thread = threads.get(job) ?? new Worker(fileURLToPath(import.meta.url));
+    // A thread that throws has ended.
+    threads.delete(job);
+    thread.postMessage(seed);
+    const [result] = (await once(thread, 'message')) as [SeedResult];
+    threads.set(job, thread);
+    if (seed % 1000 === 0) console.log(`seed ${seed} is done`);
+    return result;
+  });
+  await Promise.all(Array.from(threads.values(), (thread) => thread.terminate()));
+  console.log(
+    `${total.seeds} schedules with ${total.sum('grants')} grants in ${total.seconds.toFixed(0)} s, ${total.failed} with violations`,
+  );
 } else {
-  const { from, to, step } = workerData as Part;
-  for (let seed = from; seed < to; seed += step)
-    parentPort!.postMessage({ seed, ...(await runSchedule(seed)) } satisfies Found);
+  for await (const [seed] of on(parentPort!, 'message') as AsyncIterable<[number]>) {
+    const { violations, grants } = await runSchedule(seed);
+    const failure = violations.length === 0 ? undefined : `seed ${seed}:\n  ${violations.join('\n  ')}`;
+    parentPort!.postMessage({ failure, counts: { grants } } satisfies SeedResult);
+  }
 }

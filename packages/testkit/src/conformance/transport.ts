@@ -209,11 +209,11 @@ function unicastUntilHeard(from: TransportNode, to: TransportNode, unknown: stri
 
 /** Makes an attempt again and again until it has led to something. @throws AssertionError if that takes too long */
 async function until(condition: () => boolean, attempt: () => void = () => undefined): Promise<void> {
-  const deadline = performance.now() + PATIENCE;
-  for (;;) {
+  // Counts the pauses, because the time in which a busy machine runs other processes is not the transport's.
+  for (let waited = PAUSE; ; waited += PAUSE) {
     attempt();
     await setTimeout(PAUSE);
     if (condition()) return;
-    assert.ok(performance.now() < deadline, `timeout after ${PATIENCE} ms`);
+    assert.ok(waited < PATIENCE, `timeout after ${PATIENCE} ms`);
   }
 }
