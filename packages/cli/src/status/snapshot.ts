@@ -2,6 +2,7 @@ import type { RingStatus, VoteStatus } from '@coterie/engine-quorum/internal';
 import { legacyGatherCode, legacyLinkCode } from '@coterie/engine-history/internal';
 import type { DatabaseValue, GatherReason, LinkDownReason } from '@coterie/sdk';
 import { clockErrors, type ClockError } from './clock-errors.js';
+import { pluginProblems, type PluginProblem } from './plugin-problems.js';
 import { toleratedFailures } from './tolerance.js';
 
 export type { RingStatus };
@@ -170,6 +171,8 @@ export interface Snapshot {
   readonly lengthenedToken?: number;
   /** Undefined while the ring makes progress. */
   readonly stall: Stall | undefined;
+  /** The nodes that cannot join a new ring because their disks do not answer. */
+  readonly hungDisks?: readonly number[];
   /** Why this node stays away from the others; undefined if it does not. */
   readonly withdrawn: string | undefined;
   /** True: the ring has quorum, and all replicated state is complete and writable. Undefined: the daemon is of an older version. */
@@ -186,6 +189,7 @@ export interface Snapshot {
   readonly discarded: string | undefined;
   readonly aside: readonly SuspendedEngine[];
   readonly bugs?: readonly EngineBug[];
+  readonly pluginProblems?: readonly PluginProblem[];
   readonly clocks?: readonly ClockError[];
   readonly failing: readonly FailingProgram[];
   /** How the configuration files of the nodes differ, or else the settings with which they run. */
@@ -224,6 +228,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     slow: slow(keys),
     ...starvation(keys),
     stall: stall(keys),
+    ...hungDisks(keys),
     withdrawn: text(keys, 'runtime.ring.withdrawn'),
     ready: keys.has('runtime.state.ready') ? number(keys.get('runtime.state.ready')) === 1 : undefined,
     waiting: text(keys, 'runtime.state.waiting'),
@@ -233,6 +238,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     discarded: text(keys, 'runtime.state.discarded')?.replace(/^\d+: /, ''),
     aside: suspendedEngines(keys),
     bugs: engineBugs(keys),
+    pluginProblems: pluginProblems(keys),
     clocks: clockErrors(keys),
     failing: failingPrograms(keys),
     differences: {
@@ -373,6 +379,11 @@ function broken(keys: Keys): BrokenConnection[] {
   return positions(keys, 'runtime.ring.unheard.').flatMap((to) =>
     words(text(keys, `runtime.ring.unheard.${to}`)).map((from) => ({ from: Number(from), to: Number(to) })),
   );
+}
+
+function hungDisks(keys: Keys): Pick<Snapshot, 'hungDisks'> {
+  const nodes = words(text(keys, 'runtime.ring.hung_disks')).map(Number);
+  return nodes.length === 0 ? {} : { hungDisks: nodes };
 }
 
 function starvation(keys: Keys): Pick<Snapshot, 'starved' | 'lengthenedToken'> {

@@ -60,7 +60,9 @@ export class SimulatedStore {
 
   /** Decides whether the commit that was underway has reached the disk. @internal */
   losePower(): void {
-    if (this.unsynced !== undefined && this.random.chance(0.5) && !this.lost) this.apply(this.unsynced);
+    const { unsynced, disk, random } = this;
+    if (unsynced !== undefined && (disk.keepsUnsynced ?? random.chance(0.5)) && !this.lost)
+      this.apply(unsynced);
     this.unsynced = undefined;
   }
 
@@ -125,7 +127,9 @@ export class SimulatedStore {
   }
 
   private afterSync(timers: Timers, run: () => void): void {
-    timers.timer(run).start(FSYNC_MS + this.disk.latency);
+    const { disk } = this;
+    const timer = timers.timer(() => (disk.isHung ? disk.whenResponsive(() => timer.start(0)) : run()));
+    timer.start(FSYNC_MS + disk.latency);
   }
 
   private apply({ whole, changes }: Commit): void {

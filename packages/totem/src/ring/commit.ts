@@ -8,10 +8,8 @@ import { stateReasons } from './gather-reasons.js';
 import { prepareGoodbye } from './goodbyes.js';
 import { nodeSet, sameSet, without } from './node-set.js';
 import { Preference } from './preference.js';
+import { RING_SEQUENCE_STEP } from './ring-sequences.js';
 import { goWithout } from './sides.js';
-
-/** The sequence of a new ring is higher by this than the highest one heard of (Totem §6.2). */
-export const RING_SEQUENCE_STEP = 4;
 
 /** All agree, and this node is the representative: it proposes the new ring, unless its tokens have no way. */
 export function proposeRing(r: RingContext): void {
@@ -71,6 +69,7 @@ export function enterCommit(r: RingContext, token: CommitToken): void {
   r.enter('commit', stateReasons.commit);
   timers.tokenLoss.start(r.settings.token);
   const { ring } = r;
+  r.disk.holds(ring.sequence);
   r.ports.ringIds.reserve(ring.sequence, (error) => r.transitions.resume(() => passOn(r, ring, error)));
 }
 
@@ -78,11 +77,7 @@ export function enterCommit(r: RingContext, token: CommitToken): void {
 function passOn(r: RingContext, ring: RingId, error: Error | undefined): void {
   // The disk may take longer than the other nodes wait. Then they form another ring by now.
   if (r.state !== 'commit' || r.ring !== ring) return;
-  if (error !== undefined) {
-    r.left = true;
-    r.upcalls.fatal(error);
-    return;
-  }
+  if (error !== undefined) return r.fail(error);
   prepareGoodbye(r);
   r.resend.quickly();
   r.transmitToken();
