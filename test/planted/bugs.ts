@@ -2,6 +2,7 @@ import type { PlantedBug } from './bug.js';
 import { cutOffBugs } from './bugs/cut-off.js';
 import { knownBugs } from './bugs/known.js';
 import { replicationBugs } from './bugs/replication.js';
+import { serviceBugs } from './bugs/service.js';
 import { stabilityBugs } from './bugs/stability.js';
 
 /**
@@ -12,6 +13,7 @@ export const bugs: readonly PlantedBug[] = [
   ...stabilityBugs,
   ...cutOffBugs,
   ...replicationBugs,
+  ...serviceBugs,
 ];
 
 export function findBug(name: string): PlantedBug {

@@ -1,6 +1,7 @@
 import type { PlantedBug } from './bug.js';
 import { cutOffBugs } from './bugs/cut-off.js';
 import { replicationBugs } from './bugs/replication.js';
+import { serviceBugs } from './bugs/service.js';
 import { stabilityBugs } from './bugs/stability.js';
 import { knetBugs } from './knet/bugs.js';
 import { readFound } from './knet/found.js';
@@ -31,6 +32,11 @@ ${table(['Bug', 'What is wrong'], rowsOf(cutOffBugs))}
 Each node's own assertions find these bugs, and suspend the engine.
 
 ${table(['Bug', 'What is wrong'], rowsOf(replicationBugs))}
+## In the service layer
+
+[The service campaign](../service/README.md) finds these bugs.
+
+${table(['Bug', 'What is wrong'], rowsOf(serviceBugs))}
 ## In the transport knet
 
 The bugs are in what the transport gets from outside: its sockets, encryption, settings and time. Random schedules over several

@@ -1,18 +1,38 @@
 /** The command line of the campaign: see README.md. */
-import { parseArgs } from 'node:util';
+import { inspect, parseArgs } from 'node:util';
+import { runSeeds } from '@coterie/test-support';
 import { runSeed } from './run.js';
 
 const { values: options } = parseArgs({
   options: {
     from: { type: 'string', default: '1' },
-    count: { type: 'string', default: '100' },
+    count: { type: 'string' },
+    minutes: { type: 'string' },
     replay: { type: 'string' },
   },
 });
-const first = Number(options.replay ?? options.from);
-for (let seed = first; seed < first + (options.replay ? 1 : Number(options.count)); seed++) {
-  const t = process.cpuUsage();
-  const { violation, story, acknowledged, struck } = await runSeed(seed);
-  if (options.replay) console.log(story.join('\n'));
-  console.log(seed, acknowledged, struck.length, process.cpuUsage(t).user / 1e6, violation ?? '');
+const replays = options.replay !== undefined;
+const from = positive(options.replay ?? options.from);
+const count = replays ? 1 : positive(options.count ?? (options.minutes === undefined ? '100' : 'Infinity'));
+const minutes = positive(options.minutes ?? 'Infinity');
+
+function positive(text: string): number {
+  if (Number(text) > 0) return Number(text);
+  throw new RangeError(`"${text}" is not a positive number`);
 }
+
+const total = await runSeeds({ name: 'service', options, from, count, minutes }, async (seed) => {
+  try {
+    const { violation, story, acknowledged, struck } = await runSeed(seed);
+    if (replays) console.log(story.join('\n'));
+    const counts = { acknowledged, faults: struck.length };
+    return violation
+      ? { counts, failure: `seed ${seed}: ${violation.rule}: ${violation.message}` }
+      : { counts };
+  } catch (error) {
+    return { failure: `seed ${seed}: ${inspect(error)}` };
+  }
+});
+console.log(
+  `${total.seeds} seeds from ${from}: ${total.failed} failed, ${total.sum('faults')} faults, ${total.sum('acknowledged')} acknowledged calls`,
+);

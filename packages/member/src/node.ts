@@ -1,3 +1,4 @@
+import { workerData } from 'node:worker_threads';
 import { planReload, type Configuration } from '@coterie/config';
 import {
   Executive,
@@ -24,6 +25,7 @@ import {
 } from '@coterie/platform';
 import { HistoryFiles, HistoryStore, MemoryHistory } from '@coterie/engine-history/internal';
 import type { Logger, NodeId, Storage } from '@coterie/sdk';
+import { ImportableEngines } from '@coterie/sdk/internal';
 import type { MemberConfiguration } from './configuration.js';
 import { configure } from './configure.js';
 import { MemberEngine } from './engine.js';
@@ -36,6 +38,7 @@ import { ringIdsFromClock } from './ring-ids.js';
 import { folderOf } from './run-folder.js';
 import { watchSharedNames } from './shared-names.js';
 import { refuseIgnoredData } from './state-folder.js';
+import type { ThreadData } from './thread.js';
 
 const timers = new SystemTimers(systemClock);
 
@@ -112,7 +115,12 @@ export class MemberNode {
       supervisor: new SystemSupervisor(logs('main')),
       listener,
       uid: process.getuid?.() ?? -1,
-      hostPorts: new Map([[HistoryStore, history]]),
+      hostPorts: new Map<symbol, unknown>([
+        [HistoryStore, history],
+        ...((workerData as ThreadData | undefined)?.isCoterieMember
+          ? [[ImportableEngines, true] as const]
+          : []),
+      ]),
       recentLog,
     });
     publishVersion(executive.database);

@@ -25,7 +25,7 @@ import {
   TraceFile,
   UnixListener,
 } from '@coterie/platform';
-import { LOOP, defaultStateDir } from '@coterie/sdk/internal';
+import { ImportableEngines, LOOP, defaultStateDir } from '@coterie/sdk/internal';
 import { onDemand } from '../engines/state-keys.js';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';
@@ -169,6 +169,7 @@ class Daemon {
       configurationFile: file,
       hostPorts: new Map<symbol, unknown>([
         [ConfigurationEditor, file.editor],
+        [ImportableEngines, true],
         [LocalSocket, { path: join(this.line.runDir, SOCKET_NAME) }],
       ]),
       httpListener: new SystemHttpListener(),

@@ -1,5 +1,3 @@
-import { isAbsolute } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { ServiceEngine } from '../plugin/engine.js';
 import { inject } from '../plugin/inject.js';
 import { definePlugin, type Injectable } from '../plugin/plugin.js';
@@ -22,6 +20,7 @@ import type {
   Widened,
 } from './definition.js';
 import { DefinedEngine } from './engine.js';
+import { callingModules, noteDefinition } from './isolation/source.js';
 import { OPTIONAL_PORTS, PORTS, type Ports } from './ports.js';
 import type { MapsOf, TableTypes } from './tables/table.js';
 import { writeState } from './values.js';
@@ -78,7 +77,9 @@ export function defineEngine<
 export function defineEngine(given: object): EngineDefinition {
   const spec = given as Spec;
   const earlier = versionsOf(spec.upgrade?.from) ?? [];
-  const latest = versionOf(spec, earlier.at(-1));
+  const modules = callingModules(defineEngine);
+  const latest = versionOf(spec, earlier.at(-1), modules);
+  noteDefinition(latest);
   const versions = [...earlier, latest];
   if (latest.tables === undefined) checkFirstState(spec);
   const { name, durable = false } = spec;
@@ -105,7 +106,7 @@ export function defineEngine(given: object): EngineDefinition {
     durable,
     ...(settings.length > 0 && { schema: schemaOf(settings) }),
     manifest: { manifest: 1, kind: 'engine', name, service: { number: service, wire } } as const,
-    module: callingModule(),
+    module: modules[0],
   });
 }
 
@@ -173,17 +174,4 @@ function schemaOf(
   const properties = Object.fromEntries(settings.map(([key, value]) => [key, { type: typeof value }]));
   const schema = { type: 'object', properties, additionalProperties: false } as const;
   return schema;
-}
-
-function callingModule(): string | undefined {
-  const { prepareStackTrace, stackTraceLimit } = Error;
-  try {
-    Object.assign(Error, { prepareStackTrace: (_: Error, sites: unknown) => sites, stackTraceLimit: 1 });
-    const trace: { stack?: NodeJS.CallSite[] } = {};
-    Error.captureStackTrace(trace, defineEngine);
-    const file = trace.stack?.[0]?.getFileName() ?? undefined;
-    return file !== undefined && isAbsolute(file) ? pathToFileURL(file).href : file;
-  } finally {
-    Object.assign(Error, { prepareStackTrace, stackTraceLimit });
-  }
 }

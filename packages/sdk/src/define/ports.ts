@@ -12,6 +12,7 @@ import type { TokenOutbox } from '../ports/token-hook.js';
 import type { NodeId } from '../ring.js';
 import { ActionFakes } from './actions/action.js';
 import type { Injected } from './definition.js';
+import { ImportableEngines } from './isolation/source.js';
 import { RealTimeLimit } from './tables/time-limit.js';
 
 /** What every defined engine injects. */
@@ -29,7 +30,7 @@ export const PORTS = {
   ClientRouter,
   Database,
 };
-export const OPTIONAL_PORTS = { ActionFakes, TimeLimits };
+export const OPTIONAL_PORTS = { ActionFakes, ImportableEngines, TimeLimits };
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;
 
 /** 128 random bits in hexadecimal. */

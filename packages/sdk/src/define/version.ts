@@ -1,6 +1,7 @@
 import { actionsOf, type Action, type ActionFunction, type ActionOptions } from './actions/action.js';
 import { scheduleOf, type Schedule } from './cron.js';
 import type { EngineSpec, EventTypes, Handlers, SettingValues, Tokens } from './definition.js';
+import type { EngineSource } from './isolation/source.js';
 import { argumentCheck, type ArgumentCheck } from './schemas.js';
 import { schemasOf, type TableSchema } from './tables/schema.js';
 import type { TableTypes } from './tables/table.js';
@@ -40,6 +41,7 @@ export interface Version {
   readonly number: number;
   readonly spec: Spec;
   readonly earlier: Version | undefined;
+  readonly source: EngineSource;
   /** Undefined: it has `state`. */
   readonly tables: readonly TableSchema[] | undefined;
   readonly commands: ReadonlyMap<string, Handler>;
@@ -58,7 +60,11 @@ const OF_CONTEXTS = ['state', 'now', 'settings', 'caller', 'random', 'after', 'c
 const OF_ACTIONS = ['id', 'attempt', 'signal', 'call', 'use'];
 
 /** Checks all that a compiler would, because JavaScript has none. @throws TypeError that says what is wrong */
-export function versionOf(spec: Spec, earlier: Version | undefined): Version {
+export function versionOf(
+  spec: Spec,
+  earlier: Version | undefined,
+  modules: readonly string[] = [],
+): Version {
   const { name, commands, queries = {}, internal = {}, actions = {}, schemas = {}, upgrade } = spec;
   const demand = (holds: boolean, otherwise: string): void => {
     if (!holds) throw new TypeError(`defineEngine ${String(name)}: ${otherwise}`);
@@ -170,6 +176,7 @@ export function versionOf(spec: Spec, earlier: Version | undefined): Version {
     number,
     spec,
     earlier,
+    source: { name, version: number, modules },
     tables,
     commands: new Map([...handlers(commands), ...handlers(internal)]),
     queries: handlers(queries),
