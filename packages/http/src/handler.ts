@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { DaemonOptions } from '@coterie/sdk/client';
 import { argumentsOf, idempotencyOf, readBody } from './call-request.js';
-import { EVENT_STREAM } from './client/protocol.js';
+import { EVENT_STREAM, SUSPECT_HEADER } from './client/protocol.js';
 import { MAX_BODIES_BYTES, MAX_CALLS, MAX_STREAMS } from './limits.js';
 import { openApiOf } from './openapi.js';
 import { Output } from './output.js';
@@ -114,9 +114,10 @@ class Gateway {
       : idempotency === undefined
         ? engine.commands
         : engine.commands.withOptions(idempotency);
-    const args = await this.call(request, search, async (given) =>
-      live ? given : this.output.value(response, await client.call(method, ...given)),
-    );
+    const args = await this.call(request, search, async (given) => {
+      if (SUSPECT_HEADER in request.headers && tables !== undefined) await engine.suspect(method, given);
+      return live ? given : this.output.value(response, await client.call(method, ...given));
+    });
     if (args !== undefined) await this.stream(() => streams.watch(response, method, args));
   }
 

@@ -24,6 +24,7 @@ export function problemOf(error: unknown): Problem {
   const { code, message: detail, cause } = error as Error & { code?: string };
   const effect = mayHaveTakenEffect(error);
   const problem = { detail, mayHaveTakenEffect: effect };
+  if (code === 'COTERIE_E_CALL_FATAL') return { status: 500, code, ...problem };
   if (code === 'COTERIE_E_CALL_FAILED' || code === 'COTERIE_E_CALL_INVALID') {
     const data: Record<string, unknown> = { ...(cause as object | undefined) };
     return { status: code === 'COTERIE_E_CALL_INVALID' ? 400 : statusOf(data), code, ...problem, data };

@@ -11,6 +11,8 @@ import { Refusal } from './problem.js';
 
 /** No engine has this query. Its refusal takes the way of any linearizable answer, so it proves that the node is current. */
 const PING = '';
+/** Has the node try a call in a child process before it runs it. Earlier releases refuse this query. */
+const SUSPECT = '$suspect';
 const PING_TIMEOUT_MS = 5000;
 
 export interface EngineAddress {
@@ -33,7 +35,7 @@ export class ServedEngine {
     const pinged: EngineDescription = {
       ...description,
       commands: [],
-      queries: [...description.queries, PING],
+      queries: [...description.queries, PING, SUSPECT],
     };
     this.queries = use(pinged, daemon, options).withOptions({ linearizable: true });
   }
@@ -53,6 +55,16 @@ export class ServedEngine {
 
   watch(query: string, args: readonly unknown[]): AsyncIterableIterator<unknown, undefined> {
     return (Reflect.get(this.queries, query) as Watchable).watch(...args);
+  }
+
+  /** @throws Refusal */
+  async suspect(method: string, args: readonly unknown[]): Promise<void> {
+    await this.queries
+      .withOptions({ linearizable: false })
+      .call(SUSPECT, method, ...args)
+      .catch((error: Error & { code?: string }) => {
+        if (error.code !== 'COTERIE_E_CALL_INVALID') throw new Refusal(503, error.message);
+      });
   }
 
   /** Resolves if the node has quorum and the latest state. */

@@ -1,5 +1,6 @@
 import { Worker, type MessagePort } from 'node:worker_threads';
 import { CoterieError, type ErrorCode } from '@coterie/sdk';
+import { shareInspectorPort } from '@coterie/sdk/internal';
 import type { MemberConfiguration } from './configuration.js';
 import { ended } from './ended.js';
 import { leaveOnExit } from './exit-hooks.js';
@@ -9,6 +10,7 @@ import type { FromThread, ThreadData, ToThread } from './thread.js';
 
 /** Runs the member in a thread of its own, which the program does not wait for when it ends. */
 export function startInWorker(options: MemberConfiguration, log: Log, joined: () => void): NodeHandle {
+  shareInspectorPort();
   const running = new SharedArrayBuffer(4);
   const worker = new Worker(new URL('./worker-main.js', import.meta.url), {
     workerData: { isCoterieMember: true, options, running } satisfies ThreadData,

@@ -27,5 +27,6 @@ export { WriteBuffer } from './client/write-buffer.js';
 export { TimeLimits, type TimeLimit } from './ports/time-limits.js';
 export { runTerminable, timeLimitExceeded } from './define/tables/terminable.js';
 export { threadCpuMs } from './define/tables/thread-cpu.js';
+export { shareInspectorPort } from './define/tables/debugger.js';
 export { ImportableEngines } from './define/isolation/source.js';
 export { ActionFakes, type ActionFunction } from './define/actions/action.js';

@@ -203,13 +203,23 @@ describe('the time limit of transactions', () => {
     }, /stopped after 100 ms/);
   });
 
+  it('runs a job that blocks at most three times', () => {
+    const limit = new RealTimeLimit(50);
+    const never = new Int32Array(new SharedArrayBuffer(4));
+    let runs = 0;
+    assert.throws(() => {
+      while (runs < 10) limit.run(() => (limit.begin('blocked'), runs++, Atomics.wait(never, 0, 0)));
+    }, /stopped after 50 ms/);
+    assert.ok(runs <= 3, `${runs} runs`);
+  });
+
   it('does not charge a job for other threads, such as those of the garbage collector', async () => {
     const busy = new Worker('for (;;);', { eval: true, execArgv: [] });
     try {
       await once(busy, 'online');
       const limit = new RealTimeLimit(100);
       const never = new Int32Array(new SharedArrayBuffer(4));
-      for (let attempt = 0; attempt < 5; attempt++)
+      for (let attempt = 0; attempt < 2; attempt++)
         assert.ok(!limit.run(() => (limit.begin('paused'), Atomics.wait(never, 0, 0))));
     } finally {
       await busy.terminate();

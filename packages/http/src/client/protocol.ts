@@ -5,6 +5,8 @@ export const PROBLEM_JSON = 'application/problem+json';
 export const EVENT_STREAM = 'text/event-stream';
 export const KEY_HEADER = 'idempotency-key';
 export const EXPIRES_HEADER = 'idempotency-expires';
+/** Says that a node has stopped answering while it had this request. The request may be the cause. */
+export const SUSPECT_HEADER = 'coterie-suspect';
 
 /** The body of a failure, as in RFC 9457. */
 export interface Problem {

@@ -5,7 +5,7 @@ import type { Client } from '../ports/clients.js';
 import type { Cluster } from '../ports/cluster.js';
 import type { Session } from '../ports/sessions.js';
 import type { StateSynchroniser } from '../replication/durably.js';
-import { sameRing, type NodeId, type RingId } from '../ring.js';
+import { sameRing, type NodeId, type RingId, type ViewChange } from '../ring.js';
 import { Alarm } from '../time/alarm.js';
 import { EngineClock } from './clock/engine-clock.js';
 import { MAX_SKEW_MS } from './clock/majority.js';
@@ -14,6 +14,7 @@ import type { EngineDescription } from './definition.js';
 import { ErrorLog } from './error-log.js';
 import type { Applied, Form, StepSender } from './form.js';
 import { unusable } from './invocation.js';
+import { Quarantine } from './isolation/quarantine.js';
 import { Listeners } from './listeners.js';
 import { Watches } from './live/watches.js';
 import { randomId, tokenTrigger, type Ports } from './ports.js';
@@ -108,18 +109,19 @@ export class DefinedEngine implements Engine {
       requestToken: tokenTrigger(ports, () => this.form.atToken()),
     };
     const results = new ResultCheck(ports, sender.requestToken);
+    const quarantine = new Quarantine(description.name, ports);
     const replica = (this.replica = new Replica(
       versions,
       ports,
       environment,
       this.clock,
-      [results.delivery, this.clock.walls.delivery],
+      [results.delivery, this.clock.walls.delivery, quarantine.delivery],
       () => (this.stability = { safe: false, waiting: undefined }),
     ));
     this.sync = replica.sync;
     const latest = versions.at(-1)!;
     this.tablesForm =
-      latest.tables && new TablesForm(description, latest, replica, environment, ports, sender);
+      latest.tables && new TablesForm(description, latest, replica, environment, ports, sender, quarantine);
     const importer = this.tablesForm && new Importer(this.tablesForm.runtime, replica.peers, ports, sender);
     this.stateForm = new StateForm(versions, replica, results, importer, ports, sender);
     this.alarm = new Alarm(
@@ -160,8 +162,8 @@ export class DefinedEngine implements Engine {
     return this.form.contents;
   }
 
-  onView(): void {
-    this.tablesForm?.reset();
+  onView({ left }: ViewChange): void {
+    this.tablesForm?.ringChanged(left);
     this.stateForm.reset();
     this.queries.reset();
     this.unshifted.clear();
@@ -170,8 +172,7 @@ export class DefinedEngine implements Engine {
   onSynchronised(): void {
     this.replica.complete = true;
     this.clock.resume();
-    this.tablesForm?.checkShapes();
-    if (this.replica.tables.started) this.tablesForm?.report();
+    this.tablesForm?.synchronised();
     this.watches.changed();
     this.announce();
   }

@@ -12,6 +12,12 @@ export const errors = declareErrors({
     remedy:
       'See the message. The log of the node has the stack of a TypeError, ReferenceError or RangeError.',
   },
+  COTERIE_E_CALL_FATAL: {
+    meaning:
+      'The call may have ended a node, so it was tried in a child process, and has ended that too. Nothing has changed.',
+    remedy:
+      'Do not repeat it. Find what the handler allocates or calls with these arguments, and bound them with a schema.',
+  },
   COTERIE_E_CALL_INVALID: {
     meaning: 'The engine has no such command or query, or it refuses the arguments. Nothing has changed.',
     remedy:

@@ -22,6 +22,8 @@ export interface ActionFailure {
   readonly error: string;
   /** Where it has run. Absent in the rows of earlier releases. */
   readonly node?: NodeId;
+  /** True: that node has not reported a result, and may have died of the attempt. */
+  readonly lost?: boolean | undefined;
 }
 
 export function actionId(keyspace: Keyspace, timer: number): string | undefined {

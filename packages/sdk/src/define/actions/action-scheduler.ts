@@ -24,6 +24,8 @@ export interface ActionPlan {
   readonly leased: Attempt[];
   /** The attempts whose results are in the record. */
   readonly reported: Attempt[];
+  /** Those of `leased` that follow an attempt whose node was lost. */
+  readonly suspects: Attempt[];
 }
 
 /** Takes leases on the actions that are due, records their results, and takes over from nodes that are gone. It changes only its batch. */
@@ -47,7 +49,7 @@ export class ActionScheduler {
   }
 
   run(batch: Batch): ActionPlan {
-    const plan: ActionPlan = { leased: [], reported: [] };
+    const plan: ActionPlan = { leased: [], reported: [], suspects: [] };
     for (const action of this.actions.values()) {
       const before = leasesOf(batch.writes, action.name);
       const kept = this.release(batch, this.report(batch, action, before, plan));
@@ -93,13 +95,24 @@ export class ActionScheduler {
     return leases.filter((lease) => {
       if (this.endOf(lease) > batch.now || !batch.hasRoom) return true;
       const [timer, node, number] = lease;
-      recordFailure(batch, { timer, number, node, error: `node ${node} has not reported its result` });
+      recordFailure(batch, {
+        timer,
+        number,
+        node,
+        error: `node ${node} has not reported its result`,
+        lost: true,
+      });
       return false;
     });
   }
 
   /** Returns the new leases. */
-  private lease(batch: Batch, action: Action, held: readonly Lease[], { leased }: ActionPlan): Lease[] {
+  private lease(
+    batch: Batch,
+    action: Action,
+    held: readonly Lease[],
+    { leased, suspects }: ActionPlan,
+  ): Lease[] {
     const { writes, now } = batch;
     const leases: Lease[] = [];
     while (held.length + leases.length < action.concurrency && batch.hasRoom && this.runner.accepts) {
@@ -107,11 +120,13 @@ export class ActionScheduler {
       if (due > now || held.some(([other]) => other === timer)) break;
       // In other code, the timer may have been set for a command of this name.
       const id = actionId(writes, timer) ?? setActionId(writes, timer, batch.runtime.environment.randomId());
-      const number = (failureOf(writes, timer)?.attempts ?? 0) + 1;
+      const failure = failureOf(writes, timer);
+      const number = (failure?.attempts ?? 0) + 1;
       const expires = now + action.timeout + LEASE_MARGIN_MS;
       moveTimer(writes, timer, expires);
       leases.push([timer, this.cluster.nodeId, number, expires]);
       leased.push({ action, timer, number, id, line });
+      if (failure?.lost === true) suspects.push(leased.at(-1)!);
     }
     return leases;
   }

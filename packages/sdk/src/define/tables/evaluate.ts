@@ -1,8 +1,10 @@
 import type { Clock } from '../../ports/runtime.js';
 import { failed, nameOf, resolve } from '../invocation.js';
+import { enforce, type Trials } from '../isolation/trials.js';
 import { ReadSet } from '../live/read-set.js';
 import type { Query } from '../queries.js';
-import type { QueryOutcome } from '../wire.js';
+import { readValue, writeValue } from '../values.js';
+import { SUSPECT, success, type QueryOutcome } from '../wire.js';
 import type { TableMachine } from './machine.js';
 import type { Runtime } from './runtime.js';
 import { Transaction } from './transaction.js';
@@ -16,6 +18,7 @@ export function evaluate(
   { store, catalog }: TableMachine,
   clock: Clock,
   now: number,
+  trials: Trials,
 ): QueryOutcome[] {
   const answers: QueryOutcome[] = [];
   const reads: (ReadSet | undefined)[] = [];
@@ -29,8 +32,12 @@ export function evaluate(
       let answer: string;
       try {
         runtime.timeLimit.begin(`query ${client.id} ${number}`);
+        enforce(trials.verdict({ kind: 'query', line, caller: '' }), transaction);
         const invocation = resolve(line, runtime.version, 'query', 'lossless');
-        answer = typeof invocation === 'string' ? invocation : runtime.answer(invocation);
+        answer =
+          typeof invocation === 'string'
+            ? (noteSuspect(line, trials) ?? invocation)
+            : runtime.answer(invocation);
       } catch (error) {
         if (transaction.blocked === undefined) errors.push([line, error]);
         answer = failed(error, true);
@@ -44,4 +51,11 @@ export function evaluate(
   answers.forEach((_, at) => queries[at]!.watcher?.read(reads[at]!.intervals));
   for (const [line, error] of errors) runtime.environment.threw(`query ${nameOf(line)}`, error, true);
   return answers;
+}
+
+/** Undefined: the line is another query. */
+function noteSuspect(line: string, trials: Trials): string | undefined {
+  if (nameOf(line) !== SUSPECT) return undefined;
+  trials.suspect(writeValue((readValue(line) as unknown[]).slice(1)));
+  return success();
 }

@@ -1,10 +1,11 @@
 import type { Client } from '../../ports/clients.js';
 import type { Counter } from '../../ports/runtime.js';
 import type { NodeId } from '../../ring.js';
-import type { ActionRunner } from '../actions/action-runner.js';
+import type { ActionRunner, Attempt } from '../actions/action-runner.js';
 import { ActionScheduler, type ActionPlan } from '../actions/action-scheduler.js';
 import type { CallStatistics } from '../call-statistics.js';
 import type { StepSender } from '../form.js';
+import type { Trials } from '../isolation/trials.js';
 import type { Peers } from '../peers.js';
 import type { Ports } from '../ports.js';
 import { MIGRATE_LINE } from '../wire.js';
@@ -23,6 +24,7 @@ import { continueShift } from './time-shift.js';
 export interface ExecutorDependencies {
   readonly runner: ActionRunner;
   readonly statistics: CallStatistics;
+  readonly trials: Trials;
   /** True for a client that may call internal commands. */
   isAction(client: Client): boolean;
 }
@@ -37,10 +39,12 @@ export interface ExecutorDependencies {
  */
 export class Executor {
   readonly calls = new CallQueue();
-  private readonly scheduled: Scheduled;
+  readonly scheduled: Scheduled;
   private readonly schemaChanges: SchemaChanges;
   private readonly actions: ActionScheduler;
   private readonly conflicts: Counter;
+  /** The running attempts whose calls may have killed another node. */
+  private readonly suspects = new Set<Attempt>();
   private turns: NodeId[] = [];
   /** True: a record or a claim of this node is underway. */
   private underway = false;
@@ -58,7 +62,13 @@ export class Executor {
     private readonly dependencies: ExecutorDependencies,
   ) {
     this.actions = new ActionScheduler(runtime.version.actions, dependencies.runner, ports.Cluster);
-    this.scheduled = new Scheduled(runtime.version, peers, ports.Cluster.nodeId, ports.Clock);
+    this.scheduled = new Scheduled(
+      runtime.version,
+      peers,
+      ports.Cluster.nodeId,
+      ports.Clock,
+      dependencies.trials,
+    );
     this.schemaChanges = new SchemaChanges(runtime.schemas, peers);
     this.conflicts = ports.Counters.counter('conflicts');
   }
@@ -116,12 +126,15 @@ export class Executor {
 
   private committed(): ((safe: boolean) => void) | undefined {
     if (this.pending === undefined) return undefined;
-    const { errors, outcomes, leased, reported } = this.pending;
+    const { errors, outcomes, leased, reported, suspects } = this.pending;
     const { runner, statistics } = this.dependencies;
     for (const error of errors) this.runtime.environment.threw(...error);
+    for (const attempt of suspects) this.suspects.add(attempt);
+    for (const attempt of reported) this.suspects.delete(attempt);
     const start = runner.committed(leased, reported);
     return (safe) => {
       for (const outcome of outcomes) statistics.add(...outcome);
+      if (!safe) for (const attempt of suspects) this.suspects.delete(attempt);
       start(safe);
     };
   }
@@ -133,7 +146,7 @@ export class Executor {
     let batch = newBatch();
     let runs = 0;
     let taken: Taken[] = [];
-    let plan: ActionPlan = { leased: [], reported: [] };
+    let plan: ActionPlan = { leased: [], reported: [], suspects: [] };
     const finished = runtime.limited(() => {
       if (runs++ > 0) batch = newBatch();
       if (isShifting(batch.writes)) return continueShift(batch);
@@ -145,15 +158,13 @@ export class Executor {
       batch.beginPhase(calls.isEmpty ? 1 : 2 / 3);
       schemaChanges.run(batch);
       batch.beginPhase(1);
-      taken = calls.fill(batch, (line, caller, number, { client, arrived }) =>
-        line === MIGRATE_LINE
-          ? schemaChanges.migrate(batch)
-          : runCall(
-              batch,
-              { line, caller, number, arrived, fromAction: this.dependencies.isAction(client) },
-              this.peers,
-            ),
-      );
+      taken = calls.fill(batch, (line, caller, number, { client, arrived }) => {
+        if (line === MIGRATE_LINE) return schemaChanges.migrate(batch);
+        const fromAction = this.dependencies.isAction(client);
+        const isSuspect = fromAction && this.suspects.size > 0;
+        const call = { line, caller, number, arrived, fromAction, isSuspect };
+        return runCall(batch, call, this.peers, this.dependencies.trials);
+      });
     });
     this.maxCount = finished ? Infinity : Math.max(1, batch.count);
     // The token has waited long enough: the next attempt comes at its next visit.

@@ -1,10 +1,13 @@
 import type { Client } from '../../ports/clients.js';
+import type { NodeId } from '../../ring.js';
 import { ActionRunner } from '../actions/action-runner.js';
 import { Loopback } from '../actions/loopback.js';
 import { CallStatistics } from '../call-statistics.js';
 import type { EngineDescription, SettingValues } from '../definition.js';
 import type { Applied, Form, StepSender } from '../form.js';
 import { unusable, type HandlerEnvironment } from '../invocation.js';
+import type { Quarantine } from '../isolation/quarantine.js';
+import { Trials } from '../isolation/trials.js';
 import { timeLimitOf, type Ports } from '../ports.js';
 import type { Query } from '../queries.js';
 import type { Replica } from '../replica.js';
@@ -28,7 +31,10 @@ export class TablesForm implements Form {
   readonly runner: ActionRunner;
   private readonly gauges: SizeGauges;
   private readonly work: WorkReport;
+  private readonly trials: Trials;
   private readonly executor: Executor;
+  /** True: this node has just started, or a member has left. */
+  private hasLostNode = true;
 
   constructor(
     engine: EngineDescription,
@@ -37,6 +43,7 @@ export class TablesForm implements Form {
     environment: HandlerEnvironment,
     private readonly ports: Ports,
     private readonly sender: StepSender,
+    private readonly quarantine: Quarantine,
   ) {
     this.runtime = new Runtime(
       version,
@@ -57,7 +64,13 @@ export class TablesForm implements Form {
     });
     this.gauges = new SizeGauges(ports, () => replica.tables);
     this.work = new WorkReport(engine.name, ports, () => replica.tables.store, replica.peers);
+    this.trials = new Trials(this.runtime, quarantine, ports, {
+      keyspace: () => replica.tables.store,
+      now: () => sender.now(),
+      decided: () => void (report.running || report.start(0)),
+    });
     const dependencies = {
+      trials: this.trials,
       runner: this.runner,
       statistics,
       isAction: (client: Client) => loopback.owns(client),
@@ -83,14 +96,23 @@ export class TablesForm implements Form {
   }
 
   /** @throws CoterieError COTERIE_E_STATE_UNUSABLE if the tables were migrated beyond this code */
-  checkShapes(): void {
+  private checkShapes(): void {
     for (const { name, shape } of this.replica.tables.catalog.tables)
       if (shape > (named(this.runtime.schemas, name)?.shape ?? shape))
         throw unusable(`its table ${name} has had migration ${shape}, which the code of this node lacks`);
   }
 
+  synchronised(): void {
+    this.checkShapes();
+    if (!this.replica.tables.started) return;
+    this.report();
+    this.quarantine.announce();
+    if (this.hasLostNode) this.executor.scheduled.suspectDue(this.sender.now());
+    this.hasLostNode = false;
+  }
+
   /** Soon shows the operator how the tables are. */
-  report(): void {
+  private report(): void {
     this.gauges.changed();
     this.work.changed();
   }
@@ -98,6 +120,8 @@ export class TablesForm implements Form {
   stop(): void {
     this.runner.stop();
     this.work.stop();
+    this.trials.stop();
+    this.quarantine.stop();
   }
 
   wake(): void {
@@ -114,7 +138,14 @@ export class TablesForm implements Form {
   }
 
   evaluate(queries: readonly Query[]): QueryOutcome[] {
-    return evaluate(queries, this.runtime, this.replica.tables, this.ports.Clock, this.sender.now());
+    return evaluate(
+      queries,
+      this.runtime,
+      this.replica.tables,
+      this.ports.Clock,
+      this.sender.now(),
+      this.trials,
+    );
   }
 
   apply(step: Step): Applied | undefined {
@@ -148,6 +179,12 @@ export class TablesForm implements Form {
 
   atToken(): void {
     this.executor.atToken();
+  }
+
+  /** @param left the members that the ring has lost */
+  ringChanged(left: readonly NodeId[]): void {
+    this.hasLostNode ||= left.length > 0;
+    this.reset();
   }
 
   reset(): void {

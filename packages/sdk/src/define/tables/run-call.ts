@@ -1,4 +1,5 @@
 import { failed, invalid, nameOf, resolve } from '../invocation.js';
+import { enforce, type Trials } from '../isolation/trials.js';
 import type { Peers } from '../peers.js';
 import { decodeCommand, isSuccess } from '../wire.js';
 import { operate } from '../work/operator-commands.js';
@@ -13,10 +14,12 @@ export interface ClientCall {
   readonly number: number;
   readonly arrived: number;
   readonly fromAction: boolean;
+  /** True: a node that was lost may have run it. */
+  readonly isSuspect: boolean;
 }
 
 /** Runs a client's command as a transaction of the batch. */
-export function runCall(batch: Batch, call: ClientCall, peers: Peers): ReturnType<RunCall> {
+export function runCall(batch: Batch, call: ClientCall, peers: Peers, trials: Trials): ReturnType<RunCall> {
   const { runtime } = batch;
   const command = decodeCommand(call.line);
   if (command.kind === 'unreadableKey') return invalid('the idempotency key cannot be read');
@@ -26,6 +29,7 @@ export function runCall(batch: Batch, call: ClientCall, peers: Peers): ReturnTyp
   const line = command.call;
   let name: string | undefined;
   const run = (transaction: Transaction): string => {
+    enforce(trials.verdict({ kind: 'command', line, caller: call.caller }, call.isSuspect), transaction);
     const invocation = resolve(
       line,
       runtime.version,

@@ -16,6 +16,7 @@ const MAX_BYTES = 256 * 1024 * 1024;
 export class Runtime {
   readonly schemas: readonly TableSchema[];
   readonly context: object;
+  readonly limitMs: number;
   readonly timeLimit: TimeLimit;
   readonly maxBytes: number;
   readonly settings: () => SettingValues;
@@ -30,7 +31,8 @@ export class Runtime {
   ) {
     const { spec } = version;
     this.schemas = version.tables!;
-    this.timeLimit = timeLimits(spec.handlerTimeout ?? HANDLER_TIMEOUT_MS);
+    this.limitMs = spec.handlerTimeout ?? HANDLER_TIMEOUT_MS;
+    this.timeLimit = timeLimits(this.limitMs);
     this.maxBytes = spec.maxBytes ?? MAX_BYTES;
     const merged = (this.settings = () => ({ ...spec.settings, ...settings() }));
     const running = (): Transaction => {

@@ -2,6 +2,8 @@ import type { Clock } from '../../ports/runtime.js';
 import type { NodeId } from '../../ring.js';
 import { cancelTimer, failureOf, moveTimer } from '../actions/action-rows.js';
 import { invoke, resolve, synchronous, type Invocation } from '../invocation.js';
+import type { Trials } from '../isolation/trials.js';
+import { LimitError } from '../limit-error.js';
 import type { Peers } from '../peers.js';
 import { decodeKey } from '../storage/keys.js';
 import { Prefix, firstWith, type Keyspace, type Pair } from '../storage/keyspace.js';
@@ -20,18 +22,28 @@ const RETRY_MS = 1000;
 const GONE_ATTEMPTS = 3;
 /** After a timer has run into the time limit, this node starts no other one of that name for so long, and serves calls. */
 const PAUSE_MS = 2000;
+/** More timers than one batch takes. A cron job gets its timer only from the node that takes it over. */
+const MAX_SUSPECTS = 256;
+const SUSPECT_MARGIN_MS = 1000;
 
 /** The transactions that no client calls: `gone`, timers, cron jobs, and the expiry of idempotency keys. Any node with the code runs them. */
 export class Scheduled {
   /** By the name of a command: when its pause has begun, by the monotonic clock and in the engine's time. */
   private readonly paused = new Map<string, { readonly at: number; readonly now: number }>();
+  private suspects = { dueBy: -Infinity, left: 0 };
 
   constructor(
     private readonly version: Version,
     private readonly peers: Peers,
     private readonly node: NodeId,
     private readonly clock: Clock,
+    private readonly trials: Trials,
   ) {}
+
+  /** A node was lost by this time, perhaps to one of the first timers that were due then. */
+  suspectDue(now: number): void {
+    this.suspects = { dueBy: now + SUSPECT_MARGIN_MS, left: MAX_SUSPECTS };
+  }
 
   due(keyspace: Keyspace): number {
     const gone = Number(this.firstGone(keyspace)?.[1] ?? Infinity);
@@ -58,7 +70,7 @@ export class Scheduled {
   private nextTimer(keyspace: Keyspace): AgreedTimer | undefined {
     let next: AgreedTimer | undefined;
     for (const timer of firstTimers(keyspace)) {
-      if (!this.version.commands.has(timer.command)) continue;
+      if (!this.version.commands.has(timer.command) || this.trials.isPending(timer.line)) continue;
       const pause = this.paused.get(timer.command);
       const resumes =
         pause !== undefined && this.clock.now() < pause.at + PAUSE_MS ? pause.now + PAUSE_MS : 0;
@@ -92,8 +104,14 @@ export class Scheduled {
   private runTimer(batch: Batch, later: number): boolean {
     const timer = this.nextTimer(batch.writes);
     if (timer === undefined || timer.due > batch.now || timer.id >= later) return false;
+    const { suspects } = this;
+    const isSuspect = suspects.left > 0 && timer.due <= suspects.dueBy;
+    const verdict = this.trials.verdict({ kind: 'timer', line: timer.line, caller: '' }, isSuspect);
+    if (verdict === 'wait') return false;
+    if (isSuspect) suspects.left--;
     const number = (failureOf(batch.writes, timer.id)?.attempts ?? 0) + 1;
     const result = batch.transact(`timer ${timer.id} ${number}`, '', ({ writes }) => {
+      if (verdict !== 'run') throw verdict;
       cancelTimer(writes, timer.id);
       // Its arguments come from the engine's own code, perhaps of a later version than this node's schema.
       invoke(resolve(timer.line, this.version, 'timer', 'none') as Invocation, batch.runtime.context);
@@ -115,7 +133,7 @@ export class Scheduled {
       number,
       node,
       error: explain(error),
-      terminal: isTerminal(error),
+      terminal: isTerminal(error) || (error instanceof LimitError && error.kind === 'FATAL'),
     });
   }
 }

@@ -37,7 +37,11 @@ export class Transaction implements Effects {
   }
 
   waitFor({ name }: TableSchema, { fields }: IndexSchema): never {
-    throw new TemporaryError((this.blocked = `the index of ${name} on ${fields.join(', ')} is being built`));
+    this.block(`the index of ${name} on ${fields.join(', ')} is being built`);
+  }
+
+  block(reason: string): never {
+    throw new TemporaryError((this.blocked = reason));
   }
 
   /** Completes the write set. @throws Error if it must not be committed */

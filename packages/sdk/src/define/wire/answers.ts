@@ -5,7 +5,7 @@ const FAILURE = '!';
 const MAX_MESSAGE_CHARS = 10_000;
 
 export interface Failure {
-  readonly kind: 'FAILED' | 'INVALID' | 'UNANSWERED';
+  readonly kind: 'FAILED' | 'INVALID' | 'UNANSWERED' | 'FATAL';
   readonly message: string;
   /** The name of the error that was thrown. */
   readonly name?: string;

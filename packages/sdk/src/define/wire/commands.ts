@@ -9,6 +9,8 @@ export const MIGRATE_LINE = `j["${MIGRATE}"]`;
 /** An operator's commands, which take the number of a timer, or a `WorkSelection`. */
 export const RETRY_ACTION = '$retry';
 export const DROP_ACTION = '$drop';
+/** A query that every engine with tables has. Its arguments are a call that may have killed another node. */
+export const SUSPECT = '$suspect';
 
 /** Before a call: this character, the idempotency key or `[key, expiry]` in JSON, and a tab. */
 const KEYED = '@';

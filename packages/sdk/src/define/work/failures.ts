@@ -23,6 +23,8 @@ export interface FailedAttempt {
   readonly error: string;
   /** True: no further attempt follows. */
   readonly terminal?: boolean | undefined;
+  /** As in `ActionFailure`. */
+  readonly lost?: boolean;
 }
 
 /** Keeps the error, and schedules the next attempt, if there is one. */
@@ -66,13 +68,14 @@ export function explain(error: unknown): string {
 }
 
 function keep({ writes, now }: Batch, name: string, attempt: FailedAttempt, due: number): void {
-  const { timer, number: attempts, node, error } = attempt;
+  const { timer, number: attempts, node, error, lost } = attempt;
   setFailure(writes, timer, {
     action: name,
     attempts,
     since: failureOf(writes, timer)?.since ?? now,
     error,
     node,
+    lost,
   });
   moveTimer(writes, timer, due);
 }

@@ -1,0 +1,93 @@
+/** The trial process: it runs jobs that may end a process, on data that it reads from its node, and forgets their effects. */
+import { readSync, writeSync } from 'node:fs';
+import { attempt } from '../../attempt.js';
+import { Logger, loggerOf } from '../../ports/runtime.js';
+import { resolve } from '../invocation.js';
+import { successor, type Keyspace, type Pair } from '../storage/keyspace.js';
+import { readCatalog } from '../tables/catalog.js';
+import { Runtime } from '../tables/runtime.js';
+import { RealTimeLimit } from '../tables/time-limit.js';
+import { Transaction } from '../tables/transaction.js';
+import type { Version } from '../version.js';
+import { importVersion, type EngineSource } from './source.js';
+import { TRIAL_FD, type TrialAnswer, type TrialOrder, type TrialRequest } from './trial-protocol.js';
+
+const NEWLINE = 10;
+const buffer = Buffer.alloc(64 * 1024);
+/** A handler may replace it. */
+const exit = process.exit.bind(process);
+
+function ask(request: TrialRequest): TrialAnswer {
+  const line = Buffer.from(`${JSON.stringify(request)}\n`);
+  for (let at = 0; at < line.length;) at += writeSync(TRIAL_FD, line, at);
+  const chunks: Buffer[] = [];
+  while (chunks.at(-1)?.at(-1) !== NEWLINE) {
+    const length = readSync(TRIAL_FD, buffer);
+    if (length === 0) exit();
+    chunks.push(Buffer.from(buffer.subarray(0, length)));
+  }
+  return JSON.parse(Buffer.concat(chunks).toString()) as TrialAnswer;
+}
+
+/** It reads ahead, because a scan seeks once for each row. */
+class RemoteKeyspace implements Keyspace {
+  private ahead: Pair[] = [];
+  /** The seek that {@link ahead} answers. */
+  private expected = '';
+
+  get(key: string): string | undefined {
+    return (ask(['get', key]) as string | null) ?? undefined;
+  }
+
+  seek(from: string, to: string, reverse = false): Pair | undefined {
+    if (this.ahead.length === 0 || this.expected !== JSON.stringify([from, to, reverse]))
+      this.ahead = ask(['seek', from, to, reverse]) as Pair[];
+    const pair = this.ahead.shift();
+    if (pair !== undefined)
+      this.expected = JSON.stringify(reverse ? [from, pair[0], true] : [successor(pair[0]), to, false]);
+    return pair;
+  }
+}
+
+/** A handler that logs before its fatal step has to get there. Of other ports it can use nothing. */
+function injected({ spec }: Version): object {
+  const silent = loggerOf(() => undefined);
+  return Object.fromEntries(
+    Object.entries(spec.inject ?? {}).map(([key, token]) => [key, token === Logger ? silent : undefined]),
+  );
+}
+
+function serve(version: Version): never {
+  let order: TrialOrder;
+  const environment = { injected, randomId: () => '', threw: () => undefined };
+  const runtime = new Runtime(
+    version,
+    environment,
+    () => new RealTimeLimit(Infinity),
+    () => order.settings,
+  );
+  for (;;) {
+    const { kind, line, caller, now } = (order = ask(['next']) as TrialOrder);
+    const keyspace = new RemoteKeyspace();
+    attempt(() => {
+      runtime.transaction = new Transaction(
+        keyspace,
+        readCatalog(keyspace),
+        now,
+        kind === 'query' ? undefined : caller,
+      );
+      const invocation = resolve(
+        line,
+        version,
+        kind === 'query' ? kind : 'timer',
+        kind === 'timer' ? 'none' : 'lossless',
+      );
+      if (typeof invocation !== 'string') runtime.answer(invocation);
+      runtime.transaction.close();
+    });
+  }
+}
+
+const version = await importVersion(JSON.parse(process.argv[2]!) as EngineSource);
+if (version === undefined) exit(1);
+serve(version!);

@@ -1,0 +1,144 @@
+import { spawn, type ChildProcess } from 'node:child_process';
+import type { Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import { getHeapStatistics } from 'node:v8';
+import { attempt } from '../../attempt.js';
+import type { Timer, Timers } from '../../ports/runtime.js';
+import { successor, type Keyspace, type Pair } from '../storage/keyspace.js';
+import type { EngineSource } from './source.js';
+import { TRIAL_FD, type TrialAnswer, type TrialOrder, type TrialRequest } from './trial-protocol.js';
+
+const MIB = 1024 * 1024;
+/** No handler needs more within its time limit. What a fresh process needs comes on top of the node's free heap. */
+const MAX_HEAP_MIB = 512;
+const OWN_HEAP_MIB = 32;
+const START_TIMEOUT_MS = 10_000;
+const IDLE_MS = 5000;
+const READ_AHEAD_PAIRS = 256;
+const READ_AHEAD_CHARS = 64 * 1024;
+/** Loaders have to apply to the engine's module there too. A second inspector would find its port taken. */
+const LOADER_FLAG = /^(-r|-C|--(require|import|conditions|(experimental-)?loader))(=|$)/;
+
+/** `untried`: the process cannot run the engine's code. */
+export type TrialResult =
+  | { readonly kind: 'survived' | 'timedOut' | 'untried' }
+  | { readonly kind: 'died'; readonly how: string };
+
+interface Trial {
+  readonly order: TrialOrder;
+  readonly ended: (result: TrialResult) => void;
+  /** False: the child has not taken it yet. */
+  started: boolean;
+}
+
+/** A child process that runs one job at a time in place of this node. It starts when it is needed, and ends when it is idle. */
+export class TrialProcess {
+  private child: ChildProcess | undefined;
+  private trial: Trial | undefined;
+  /** True: the child waits for an order. */
+  private isWaiting = false;
+  private readonly deadline: Timer;
+
+  constructor(
+    private readonly source: EngineSource,
+    private readonly keyspace: () => Keyspace,
+    private readonly timeoutMs: number,
+    timers: Timers,
+  ) {
+    this.deadline = timers.timer(() => this.end({ kind: this.trial?.started ? 'timedOut' : 'untried' }));
+  }
+
+  get isBusy(): boolean {
+    return this.trial !== undefined;
+  }
+
+  run(order: TrialOrder, ended: Trial['ended']): void {
+    this.trial = { order, ended, started: false };
+    if (this.isWaiting) return this.next();
+    this.deadline.start(START_TIMEOUT_MS);
+    if ((this.child = attempt(() => this.spawn())) === undefined) this.end({ kind: 'untried' });
+  }
+
+  stop(): void {
+    this.trial = undefined;
+    this.end({ kind: 'untried' });
+  }
+
+  private spawn(): ChildProcess {
+    const { heap_size_limit: limit, used_heap_size: used } = getHeapStatistics();
+    const heapMib = Math.ceil(Math.min(MAX_HEAP_MIB, (limit - used) / MIB + OWN_HEAP_MIB));
+    const main = fileURLToPath(new URL('trial-main.js', import.meta.url));
+    const args = [...loaderFlags(), `--max-old-space-size=${heapMib}`, main, JSON.stringify(this.source)];
+    const NODE_OPTIONS = process.env['NODE_OPTIONS']?.replaceAll(/--inspect\S*/g, '');
+    const child = spawn(process.execPath, args, {
+      stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
+      env: { ...process.env, NODE_OPTIONS },
+    });
+    const gone = (how: string): void => {
+      if (this.child === child) this.end(this.trial?.started ? { kind: 'died', how } : { kind: 'untried' });
+    };
+    child.on('error', ({ message }) => gone(message));
+    child.on('exit', (code, signal) => gone(signal ?? `exit code ${code}`)).unref();
+    const socket = (child.stdio[TRIAL_FD] as Socket).unref();
+    // The exit tells more than the error of the socket.
+    createInterface(socket)
+      .on(
+        'line',
+        (line) => this.child === child && attempt(() => this.serve(JSON.parse(line) as TrialRequest)),
+      )
+      .on('error', () => undefined);
+    return child;
+  }
+
+  private serve(request: TrialRequest): void {
+    if (request[0] === 'get') return this.answer(this.keyspace().get(request[1]) ?? null);
+    if (request[0] === 'seek') return this.answer(readAhead(this.keyspace(), request));
+    const { trial } = this;
+    this.isWaiting = true;
+    if (trial?.started === false) return this.next();
+    this.trial = undefined;
+    this.deadline.start(IDLE_MS);
+    trial?.ended({ kind: 'survived' });
+  }
+
+  private next(): void {
+    this.isWaiting = false;
+    this.trial!.started = true;
+    this.deadline.start(this.timeoutMs);
+    this.answer(this.trial!.order);
+  }
+
+  private answer(answer: TrialAnswer): void {
+    (this.child!.stdio[TRIAL_FD] as Socket).write(`${JSON.stringify(answer)}\n`);
+  }
+
+  private end(result: TrialResult): void {
+    const { child, trial } = this;
+    this.child = this.trial = undefined;
+    this.isWaiting = false;
+    this.deadline.stop();
+    child?.kill('SIGKILL');
+    trial?.ended(result);
+  }
+}
+
+function readAhead(keyspace: Keyspace, [, from, to, reverse]: TrialRequest & { 0: 'seek' }): Pair[] {
+  const pairs: Pair[] = [];
+  for (let chars = 0; pairs.length < READ_AHEAD_PAIRS && chars < READ_AHEAD_CHARS;) {
+    const pair = keyspace.seek(from, to, reverse);
+    if (pair === undefined) break;
+    pairs.push(pair);
+    chars += pair[0].length + pair[1].length;
+    if (reverse) to = pair[0];
+    else from = successor(pair[0]);
+  }
+  return pairs;
+}
+
+function loaderFlags(): string[] {
+  const takesNext = (flag: string | undefined): boolean => LOADER_FLAG.exec(flag ?? '')?.at(-1) === '';
+  return process.execArgv.filter(
+    (flag, at, all) => LOADER_FLAG.test(flag) || takesNext(all[at - 1]) || flag.startsWith('--experimental-'),
+  );
+}

@@ -1,0 +1,28 @@
+import type { SettingValues } from '../definition.js';
+import type { Pair } from '../storage/keyspace.js';
+
+/* Lines of JSON between a node and its trial process, on the child's descriptor 3. Each line of the child gets one answer. */
+
+export const TRIAL_FD = 3;
+
+export interface TrialJob {
+  readonly kind: 'command' | 'query' | 'timer';
+  /** The call, serialised. */
+  readonly line: string;
+  readonly caller: string;
+}
+
+export interface TrialOrder extends TrialJob {
+  readonly now: number;
+  readonly settings: SettingValues;
+}
+
+export type TrialRequest =
+  /** The child has survived its last job, if it had one. The answer is a {@link TrialOrder}. */
+  | readonly ['next']
+  /** The answer is the value, or null. */
+  | readonly ['get', key: string]
+  /** The answer is the first pairs of the range, in that direction. */
+  | readonly ['seek', from: string, to: string, reverse: boolean];
+
+export type TrialAnswer = TrialOrder | string | null | readonly Pair[];
