@@ -281,12 +281,18 @@ export class SimulatedCluster {
     try {
       const end = this.now + limit;
       await this.settle();
-      for (let looked = -Infinity; ;) {
+      for (let looked = -Infinity, hasStepped = false; ;) {
         if (this.now >= looked + every) {
           looked = this.now;
           if (condition()) return true;
         }
-        if (this.schedule.next > end || !this.schedule.step()) return condition();
+        if (this.schedule.next <= end && this.schedule.step()) hasStepped = true;
+        else if (!hasStepped || every === Infinity || condition()) return condition();
+        else {
+          // The last event may have resolved a promise that leads to more, as when all nodes load their disks in slices.
+          hasStepped = false;
+          this.unsettled = true;
+        }
         if (this.unsettled || this.now >= this.settledAt + SETTLE_EVERY) await this.settle();
       }
     } finally {
