@@ -16,7 +16,7 @@ const TASKS: Readonly<Record<string, readonly string[]>> = {
   ],
   MONITOR: ['status', 'top', 'dashboard', 'logs', 'events', 'plugins'],
   TROUBLESHOOT: ['doctor', 'why', 'history', 'report'],
-  'BACK UP AND RECOVER': ['backup', 'restore', 'force'],
+  'BACK UP AND RECOVER': ['backup', 'restore', 'force', 'clock'],
 };
 
 /** Groups the commands of `coterie --help` by task. */
