@@ -194,27 +194,35 @@ describe('a shift of the time of an engine with tables', function () {
     await reset(jobs);
   }
 
+  function assertHalfway(): void {
+    const records = c
+      .node(1)
+      .backup()!
+      .get('jobs')!
+      .map(([, value]) => Buffer.from(value).toString());
+    assert.match(
+      records.findLast((text) => /^t[\t\n]/m.test(text))!,
+      /^t\t.*"below"/m,
+      'the shift is not halfway',
+    );
+  }
+
   for (const direction of ['back', 'ahead'] as const) {
     const before = direction === 'back' ? ALL_AHEAD : ALL_RIGHT;
     const after = direction === 'back' ? ALL_RIGHT : ALL_AHEAD;
 
-    it(`${direction} moves each of many timers once, also if all nodes lose power halfway`, async () => {
+    it(`${direction} moves each of many timers once and takes commands meanwhile, also if all nodes lose power halfway`, async () => {
       c = await startedWithClocks([jobs], before);
       const due = c.now + MINUTE;
       for (let n = 0; n < 10; n++) await c.use(jobs).remind(1000, MINUTE);
       await shift(direction);
-      await c.run(20);
-      const records = [...c.node(1).backup()!.get('jobs')!].map(([, value]) => Buffer.from(value).toString());
-      assert.match(
-        records.findLast((text) => /^t[\t\n]/m.test(text))!,
-        /^t\t.*"below"/m,
-        'it is not halfway',
-      );
+      await c.use(jobs).remind(1, due - c.now);
+      assertHalfway();
       await restartAll(c, after);
       await c.run(due - c.now - 200);
       assert.equal(await c.use(jobs).count('fired'), 0);
       await c.run(5 * SECOND);
-      assert.equal(await c.use(jobs).count('fired'), 10_000);
+      assert.equal(await c.use(jobs).count('fired'), 10_001);
       await agreed(c, jobs);
     });
 
@@ -224,16 +232,20 @@ describe('a shift of the time of an engine with tables', function () {
       const calls = [
         { idempotencyKey: 'a' },
         { idempotencyKey: 'b', idempotencyExpires: Math.ceil(idempotencyExpires) },
+        { idempotencyKey: 'c' },
       ];
       const call = (at: number) => c.use(jobs).withOptions(calls[at]!).add();
       assert.deepEqual([await call(0), await call(1)], [1, 2]);
+      await c.use(jobs).remind(5000, MONTH);
       await shift(direction);
-      assert.deepEqual([await call(0), await call(1)], [1, 2]);
+      assert.deepEqual(await Promise.all([0, 1, 2].map(call)), [1, 2, 3]);
+      assertHalfway();
+      await c.run(5 * SECOND);
       await restartAll(c, after, { downtime: 23 * HOUR });
-      assert.equal(await call(0), 1);
+      assert.deepEqual([await call(0), await call(2)], [1, 3]);
       await restartAll(c, after, { downtime: 2 * HOUR });
       await c.run(SECOND);
-      assert.equal(await call(0), 3);
+      assert.deepEqual([await call(0), await call(2)], [4, 5]);
     });
 
     it(`${direction} lets a cron job continue, and a lease run to its end`, async () => {
@@ -251,6 +263,34 @@ describe('a shift of the time of an engine with tables', function () {
       assert.equal((await c.use(jobs).count('cron')) - runs, 2);
     });
   }
+
+  it('back lets an index that is stuck be tried again', async () => {
+    const usersOf = (unique: readonly 'email'[]) =>
+      defineEngine({
+        name: 'users',
+        durable: true,
+        tables: { users: table<{ email: string }>({ unique }) },
+        commands: {
+          add: ({ users }, name: string) => void users.set(name, { email: 'same' }),
+          remove: ({ users }, name: string) => users.delete(name),
+        },
+      });
+    let code = usersOf([]);
+    c = await startedWithClocks(() => [code], ALL_AHEAD);
+    for (const name of ['a', 'b']) await c.use(code).add(name);
+    code = usersOf(['email']);
+    await restartAll(c, ALL_RIGHT);
+    await c.run(NOTICED);
+    const isStuck = (): boolean =>
+      JSON.stringify((c.node(1).engine(code.engine) as unknown as { dump(): unknown }).dump()).includes(
+        'retryAt',
+      );
+    assert.ok(isStuck());
+    await reset(code);
+    await c.use(code).remove('b');
+    await c.run(10 * SECOND);
+    assert.ok(!isStuck(), 'it still waits for its retry');
+  });
 
   it('does not forget a caller that is absent', async () => {
     c = await startedWithClocks([jobs], ALL_RIGHT);

@@ -71,7 +71,7 @@ export class Machine {
   /** As the members have agreed on them, without defaults. */
   settings: SettingValues = {};
   readonly callers = new Callers();
-  readonly timers = new PagedStore();
+  timers = new PagedStore();
   /** Of the answers and events of the last step. 0: it has run no handler. */
   digest = 0;
   private results: string[] = [];
@@ -242,10 +242,14 @@ export class Machine {
   private shift(byMs: number): void {
     this.now += byMs;
     this.callers.shift(byMs);
-    for (const [at, timer] of Array.from(this.timers.scan(Prefix.timer), timerOf).entries()) {
-      deleteTimer(this.writes, timer.id);
-      putTimer(this.writes, { ...timer, due: timer.due + byMs });
-      if ((at + 1) % MAX_TIMERS_PER_STEP === 0) this.commitTimers();
+    // The ring waits meanwhile, and to fill a new store is faster than to change each key.
+    const earlier = this.timers;
+    this.timers = new PagedStore();
+    this.writes = new WriteSet(this.timers);
+    this.writes.put(Prefix.nextTimer, `${nextTimerId(earlier)}`);
+    for (const pair of earlier.scan(Prefix.timer)) {
+      const { id, due, command, line } = timerOf(pair);
+      putTimer(this.writes, { id, due: due + byMs, command, line });
     }
     this.commitTimers();
   }

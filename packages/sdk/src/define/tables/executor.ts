@@ -149,12 +149,16 @@ export class Executor {
     let plan: ActionPlan = { leased: [], reported: [], suspects: [] };
     const finished = runtime.limited(() => {
       if (runs++ > 0) batch = newBatch();
-      if (isShifting(batch.writes)) return continueShift(batch);
       schemaChanges.declare(batch);
-      batch.beginPhase(1 / 4);
-      plan = this.actions.run(batch);
-      batch.beginPhase(1 / 2);
-      this.scheduled.run(batch);
+      if (isShifting(batch.writes)) {
+        batch.beginPhase(calls.isEmpty ? 1 : 1 / 2);
+        continueShift(batch);
+      } else {
+        batch.beginPhase(1 / 4);
+        plan = this.actions.run(batch);
+        batch.beginPhase(1 / 2);
+        this.scheduled.run(batch);
+      }
       batch.beginPhase(calls.isEmpty ? 1 : 2 / 3);
       schemaChanges.run(batch);
       batch.beginPhase(1);

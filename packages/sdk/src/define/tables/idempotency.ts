@@ -73,8 +73,9 @@ export function expireFirst(writes: WriteSet): void {
  */
 export function shiftExpiry({ writes, now }: Place, entry: string, byMs: number): boolean {
   const expiry = decodeParts(entry.slice(1))[0] as number;
-  const shifted = byMs > 0 ? expiry + byMs : Math.min(expiry, now + RETENTION_MS + EXPIRY_STEP_MS);
-  if (shifted === expiry) return false;
+  // The limit also covers the keys of commands that have run since the shift.
+  const shifted = Math.min(expiry + Math.max(0, byMs), now + RETENTION_MS + EXPIRY_STEP_MS);
+  if (shifted === expiry) return byMs > 0;
   writes.set(entry, undefined, '');
   writes.set(Prefix.idempotencyExpiry + encodePart(shifted) + entry.slice(skipParts(entry, 1, 1)), '', null);
   return true;

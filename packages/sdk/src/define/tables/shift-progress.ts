@@ -4,7 +4,7 @@ import { nextTimerId } from '../timer-queue.js';
 /** The row that exists while deadlines follow a shift of the time. */
 export interface ShiftProgress {
   readonly byMs: number;
-  /** Timers from this id on were set in the new time, by a node of an earlier release that does not wait. */
+  /** Timers from this id on were set in the new time. */
   readonly firstLaterTimer: number;
   /** The kind of rows that is being moved, and the key below which they have yet to be moved. */
   phase: number;

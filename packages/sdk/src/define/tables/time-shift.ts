@@ -8,7 +8,8 @@ import type { ShiftProgress } from './shift-progress.js';
 
 /*
  * After a shift of the engine's time, all stored deadlines have to follow. There may be millions, so ordinary records move them in
- * slices, and no transaction runs until the last one. A row has the progress, so any node can continue, also after a restart.
+ * slices, and nothing is due until the last one. Commands run meanwhile. A row has the progress, so any node can continue,
+ * also after a restart.
  */
 
 /** False: the rows below this one need no change. */
@@ -16,6 +17,7 @@ type Move = (batch: Batch, row: Pair, progress: ShiftProgress) => boolean | void
 
 const PHASES: readonly (readonly [prefix: string, Move])[] = [
   [Prefix.gone, ({ writes, now }, [key]) => writes.put(key, `${now}`)],
+  [Prefix.catalog, retryBackfills],
   [Prefix.cron, rewindCronJob],
   [Prefix.leases, moveLeases],
   [Prefix.failure, moveFailure],
@@ -26,7 +28,6 @@ const PHASES: readonly (readonly [prefix: string, Move])[] = [
 export function continueShift(batch: Batch): void {
   const { writes } = batch;
   const progress = JSON.parse(writes.get(Prefix.timeShift)!) as ShiftProgress;
-  batch.beginPhase(1);
   do {
     const [prefix, move] = PHASES[progress.phase]!;
     const row = writes.seek(prefix, progress.below ?? prefixEnd(prefix), true);
@@ -34,6 +35,13 @@ export function continueShift(batch: Batch): void {
     if (progress.below === undefined) progress.phase++;
   } while (progress.phase < PHASES.length && batch.hasRoom);
   writes.put(Prefix.timeShift, progress.phase < PHASES.length ? JSON.stringify(progress) : undefined);
+}
+
+function retryBackfills(batch: Batch): void {
+  batch.alter(({ tables }) => {
+    for (const { backfill } of tables.flatMap((table) => [table, ...table.indexes]))
+      if (backfill?.retryAt !== undefined) backfill.retryAt = batch.now;
+  });
 }
 
 function moveLeases({ writes }: Batch, [key, text]: Pair, { byMs }: ShiftProgress): void {
