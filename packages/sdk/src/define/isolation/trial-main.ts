@@ -6,11 +6,12 @@ import { resolve } from '../invocation.js';
 import { successor, type Keyspace, type Pair } from '../storage/keyspace.js';
 import { readCatalog } from '../tables/catalog.js';
 import { Runtime } from '../tables/runtime.js';
+import { runTerminable } from '../tables/terminable.js';
 import { RealTimeLimit } from '../tables/time-limit.js';
 import { Transaction } from '../tables/transaction.js';
 import type { Version } from '../version.js';
 import { importVersion, type EngineSource } from './source.js';
-import { TRIAL_FD, type TrialAnswer, type TrialOrder, type TrialRequest } from './trial-protocol.js';
+import { STOPPED, TRIAL_FD, type TrialAnswer, type TrialOrder, type TrialRequest } from './trial-protocol.js';
 
 const NEWLINE = 10;
 const buffer = Buffer.alloc(64 * 1024);
@@ -67,25 +68,24 @@ function serve(version: Version): never {
     () => order.settings,
   );
   for (;;) {
-    const { kind, line, caller, now } = (order = ask(['next']) as TrialOrder);
-    const keyspace = new RemoteKeyspace();
-    attempt(() => {
-      runtime.transaction = new Transaction(
-        keyspace,
-        readCatalog(keyspace),
-        now,
-        kind === 'query' ? undefined : caller,
-      );
-      const invocation = resolve(
-        line,
-        version,
-        kind === 'query' ? kind : 'timer',
-        kind === 'timer' ? 'none' : 'lossless',
-      );
-      if (typeof invocation !== 'string') runtime.answer(invocation);
-      runtime.transaction.close();
-    });
+    order = ask(['next']) as TrialOrder;
+    // The terminated job may have left an answer unread.
+    if (!runTerminable(() => attempt(() => run(runtime, order)), order.limitMs)) exit(STOPPED);
   }
+}
+
+function run(runtime: Runtime, { kind, line, caller, now }: TrialOrder): void {
+  const keyspace = new RemoteKeyspace();
+  const isQuery = kind === 'query';
+  runtime.transaction = new Transaction(keyspace, readCatalog(keyspace), now, isQuery ? undefined : caller);
+  const invocation = resolve(
+    line,
+    runtime.version,
+    isQuery ? kind : 'timer',
+    kind === 'timer' ? 'none' : 'lossless',
+  );
+  if (typeof invocation !== 'string') runtime.answer(invocation);
+  runtime.transaction.close();
 }
 
 const version = await importVersion(JSON.parse(process.argv[2]!) as EngineSource);

@@ -7,7 +7,7 @@ import { attempt } from '../../attempt.js';
 import type { Timer, Timers } from '../../ports/runtime.js';
 import { successor, type Keyspace, type Pair } from '../storage/keyspace.js';
 import type { EngineSource } from './source.js';
-import { TRIAL_FD, type TrialAnswer, type TrialOrder, type TrialRequest } from './trial-protocol.js';
+import { STOPPED, TRIAL_FD, type TrialAnswer, type TrialOrder, type TrialRequest } from './trial-protocol.js';
 
 const MIB = 1024 * 1024;
 /** No handler needs more within its time limit. What a fresh process needs comes on top of the node's free heap. */
@@ -20,14 +20,12 @@ const READ_AHEAD_CHARS = 64 * 1024;
 /** Loaders have to apply to the engine's module there too. A second inspector would find its port taken. */
 const LOADER_FLAG = /^(-r|-C|--(require|import|conditions|(experimental-)?loader))(=|$)/;
 
-/** `untried`: the process cannot run the engine's code. */
-export type TrialResult =
-  | { readonly kind: 'survived' | 'timedOut' | 'untried' }
-  | { readonly kind: 'died'; readonly how: string };
+/** How the job has ended or blocked the process. Undefined: it has not, or the process cannot run the engine's code. */
+export type Harm = string | undefined;
 
 interface Trial {
   readonly order: TrialOrder;
-  readonly ended: (result: TrialResult) => void;
+  readonly ended: (harm: Harm) => void;
   /** False: the child has not taken it yet. */
   started: boolean;
 }
@@ -43,10 +41,9 @@ export class TrialProcess {
   constructor(
     private readonly source: EngineSource,
     private readonly keyspace: () => Keyspace,
-    private readonly timeoutMs: number,
     timers: Timers,
   ) {
-    this.deadline = timers.timer(() => this.end({ kind: this.trial?.started ? 'timedOut' : 'untried' }));
+    this.deadline = timers.timer(() => this.end('it could not be stopped'));
   }
 
   get isBusy(): boolean {
@@ -57,12 +54,12 @@ export class TrialProcess {
     this.trial = { order, ended, started: false };
     if (this.isWaiting) return this.next();
     this.deadline.start(START_TIMEOUT_MS);
-    if ((this.child = attempt(() => this.spawn())) === undefined) this.end({ kind: 'untried' });
+    if ((this.child = attempt(() => this.spawn())) === undefined) this.end(undefined);
   }
 
   stop(): void {
     this.trial = undefined;
-    this.end({ kind: 'untried' });
+    this.end(undefined);
   }
 
   private spawn(): ChildProcess {
@@ -75,11 +72,13 @@ export class TrialProcess {
       stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
       env: { ...process.env, NODE_OPTIONS },
     });
-    const gone = (how: string): void => {
-      if (this.child === child) this.end(this.trial?.started ? { kind: 'died', how } : { kind: 'untried' });
+    const gone = (harm: Harm): void => {
+      if (this.child === child) this.end(harm);
     };
-    child.on('error', ({ message }) => gone(message));
-    child.on('exit', (code, signal) => gone(signal ?? `exit code ${code}`)).unref();
+    child.on('error', () => gone(undefined));
+    child
+      .on('exit', (code, signal) => gone(code === STOPPED ? undefined : (signal ?? `exit code ${code}`)))
+      .unref();
     const socket = (child.stdio[TRIAL_FD] as Socket).unref();
     // The exit tells more than the error of the socket.
     createInterface(socket)
@@ -99,13 +98,13 @@ export class TrialProcess {
     if (trial?.started === false) return this.next();
     this.trial = undefined;
     this.deadline.start(IDLE_MS);
-    trial?.ended({ kind: 'survived' });
+    trial?.ended(undefined);
   }
 
   private next(): void {
     this.isWaiting = false;
     this.trial!.started = true;
-    this.deadline.start(this.timeoutMs);
+    this.deadline.start(2 * this.trial!.order.limitMs);
     this.answer(this.trial!.order);
   }
 
@@ -113,13 +112,13 @@ export class TrialProcess {
     (this.child!.stdio[TRIAL_FD] as Socket).write(`${JSON.stringify(answer)}\n`);
   }
 
-  private end(result: TrialResult): void {
+  private end(harm: Harm): void {
     const { child, trial } = this;
     this.child = this.trial = undefined;
     this.isWaiting = false;
     this.deadline.stop();
     child?.kill('SIGKILL');
-    trial?.ended(result);
+    trial?.ended(trial.started ? harm : undefined);
   }
 }
 

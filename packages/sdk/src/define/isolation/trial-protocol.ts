@@ -4,6 +4,8 @@ import type { Pair } from '../storage/keyspace.js';
 /* Lines of JSON between a node and its trial process, on the child's descriptor 3. Each line of the child gets one answer. */
 
 export const TRIAL_FD = 3;
+/** The exit code of a child that has stopped its job at the time limit. */
+export const STOPPED = 117;
 
 export interface TrialJob {
   readonly kind: 'command' | 'query' | 'timer';
@@ -15,6 +17,8 @@ export interface TrialJob {
 export interface TrialOrder extends TrialJob {
   readonly now: number;
   readonly settings: SettingValues;
+  /** A job that can be stopped then has survived: a node stops it in the same way. */
+  readonly limitMs: number;
 }
 
 export type TrialRequest =

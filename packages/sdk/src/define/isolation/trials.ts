@@ -5,11 +5,10 @@ import { LimitError } from '../limit-error.js';
 import type { Ports } from '../ports.js';
 import type { Keyspace } from '../storage/keyspace.js';
 import type { Runtime } from '../tables/runtime.js';
-import { timeLimitExceeded } from '../tables/terminable.js';
 import type { Transaction } from '../tables/transaction.js';
 import { ExpiringMap } from './expiring-map.js';
 import type { Quarantine } from './quarantine.js';
-import { TrialProcess, type TrialResult } from './trial-process.js';
+import { TrialProcess } from './trial-process.js';
 import type { TrialJob } from './trial-protocol.js';
 
 /** A client repeats a call within this time after it has named it, or after its trial. */
@@ -18,9 +17,9 @@ const MAX_REMEMBERED = 10_000;
 /** Further jobs wait with their clients. */
 const MAX_QUEUED = 64;
 /** A trial is slower than the node, because it reads through a pipe. */
-const TIMEOUT_FACTOR = 10;
-const MIN_TIMEOUT_MS = 5000;
-const MAX_TIMEOUT_MS = 60_000;
+const LIMIT_FACTOR = 10;
+const MIN_LIMIT_MS = 2500;
+const MAX_LIMIT_MS = 30_000;
 
 /** `wait`: its trial has not ended. An error: it must fail with that, and not run. */
 export type Verdict = 'run' | 'wait' | Error;
@@ -43,7 +42,6 @@ export class Trials {
   private readonly queue = new Map<string, TrialJob>();
   /** No process starts inside a handler's time limit, which could terminate that halfway. */
   private readonly soon: Timer;
-  private readonly timeoutMs: number;
 
   constructor(
     private readonly runtime: Runtime,
@@ -55,10 +53,8 @@ export class Trials {
     this.suspects = new ExpiringMap(Clock, MAX_REMEMBERED);
     this.verdicts = new ExpiringMap(Clock, MAX_REMEMBERED);
     this.soon = Timers.timer(() => this.next());
-    this.timeoutMs = Math.min(MAX_TIMEOUT_MS, Math.max(MIN_TIMEOUT_MS, TIMEOUT_FACTOR * runtime.limitMs));
     this.process =
-      ImportableEngines &&
-      new TrialProcess(runtime.version.source, () => host.keyspace(), this.timeoutMs, Timers);
+      ImportableEngines && new TrialProcess(runtime.version.source, () => host.keyspace(), Timers);
   }
 
   /** This call was underway on a node that has stopped answering. */
@@ -96,24 +92,24 @@ export class Trials {
   }
 
   private next(): void {
+    const { process, runtime, host } = this;
     const [first] = this.queue;
-    if (first === undefined || this.process!.isBusy) return;
+    if (first === undefined || process!.isBusy) return;
     const [digest, job] = first;
-    this.process!.run({ ...job, now: this.host.now(), settings: this.runtime.settings() }, (result) => {
+    const limitMs = Math.min(MAX_LIMIT_MS, Math.max(MIN_LIMIT_MS, LIMIT_FACTOR * runtime.limitMs));
+    process!.run({ ...job, limitMs, now: host.now(), settings: runtime.settings() }, (harm) => {
       this.queue.delete(digest);
-      this.verdicts.set(digest, this.judge(nameOf(job.line), result), MEMORY_MS);
+      this.verdicts.set(digest, harm === undefined ? 'run' : this.convict(nameOf(job.line), harm), MEMORY_MS);
       this.soon.start(0);
-      this.host.decided();
+      host.decided();
     });
   }
 
-  private judge(name: string, result: TrialResult): Verdict {
-    if (result.kind === 'survived' || result.kind === 'untried') return 'run';
+  private convict(name: string, harm: string): Error {
     this.quarantine.add(name);
-    if (result.kind !== 'died') return timeLimitExceeded(this.timeoutMs);
     return new LimitError(
       'FATAL',
-      `${name} has ended a process in which it was tried (${result.how}), so no node runs it`,
+      `${name} has ended a process in which it was tried (${harm}), so no node runs it`,
     );
   }
 }
