@@ -18,7 +18,7 @@ function decoded(codec: Codec<unknown>, hex: string): ReturnType<Codec<unknown>[
 
 function pin<Name extends Message>(name: Name, value: Infer<Wire[Name]>, hex: string): void {
   it(`${name} ${JSON.stringify(value, ['kind', 'phase']) ?? ''}, ${hex.length / 2} bytes`, () => {
-    const codec = wire[name] as Codec<unknown>;
+    const codec = Reflect.get(wire, name) as Codec<unknown>;
     assert.deepEqual(decoded(codec, hex), { ok: true, value });
     assert.equal(encoded(codec, value), hex);
   });
