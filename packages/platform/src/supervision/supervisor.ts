@@ -1,15 +1,17 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
+import type { AsyncLocalStorage } from 'node:async_hooks';
 import { readlinkSync } from 'node:fs';
 import { sep } from 'node:path';
 import { Worker, threadId } from 'node:worker_threads';
 import { CoterieError, type Logger } from '@coterie/sdk';
 import {
   LOOP,
+  type CodeOrigin,
   type Enclose,
   type Handler,
   type Supervised,
   type Supervisor,
   attempt,
+  codeOrigin,
 } from '@coterie/sdk/internal';
 import type { Manifest } from '@coterie/sdk/manifest';
 import '../errors.js';
@@ -22,13 +24,13 @@ const SHOWN = 10;
 const LONGEST = 2 ** 31 - 1;
 
 /** A function of an engine. What it starts (promises, timers, sockets) inherits it as async context. */
-interface Site {
+interface Site extends CodeOrigin {
   readonly engine: Supervised;
   readonly where: string;
 }
 
 // The state of this thread, which all its nodes share.
-const context = new AsyncLocalStorage<Site>();
+const context = codeOrigin as AsyncLocalStorage<Site>;
 const shared = new Int32Array(new SharedArrayBuffer(8));
 /** The engines by the folders of their packages, for code that runs without a context: that of a module's top level. */
 const folders = new Map<string, Supervised>();
@@ -112,6 +114,8 @@ function interceptErrors(): void {
     if (event !== 'uncaughtException' && event !== 'unhandledRejection') return emit(event, ...args);
     const [error] = args;
     if (terminating) return true;
+    const claimant = context.getStore()?.claimant;
+    if (claimant !== undefined) return (claimant(error), true);
     const site = blame(framesOf(error));
     if (site === undefined) return emit(event, ...args);
     site.engine.failed(

@@ -190,8 +190,8 @@ export class DefinedEngine implements Engine {
   /** The next start may have other code, which should find a snapshot and no commands to replay. */
   quiesce(): Promise<void> {
     this.replica.state.close();
-    if (this.tablesForm !== undefined) this.tablesForm.runner.accepts = false;
-    if (!this.replica.state.hasSteps || this.refusal !== undefined) return Promise.resolve();
+    const drained = this.tablesForm?.runner.drain();
+    if (!this.replica.state.hasSteps || this.refusal !== undefined) return drained ?? Promise.resolve();
     this.send({ kind: 'snapshot' });
     return new Promise((resolve) => {
       this.snapshotStored = resolve;

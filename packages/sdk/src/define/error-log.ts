@@ -5,7 +5,7 @@ import type { Ports } from './ports.js';
 
 const LOG_INTERVAL_MS = 1000;
 /** For so long the status shows the last bug. */
-const SHOWN_MINUTES = 5;
+const SHOWN_MS = 5 * 60_000;
 
 /** Counts and logs what handlers throw. An error that its caller gets is the engine's way to refuse, unless its type says that it is a bug. */
 export class ErrorLog {
@@ -34,9 +34,9 @@ export class ErrorLog {
     ports.Logger.error(`${where} threw: ${text}`, { code: 'COTERIE_E_CALL_FAILED' });
     reportProblem(ports.Database, engine, 'threw', {
       what: `A handler of the engine ${engine} has a bug: ${where} threw ${name ? `${name}: ` : ''}${message}`,
-      hint: `The engine works. The log has the stack trace, for its author. This warning ends ${SHOWN_MINUTES} minutes after the last such error.`,
+      hint: `The engine works. The log has the stack trace, for its author. This warning ends ${SHOWN_MS / 60_000} minutes after the last such error.`,
     });
-    this.expiry.start(SHOWN_MINUTES * 60_000);
+    this.expiry.start(SHOWN_MS);
   };
 
   clear(): void {

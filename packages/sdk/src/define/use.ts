@@ -1,18 +1,15 @@
-import { randomBytes } from 'node:crypto';
 import { connect, type DaemonOptions } from '../client/connect.js';
 import type { Connection } from '../client/connection.js';
 import { ServiceError } from '../client/service-error.js';
 import { empty } from '../codec/scalars.js';
 import { CoterieError } from '../coterie-error.js';
 import { CsError } from '../cs-error.js';
-import type { Timer } from '../ports/runtime.js';
 import { clientOn, type EngineClient, type UseOptions } from './client.js';
 import { serviceOf } from './define-engine.js';
 import type { EngineDescription } from './definition.js';
-import type { ClientHost, Link, LinkListener } from './host.js';
+import type { ClientHost, Link } from './host.js';
+import { SystemHost } from './system-host.js';
 import { JsonResponse, RequestId } from './wire.js';
-
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * Returns the client of an engine, with a method for each of its commands and queries. It connects when it is first used, and
@@ -26,7 +23,7 @@ export function use<D extends EngineDescription>(
   daemon: DaemonOptions = {},
   options?: UseOptions,
 ): EngineClient<D> {
-  return clientOn(engine, new SystemHost(engine.service, daemon), options);
+  return clientOn(engine, new SystemHost(connector(engine.service, daemon)), options);
 }
 
 /**
@@ -45,23 +42,14 @@ export async function describeEngine(
   }
 }
 
-class SystemHost implements ClientHost {
-  private connected = false;
-  /** The one handle that keeps the program running. */
-  private callsUnderway = 0;
-  private keepAlive: NodeJS.Timeout | undefined;
-
-  constructor(
-    private readonly service: number,
-    private readonly daemon: DaemonOptions,
-  ) {}
-
-  connect(listener: LinkListener): void {
-    const { daemon, service } = this;
-    const { signal: _, ...later } = { ...daemon, wait: 0 };
-    connect({ ...(this.connected ? later : daemon), service, requests: RequestId }).then(
+/** Only the first connection waits for the daemon, and follows the signal. */
+function connector(service: number, daemon: DaemonOptions): ClientHost['connect'] {
+  const { signal: _, ...later } = { ...daemon, wait: 0 };
+  let connected = false;
+  return (listener) => {
+    connect({ ...(connected ? later : daemon), service, requests: RequestId }).then(
       async (connection) => {
-        this.connected = true;
+        connected = true;
         connection.unref();
         listener.opened(linkOf(connection));
         listener.ended(
@@ -71,53 +59,7 @@ class SystemHost implements ClientHost {
       },
       (error: Error) => listener.ended(error),
     );
-  }
-
-  now(): number {
-    return performance.now();
-  }
-
-  /** From a promise's continuation, that is after those of all calls that were answered with it. */
-  soon(step: () => void): void {
-    // Under load, the calls of all requests in this turn of the event loop share a frame.
-    if (this.callsUnderway > 1) setImmediate(step);
-    else queueMicrotask(() => process.nextTick(step));
-  }
-
-  id(): string {
-    return randomBytes(12).toString('base64url');
-  }
-
-  end(): void {
-    clearInterval(this.keepAlive);
-  }
-
-  waiting(calls: number, listening: boolean): void {
-    this.callsUnderway = calls;
-    if (calls > 0 || listening) (this.keepAlive ??= setInterval(() => undefined, MAX_TIMER_MS)).ref();
-    else this.keepAlive?.unref();
-  }
-
-  timer(expire: () => void): Timer {
-    let handle: NodeJS.Timeout | undefined;
-    const stop = (): void => {
-      clearTimeout(handle);
-      handle = undefined;
-    };
-    return {
-      get running() {
-        return handle !== undefined;
-      },
-      start(milliseconds) {
-        stop();
-        handle = setTimeout(
-          () => (stop(), expire()),
-          Math.min(Math.max(0, milliseconds), MAX_TIMER_MS),
-        ).unref();
-      },
-      stop,
-    };
-  }
+  };
 }
 
 /** A connection that has ended throws, and its `closed` reports that. */

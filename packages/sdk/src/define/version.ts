@@ -1,7 +1,6 @@
 import { actionsOf, type Action, type ActionFunction, type ActionOptions } from './actions/action.js';
 import { scheduleOf, type Schedule } from './cron.js';
 import type { EngineSpec, EventTypes, Handlers, SettingValues, Tokens } from './definition.js';
-import type { EngineSource } from './isolation/source.js';
 import { argumentCheck, type ArgumentCheck } from './schemas.js';
 import { schemasOf, type TableSchema } from './tables/schema.js';
 import type { TableTypes } from './tables/table.js';
@@ -34,6 +33,14 @@ export interface Handler {
   readonly check: ArgumentCheck | undefined;
   /** True: only timers and actions run it. */
   readonly internal: boolean;
+}
+
+/** Where another process finds an engine's code: functions cannot be sent there. */
+export interface EngineSource {
+  readonly name: string;
+  readonly version: number;
+  /** The URLs of the module that has called `defineEngine`, and of those that have called that one. */
+  readonly modules: readonly string[];
 }
 
 /** One version of an engine's code. */

@@ -43,7 +43,7 @@ export class MergedHandOver {
     if (!this.isAtRisk()) return true;
     if (cluster.synchronising) return false;
     if (speakers.length === 1) return listed.every((node) => cluster.view.members.includes(node));
-    this.announced ||= cluster.multicast(LEAVING, Leaving, { ring: cluster.view.ring });
+    if (!this.announced) this.announced = cluster.multicast(LEAVING, Leaving, { ring: cluster.view.ring });
     return this.hasSuccessor;
   }
 

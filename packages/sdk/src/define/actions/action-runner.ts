@@ -1,13 +1,15 @@
 import { Complaints } from '../../complaints.js';
 import type { CallStatistics } from '../call-statistics.js';
-import { clientOn, type EngineClient } from '../client.js';
-import type { EngineDescription } from '../definition.js';
+import type { SettingValues } from '../definition.js';
 import type { Ports } from '../ports.js';
-import { readValue } from '../values.js';
-import { explain } from '../work/failures.js';
-import { isTerminal } from '../work/terminal-error.js';
+import type { ActionPool } from './action-pool.js';
 import type { Action } from './action.js';
-import type { Loopback } from './loopback.js';
+import type { Abort, Ended } from './attempt.js';
+
+/** A node that stops waits so long for running attempts, and then for its last record. A member has 5 s beyond its hand-over. */
+const DRAIN_MS = 4000;
+const REPORT_MS = 500;
+const DRAIN_POLL_MS = 10;
 
 /** One run of a scheduled action. */
 export interface Attempt {
@@ -24,11 +26,9 @@ export interface Attempt {
 }
 
 export interface RunnerPorts {
-  readonly engine: EngineDescription;
-  readonly loopback: Loopback;
+  readonly pool: ActionPool;
   readonly statistics: CallStatistics;
-  /** The settings, and what the engine injects. */
-  context(): object;
+  settings(): SettingValues;
   /** An attempt has ended. */
   report(): void;
 }
@@ -40,9 +40,7 @@ export class ActionRunner {
   /** False: the node is leaving. */
   accepts = true;
   private readonly held = new Set<string>();
-  /** Each ends a running attempt with this error. */
-  private readonly running = new Set<(error: Error) => void>();
-  private readonly clients = new Map<EngineDescription, EngineClient>();
+  private readonly running = new Map<Attempt, Abort>();
   private readonly failures: Complaints;
 
   constructor(
@@ -74,61 +72,56 @@ export class ActionRunner {
 
   /** Other nodes are about to take over. */
   abort(reason: string): void {
-    for (const end of [...this.running]) end(new Error(reason));
+    for (const abort of [...this.running.values()]) abort(reason);
+  }
+
+  /** The node is leaving. Resolves when the results of all its attempts are committed, or they have had their time. */
+  drain(): Promise<void> | undefined {
+    this.accepts = false;
+    if (this.held.size === 0) return undefined;
+    const { Clock, Timers } = this.ports;
+    const abortAt = Clock.now() + DRAIN_MS;
+    return new Promise((resolve) => {
+      const timer = Timers.timer(() => {
+        if (this.held.size === 0 || Clock.now() > abortAt + REPORT_MS) return resolve();
+        if (Clock.now() > abortAt) this.abort('its node is stopping');
+        timer.start(DRAIN_POLL_MS);
+      });
+      timer.start(DRAIN_POLL_MS);
+    });
   }
 
   stop(): void {
     this.abort('its node has stopped');
-    for (const client of this.clients.values()) void client.close();
-    this.own.loopback.close();
+    this.own.pool.stop();
   }
 
   private start(attempt: Attempt): void {
     const { ports, own, running } = this;
-    const { name, run, timeout } = attempt.action;
-    const controller = new AbortController();
+    const { action, id, number, line } = attempt;
+    const { name, timeout } = action;
     const began = ports.Clock.now();
-    const end = (...thrown: unknown[]): void => {
-      if (!running.delete(end)) return;
+    const end: Ended = (failure) => {
+      if (!running.delete(attempt)) return;
       timer.stop();
-      if (thrown.length > 0) {
-        attempt.error = explain(thrown[0]);
-        attempt.terminal = isTerminal(thrown[0]);
+      Object.assign(attempt, failure);
+      if (failure !== undefined)
         this.failures.warn(
-          `action ${name} ${attempt.timer} failed in attempt ${attempt.number}: ${attempt.error}`,
+          `action ${name} ${attempt.timer} failed in attempt ${number}: ${failure.error}`,
           name,
         );
-      }
-      own.statistics.add(name, thrown.length > 0, began);
+      own.statistics.add(name, failure !== undefined, began);
       this.finished.add(attempt);
-      controller.abort(...thrown);
       own.report();
     };
-    const timer = ports.Timers.timer(() => end(new Error(`it has not ended within ${timeout} ms`)));
-    timer.start(timeout);
-    running.add(end);
-    // The author's code must not run inside the delivery of a message.
-    Promise.resolve()
-      .then(() => {
-        const [, ...args] = readValue(attempt.line) as never[];
-        const context = this.contextOf(attempt, controller.signal) as never;
-        return (ports.ActionFakes?.(own.engine.name, name) ?? run)(context, ...args);
-      })
-      .then(() => end(), end);
-  }
-
-  private contextOf({ id, number, action }: Attempt, signal: AbortSignal): object {
-    const use = (engine: EngineDescription): EngineClient => {
-      if (!this.clients.has(engine))
-        this.clients.set(engine, clientOn(engine, this.own.loopback.host(engine.service)));
-      // All attempts share the client.
-      const close = (): Promise<void> => Promise.resolve();
-      const client = this.clients.get(engine)!.withOptions({ signal, timeout: action.timeout });
-      return { ...client, close, [Symbol.asyncDispose]: close };
+    const abortSignal = own.pool.start({ name, id, number, line, timeout, settings: own.settings() }, end);
+    const abort: Abort = (error) => {
+      end({ error, terminal: false });
+      abortSignal(error);
     };
-    const call = (name: string, ...args: unknown[]): Promise<unknown> =>
-      use(this.own.engine).call(name, ...args);
-    return { ...this.own.context(), id, attempt: number, signal, use, call };
+    const timer = ports.Timers.timer(() => abort(`it has not ended within ${timeout} ms`));
+    timer.start(timeout);
+    running.set(attempt, abort);
   }
 }
 

@@ -1,21 +1,13 @@
 import { isAbsolute } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { token } from '../../ports/token.js';
-import type { Version } from '../version.js';
+import type { EngineSource, Version } from '../version.js';
 
 /**
  * Offered by a host whose engines come from modules that may be imported once more: a daemon, and the thread of a member. In the
  * thread of a program, such a module may be the program itself.
  */
 export const ImportableEngines = token<true>('ImportableEngines');
-
-/** Where another thread or process finds an engine's code: functions cannot be sent there. */
-export interface EngineSource {
-  readonly name: string;
-  readonly version: number;
-  /** The URLs of the module that has called `defineEngine`, and of those that have called that one. */
-  readonly modules: readonly string[];
-}
 
 const DEFINED = Symbol.for('@coterie/sdk/defined@1');
 const MAX_CALLERS = 10;

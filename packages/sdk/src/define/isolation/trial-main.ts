@@ -10,7 +10,8 @@ import { runTerminable } from '../tables/terminable.js';
 import { RealTimeLimit } from '../tables/time-limit.js';
 import { Transaction } from '../tables/transaction.js';
 import type { Version } from '../version.js';
-import { importVersion, type EngineSource } from './source.js';
+import { sourceOfChild } from './child.js';
+import { importVersion } from './source.js';
 import { STOPPED, TRIAL_FD, type TrialAnswer, type TrialOrder, type TrialRequest } from './trial-protocol.js';
 
 const NEWLINE = 10;
@@ -88,6 +89,6 @@ function run(runtime: Runtime, { kind, line, caller, now }: TrialOrder): void {
   runtime.transaction.close();
 }
 
-const version = await importVersion(JSON.parse(process.argv[2]!) as EngineSource);
+const version = await importVersion(sourceOfChild());
 if (version === undefined) exit(1);
 serve(version!);

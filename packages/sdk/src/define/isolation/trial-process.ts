@@ -1,15 +1,15 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { getHeapStatistics } from 'node:v8';
 import { attempt } from '../../attempt.js';
 import type { Timer, Timers } from '../../ports/runtime.js';
 import { successor, type Keyspace, type Pair } from '../storage/keyspace.js';
-import type { EngineSource } from './source.js';
+import { spawnChild } from './child.js';
+import type { EngineSource } from '../version.js';
 import { STOPPED, TRIAL_FD, type TrialAnswer, type TrialOrder, type TrialRequest } from './trial-protocol.js';
 
-const MIB = 1024 * 1024;
+const MIB_BYTES = 1024 * 1024;
 /** No handler needs more within its time limit. What a fresh process needs comes on top of the node's free heap. */
 const MAX_HEAP_MIB = 512;
 const OWN_HEAP_MIB = 32;
@@ -17,8 +17,6 @@ const START_TIMEOUT_MS = 10_000;
 const IDLE_MS = 5000;
 const READ_AHEAD_PAIRS = 256;
 const READ_AHEAD_CHARS = 64 * 1024;
-/** Loaders have to apply to the engine's module there too. A second inspector would find its port taken. */
-const LOADER_FLAG = /^(-r|-C|--(require|import|conditions|(experimental-)?loader))(=|$)/;
 
 /** How the job has ended or blocked the process. Undefined: it has not, or the process cannot run the engine's code. */
 export type Harm = string | undefined;
@@ -64,14 +62,14 @@ export class TrialProcess {
 
   private spawn(): ChildProcess {
     const { heap_size_limit: limit, used_heap_size: used } = getHeapStatistics();
-    const heapMib = Math.ceil(Math.min(MAX_HEAP_MIB, (limit - used) / MIB + OWN_HEAP_MIB));
-    const main = fileURLToPath(new URL('trial-main.js', import.meta.url));
-    const args = [...loaderFlags(), `--max-old-space-size=${heapMib}`, main, JSON.stringify(this.source)];
-    const NODE_OPTIONS = process.env['NODE_OPTIONS']?.replaceAll(/--inspect\S*/g, '');
-    const child = spawn(process.execPath, args, {
-      stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
-      env: { ...process.env, NODE_OPTIONS },
-    });
+    const heapMib = Math.ceil(Math.min(MAX_HEAP_MIB, (limit - used) / MIB_BYTES + OWN_HEAP_MIB));
+    const main = new URL('trial-main.js', import.meta.url);
+    const child = spawnChild(
+      main,
+      this.source,
+      ['ignore', 'ignore', 'ignore', 'pipe'],
+      [`--max-old-space-size=${heapMib}`],
+    );
     const gone = (harm: Harm): void => {
       if (this.child === child) this.end(harm);
     };
@@ -133,11 +131,4 @@ function readAhead(keyspace: Keyspace, [, from, to, reverse]: TrialRequest & { 0
     else from = successor(pair[0]);
   }
   return pairs;
-}
-
-function loaderFlags(): string[] {
-  const takesNext = (flag: string | undefined): boolean => LOADER_FLAG.exec(flag ?? '')?.at(-1) === '';
-  return process.execArgv.filter(
-    (flag, at, all) => LOADER_FLAG.test(flag) || takesNext(all[at - 1]) || flag.startsWith('--experimental-'),
-  );
 }

@@ -1,5 +1,6 @@
 import type { Client } from '../../ports/clients.js';
 import type { NodeId } from '../../ring.js';
+import { ActionPool } from '../actions/action-pool.js';
 import { ActionRunner } from '../actions/action-runner.js';
 import { Loopback } from '../actions/loopback.js';
 import { CallStatistics } from '../call-statistics.js';
@@ -56,10 +57,9 @@ export class TablesForm implements Form {
     // Actions end outside of any handler, and perhaps after the engine.
     const report = ports.Timers.timer(() => sender.requestToken());
     this.runner = new ActionRunner(ports, {
-      engine,
-      loopback,
+      pool: new ActionPool(engine, version, ports, loopback, () => environment.injected(version)),
       statistics,
-      context: () => ({ ...environment.injected(version), settings: this.runtime.settings() }),
+      settings: this.runtime.settings,
       report: () => void (report.running || report.start(0)),
     });
     this.gauges = new SizeGauges(ports, () => replica.tables);
@@ -119,6 +119,7 @@ export class TablesForm implements Form {
 
   stop(): void {
     this.runner.stop();
+    this.loopback.close();
     this.work.stop();
     this.trials.stop();
     this.quarantine.stop();

@@ -1,4 +1,5 @@
 import type { TimeLimit, TimeLimits } from '../../ports/time-limits.js';
+import { claimingStrayErrors } from '../../stray-errors.js';
 import type { SettingValues } from '../definition.js';
 import { effectsContext, invoke, type Invocation, type HandlerEnvironment } from '../invocation.js';
 import { writeValue } from '../values.js';
@@ -20,6 +21,9 @@ export class Runtime {
   readonly timeLimit: TimeLimit;
   readonly maxBytes: number;
   readonly settings: () => SettingValues;
+  /** What a handler has started can no longer reach its transaction, so its errors need not suspend the engine. */
+  private readonly stray = (error: unknown): void =>
+    this.environment.threw('a promise or callback that a handler has left behind', error, false);
   /** The one on which the context works. */
   transaction: Transaction | undefined;
 
@@ -63,7 +67,7 @@ export class Runtime {
   /** Runs transactions under the time limit, which may call `work` again. False: the work was terminated. */
   limited(work: () => void): boolean {
     try {
-      return this.timeLimit.run(work);
+      return claimingStrayErrors(this.stray, () => this.timeLimit.run(work));
     } finally {
       this.transaction = undefined;
     }

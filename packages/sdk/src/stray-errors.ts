@@ -1,0 +1,22 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+
+/** Takes an unhandled rejection or an uncaught exception. */
+export type Claimant = (error: unknown) => void;
+
+/** What the promises, timers and sockets that some code starts inherit from it. */
+export interface CodeOrigin {
+  /** Gets their errors in place of their engine. */
+  readonly claimant?: Claimant;
+}
+
+const KEY = Symbol.for('@coterie/sdk/code-origin@1');
+
+/** Set by whoever intercepts such errors, at each call of an engine. All copies of the SDK share it. */
+export const codeOrigin = ((globalThis as { [KEY]?: AsyncLocalStorage<CodeOrigin> })[KEY] ??=
+  new AsyncLocalStorage());
+
+/** For code that cannot have harmed replicated state. Where nobody intercepts errors, it just runs. */
+export function claimingStrayErrors<T>(claimant: Claimant, run: () => T): T {
+  const origin = codeOrigin.getStore();
+  return origin === undefined ? run() : codeOrigin.run({ ...origin, claimant }, run);
+}
