@@ -31,6 +31,7 @@ const COMPONENTS = {
               code: { type: 'string' },
               detail: { type: 'string' },
               mayHaveTakenEffect: { type: 'boolean' },
+              suspect: { type: 'boolean', description: 'Repeat the call with the header coterie-suspect.' },
               data: { type: 'object', description: 'The fields of the error that the handler has thrown.' },
             },
           },

@@ -29,7 +29,7 @@ export function problemOf(error: unknown): Problem {
     const data: Record<string, unknown> = { ...(cause as object | undefined) };
     return { status: code === 'COTERIE_E_CALL_INVALID' ? 400 : statusOf(data), code, ...problem, data };
   }
-  return { status: effect ? 504 : 503, code: 'COTERIE_E_HTTP_UNAVAILABLE', ...problem };
+  return { status: effect ? 504 : 503, code: 'COTERIE_E_HTTP_UNAVAILABLE', ...problem, suspect: true };
 }
 
 function statusOf({ statusCode, name }: Record<string, unknown>): number {

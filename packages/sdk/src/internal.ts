@@ -4,7 +4,7 @@ export { Alarm } from './time/alarm.js';
 export { attempt } from './attempt.js';
 export { isAdministrator } from './is-administrator.js';
 export { loggerOf } from './ports/runtime.js';
-export { type CodeOrigin, codeOrigin } from './stray-errors.js';
+export { type CodeOrigin, codeOrigin, refuseExit } from './stray-errors.js';
 export { makeFolder, makeFolderSync } from './make-folder.js';
 export { createAjv, notPrecompiled, precompiled, schemaKey, validatorOf } from './schema-validators.js';
 export { checkValue, integerRange, isDatabaseKey, sameValue, stepped } from './database-values.js';

@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { syncBuiltinESMExports } from 'node:module';
 
 /** Takes an unhandled rejection or an uncaught exception. */
 export type Claimant = (error: unknown) => void;
@@ -19,4 +20,14 @@ export const codeOrigin = ((globalThis as { [KEY]?: AsyncLocalStorage<CodeOrigin
 export function claimingStrayErrors<T>(claimant: Claimant, run: () => T): T {
   const origin = codeOrigin.getStore();
   return origin === undefined ? run() : codeOrigin.run({ ...origin, claimant }, run);
+}
+
+/** Makes `process.exit` throw for a handler or an action, which must not end the process of others. */
+export function refuseExit(isHandler = (): boolean => codeOrigin.getStore()?.claimant !== undefined): void {
+  const exit = process.exit.bind(process);
+  process.exit = (...args) => {
+    if (isHandler()) throw new Error('a handler or an action has called process.exit()');
+    return exit(...args);
+  };
+  syncBuiltinESMExports();
 }

@@ -1,6 +1,6 @@
 import type { Nodes } from './nodes.js';
 import { EVENT_STREAM, SUSPECT_HEADER, TYPED_JSON, type Problem } from './protocol.js';
-import { UNAVAILABLE, errorOf, failureOf, unreachable } from './remote-error.js';
+import { UNAVAILABLE, errorOf, failureOf, isSuspect, unreachable } from './remote-error.js';
 import { fromTypedJson } from './typed-json.js';
 
 /** For the first bytes, and beyond the time at which a heartbeat is due. */
@@ -23,7 +23,7 @@ export async function follow(
   listener: StreamListener,
   signal: AbortSignal,
 ): Promise<void> {
-  for (let failures = 0, wasOpen = false, isSuspect = false; !signal.aborted;) {
+  for (let failures = 0, wasOpen = false, suspect = false; !signal.aborted;) {
     const url = nodes.current;
     const connection = new AbortController();
     const abort = (): void => connection.abort();
@@ -33,7 +33,7 @@ export async function follow(
       const response = await nodes.request(
         url + path,
         body,
-        { accept: `${EVENT_STREAM}, ${TYPED_JSON}`, ...(isSuspect && { [SUSPECT_HEADER]: '1' }) },
+        { accept: `${EVENT_STREAM}, ${TYPED_JSON}`, ...(suspect && { [SUSPECT_HEADER]: '1' }) },
         connection.signal,
       );
       if (!response.ok) throw await failureOf(response);
@@ -51,7 +51,7 @@ export async function follow(
     } catch (thrown) {
       const error = unreachable(url, thrown);
       if (error.code !== UNAVAILABLE) throw error;
-      isSuspect = !wasOpen && (isSuspect || error.mayHaveTakenEffect);
+      suspect = !wasOpen && (suspect || isSuspect(error));
     } finally {
       clearTimeout(timer);
       signal.removeEventListener('abort', abort);

@@ -14,6 +14,8 @@ export interface Problem {
   readonly code: string;
   readonly detail: string;
   readonly mayHaveTakenEffect: boolean;
+  /** The engine has had the call, and has not answered. Whoever repeats it sends {@link SUSPECT_HEADER}. */
+  readonly suspect?: boolean;
   /** The name, code and data fields of the error that a handler has thrown. */
   readonly data?: Readonly<Record<string, unknown>>;
 }

@@ -1,7 +1,7 @@
 import type { CallOptions } from '@coterie/sdk/define';
 import type { Nodes } from './nodes.js';
 import { EXPIRES_HEADER, KEY_HEADER, SUSPECT_HEADER } from './protocol.js';
-import { RemoteError, UNAVAILABLE, failureOf, unreachable } from './remote-error.js';
+import { RemoteError, UNAVAILABLE, failureOf, isSuspect, unreachable } from './remote-error.js';
 import { fromTypedJson, toTypedJson } from './typed-json.js';
 
 /** A node that has not answered by then is left for the next one. It doubles with each round. */
@@ -71,7 +71,7 @@ export class RemoteCalls {
           headers = this.headersOf(idempotencyKey, timeout);
         } else if (error.code === UNAVAILABLE) {
           inDoubt ||= error.mayHaveTakenEffect;
-          if (inDoubt) headers = { ...headers, [SUSPECT_HEADER]: '1' };
+          if (isSuspect(error)) headers = { ...headers, [SUSPECT_HEADER]: '1' };
           last = error.message;
           if (!signal?.aborted) await nodes.failOver(url, ++failures);
         } else {

@@ -17,13 +17,21 @@ export class RemoteError extends Error {
 
 export const UNAVAILABLE = 'COTERIE_E_HTTP_UNAVAILABLE';
 
-export function errorOf({ code, detail, mayHaveTakenEffect, status, data }: Problem): RemoteError {
+const suspects = new WeakSet<RemoteError>();
+
+/** True: the call may be what has ended the node. */
+export function isSuspect(error: RemoteError): boolean {
+  return error.mayHaveTakenEffect || suspects.has(error);
+}
+
+export function errorOf({ code, detail, mayHaveTakenEffect, suspect, status, data }: Problem): RemoteError {
   const error = new RemoteError(
     code,
     detail,
     mayHaveTakenEffect,
     data && Object.assign(new Error(detail), data),
   );
+  if (suspect === true) suspects.add(error);
   const fields = Object.entries(data ?? { statusCode: status });
   return Object.assign(error, Object.fromEntries(fields.filter(([key]) => !(key in error))));
 }

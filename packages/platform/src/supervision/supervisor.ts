@@ -12,6 +12,7 @@ import {
   type Supervisor,
   attempt,
   codeOrigin,
+  refuseExit,
 } from '@coterie/sdk/internal';
 import type { Manifest } from '@coterie/sdk/manifest';
 import '../errors.js';
@@ -60,6 +61,7 @@ export class SystemSupervisor implements Supervisor {
   supervise(engine: Supervised): Enclose {
     if (heartbeat === undefined) {
       interceptErrors();
+      refuseExit();
       startWatchdog(this.log);
     }
     const limit = Math.min(engine.handlerTimeout, shared[LIMIT] || LONGEST);

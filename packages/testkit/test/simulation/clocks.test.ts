@@ -49,6 +49,19 @@ for (const [form, engine] of Object.entries(remindersOf()))
       assert.ok((await client.fired()).includes(name), 'it has not fired');
     }
 
+    it('blames no clock when a node starts alone after a long stop', async () => {
+      c = await startedWithClocks([engine], [0, 0, 0]);
+      await plant();
+      for (const id of c.ids) c.leave(id);
+      await c.run(HOUR);
+      for (const id of c.ids) {
+        c.start(id);
+        await c.run(10 * SECOND);
+      }
+      await assertTime(0);
+      assert.deepEqual(logged(c, /check NTP/), []);
+    });
+
     for (const wrong of [1, 2, 3])
       for (const error of [MONTH, -MONTH]) {
         const errors = [1, 2, 3].map((id) => (id === wrong ? error : 0));

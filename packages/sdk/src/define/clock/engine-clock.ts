@@ -205,6 +205,8 @@ export class EngineClock {
     const majorityTime = this.clock.read() + lagMs;
     // Slewing and shifting mend the rest.
     const lasts = -lagMs > MAX_SLEW_BACK_MS || (lagMs > MAX_SLEW_BACK_MS && this.outdated.length > 0);
-    this.gauges.show(this.walls.times, majorityTime, lasts ? -lagMs : 0);
+    // A minority cannot tell a wrong clock from the downtime of the engine.
+    const { times, range } = this.walls;
+    this.gauges.show(range.latest < Infinity ? times : new Map(), majorityTime, lasts ? -lagMs : 0);
   }
 }

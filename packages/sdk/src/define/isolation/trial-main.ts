@@ -1,7 +1,9 @@
 /** The trial process: it runs jobs that may end a process, on data that it reads from its node, and forgets their effects. */
 import { readSync, writeSync } from 'node:fs';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { attempt } from '../../attempt.js';
 import { Logger, loggerOf } from '../../ports/runtime.js';
+import { refuseExit } from '../../stray-errors.js';
 import { resolve } from '../invocation.js';
 import { successor, type Keyspace, type Pair } from '../storage/keyspace.js';
 import { readCatalog } from '../tables/catalog.js';
@@ -16,8 +18,12 @@ import { STOPPED, TRIAL_FD, type TrialAnswer, type TrialOrder, type TrialRequest
 
 const NEWLINE = 10;
 const buffer = Buffer.alloc(64 * 1024);
-/** A handler may replace it. */
+/** For so long the callbacks that a job has left behind count as part of it. */
+const MAX_LINGER_MS = 1000;
 const exit = process.exit.bind(process);
+// These cost a node nothing either.
+refuseExit(() => true);
+for (const event of ['uncaughtException', 'unhandledRejection']) process.on(event, () => undefined);
 
 function ask(request: TrialRequest): TrialAnswer {
   const line = Buffer.from(`${JSON.stringify(request)}\n`);
@@ -59,7 +65,12 @@ function injected({ spec }: Version): object {
   );
 }
 
-function serve(version: Version): never {
+/** The timers, sockets and requests that keep this process running. */
+function pending(): number {
+  return process.getActiveResourcesInfo().length;
+}
+
+async function serve(version: Version): Promise<never> {
   let order: TrialOrder;
   const environment = { injected, randomId: () => '', threw: () => undefined };
   const runtime = new Runtime(
@@ -70,8 +81,16 @@ function serve(version: Version): never {
   );
   for (;;) {
     order = ask(['next']) as TrialOrder;
+    const resources = pending();
     // The terminated job may have left an answer unread.
     if (!runTerminable(() => attempt(() => run(runtime, order)), order.limitMs)) exit(STOPPED);
+    const until = performance.now() + MAX_LINGER_MS;
+    do {
+      // What is left must not count against the next job.
+      if (performance.now() > until) exit(STOPPED);
+      await sleep(1);
+      await setImmediate();
+    } while (pending() > resources);
   }
 }
 
@@ -91,4 +110,4 @@ function run(runtime: Runtime, { kind, line, caller, now }: TrialOrder): void {
 
 const version = await importVersion(sourceOfChild());
 if (version === undefined) exit(1);
-serve(version!);
+await serve(version!);

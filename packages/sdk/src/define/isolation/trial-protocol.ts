@@ -4,7 +4,7 @@ import type { Pair } from '../storage/keyspace.js';
 /* Lines of JSON between a node and its trial process, on the child's descriptor 3. Each line of the child gets one answer. */
 
 export const TRIAL_FD = 3;
-/** The exit code of a child that has stopped its job at the time limit. */
+/** The exit code of a child that has survived its job, and is of no further use. */
 export const STOPPED = 117;
 
 export interface TrialJob {

@@ -2,7 +2,7 @@
 import { readSync, writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
-import { codeOrigin } from '../../../stray-errors.js';
+import { codeOrigin, refuseExit } from '../../../stray-errors.js';
 import { sourceOfChild } from '../../isolation/child.js';
 import { importVersion } from '../../isolation/source.js';
 import { SystemHost } from '../../system-host.js';
@@ -20,6 +20,8 @@ const ORPHAN_WATCH = `setInterval(() => process.ppid === ${process.ppid} || proc
 new Worker(ORPHAN_WATCH, { eval: true, execArgv: [], env: {} }).on('error', () => undefined).unref();
 
 const exit = process.exit.bind(process);
+// It would cost the attempts that run beside it.
+refuseExit();
 const socket = new Socket({ fd: MESSAGES_FD });
 const send = (message: FromChild): void => void socket.write(frameOf(message));
 const late = (error: unknown): void => send({ kind: 'strayError', error: explain(error) });
