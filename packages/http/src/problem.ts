@@ -13,8 +13,18 @@ export class Refusal extends Error {
   }
 }
 
-/** What JavaScript throws for a bug in a handler, and the SDK for a limit. */
+/** What JavaScript throws for a bug in a handler. */
 const BUGS: readonly unknown[] = ['TypeError', 'ReferenceError', 'RangeError'];
+
+/** None is 503: another node would answer the same. */
+const LIMIT_STATUSES: ReadonlyMap<unknown, number> = new Map([
+  ['COTERIE_E_CALL_FATAL', 500],
+  ['COTERIE_E_CALL_FULL', 507],
+  ['COTERIE_E_CALL_KEYS_FULL', 429],
+  ['COTERIE_E_CALL_MEMORY', 507],
+  ['COTERIE_E_CALL_TIME_LIMIT', 500],
+  ['COTERIE_E_CALL_TOO_LARGE', 413],
+]);
 
 export function problemOf(error: unknown): Problem {
   if (error instanceof Refusal) {
@@ -24,7 +34,7 @@ export function problemOf(error: unknown): Problem {
   const { code, message: detail, cause } = error as Error & { code?: string };
   const effect = mayHaveTakenEffect(error);
   const problem = { detail, mayHaveTakenEffect: effect };
-  if (code === 'COTERIE_E_CALL_FATAL') return { status: 500, code, ...problem };
+  if (LIMIT_STATUSES.has(code)) return { status: LIMIT_STATUSES.get(code)!, code: code!, ...problem };
   if (code === 'COTERIE_E_CALL_FAILED' || code === 'COTERIE_E_CALL_INVALID') {
     const data: Record<string, unknown> = { ...(cause as object | undefined) };
     return { status: code === 'COTERIE_E_CALL_INVALID' ? 400 : statusOf(data), code, ...problem, data };

@@ -4,8 +4,9 @@ import type { Reading } from './reading.js';
 /* What the SDK counts for an engine with tables: `stats.ENGINE.call.NAME.*`, `table.NAME.rows` and `data.*`. Both forms have `clock.*`. */
 
 const CALL = /^call\.([\w-]+)\.(count|errors|microseconds|ms_\d+)$/;
+const BOOKKEEPING = /^data\.(key|failure|caller)_bytes$/;
 const ROWS = /^table\.(\w+)\.rows$/;
-const DATA = /^data\.(bytes|failing_actions)$/;
+const DATA = /^data\.(\w*bytes|failing_actions)$/;
 const CLOCK = /^clock\.(?:node\.(\d+)|engine)\.(ahead|behind)_ms$/;
 
 export function isOfDefinedEngine(name: string): boolean {
@@ -80,6 +81,29 @@ export const engineCalls: readonly Metric[] = [
     ['engine'],
     'What counts against `maxBytes` of an engine with tables',
     ofEachEngine('data.bytes'),
+  ),
+  gauge(
+    'coterie_engine_data_limit_bytes',
+    ['engine'],
+    'Its limit: `maxBytes`, or less if the smallest node lacks the memory',
+    ofEachEngine('data.limit_bytes'),
+  ),
+  gauge(
+    'coterie_engine_bookkeeping_bytes',
+    ['engine', 'kind'],
+    'Idempotency keys with their answers (`key`), errors of failed work (`failure`), and clients (`caller`)',
+    ({ plugins }, give) => {
+      for (const { plugin, name, value } of plugins) {
+        const [, kind] = BOOKKEEPING.exec(name) ?? [];
+        if (kind !== undefined) give(value, plugin, kind);
+      }
+    },
+  ),
+  gauge(
+    'coterie_engine_key_limit_bytes',
+    ['engine'],
+    'The room for idempotency keys',
+    ofEachEngine('data.key_limit_bytes'),
   ),
   gauge(
     'coterie_failing_actions',

@@ -72,7 +72,8 @@ export class Database {
     return seal;
   }
 
-  async records(tally: Tally): Promise<StoreRecord[]> {
+  /** @throws CoterieError COTERIE_E_STATE_TOO_LARGE as soon as they have more than `maxBytes` */
+  async records(tally: Tally, maxBytes: number): Promise<StoreRecord[]> {
     const iterator = this.level.iterator({ highWaterMarkBytes: SLICE_BYTES });
     const records: StoreRecord[] = [];
     for (let some; (some = await iterator.nextv(SLICE_RECORDS)).length > 0;) {
@@ -83,6 +84,11 @@ export class Database {
         tally.count(key, bytes, value);
         records.push([key, value]);
       }
+      if (tally.bytes > maxBytes)
+        throw new CoterieError(
+          'COTERIE_E_STATE_TOO_LARGE',
+          `${this.level.location} does not fit into this node, which has the memory to load ${maxBytes} bytes: its files stay as they are, so start it with more`,
+        );
     }
     await iterator.close();
     return records;

@@ -1,5 +1,6 @@
 import { statSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
+import { totalmem } from 'node:os';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -35,6 +36,8 @@ export interface LevelStoreOptions {
   readonly storage: Pick<Storage, 'read' | 'save'>;
   readonly log: Pick<Logger, 'warn'>;
   readonly lockWait?: number;
+  /** A larger store is not loaded. Default: by the memory of the container. */
+  readonly maxBytes?: number;
   /** Shared by the attempts to load one store. */
   readonly backoff?: Backoff;
 }
@@ -69,7 +72,8 @@ export class LevelStore implements DurableStore {
       if (cause instanceof CoterieError) throw cause;
       throw new CoterieError('COTERIE_E_STATE_IO', `cannot open ${this.path}: ${reason(cause)}`, { cause });
     });
-    this.underway = loading.catch(() => undefined);
+    // This promise must not keep the records.
+    this.underway = Promise.allSettled([loading]).then(() => undefined);
     return loading;
   }
 
@@ -179,7 +183,7 @@ export class LevelStore implements DurableStore {
     if (!isNew && !names.includes('CURRENT')) throw new Corruption('its file CURRENT is missing');
     const database = (this.database = await this.openWhenFree(isNew));
     const { sum, commit } = await database.seal();
-    const records = await database.records(this.tally);
+    const records = await database.records(this.tally, this.options.maxBytes ?? loadableBytes());
     if (sum !== this.tally.sum) throw new Corruption('its checksum is wrong');
     if (commit < this.attempted) throw new Corruption(`it ends at commit ${commit} of ${this.attempted}`);
     this.attempted = this.committed = commit;
@@ -288,6 +292,11 @@ export class LevelStore implements DurableStore {
     this.database = undefined;
     await database?.close();
   }
+}
+
+/** The records and the state that is made of them are in memory together, and the node needs some for itself. */
+function loadableBytes(): number {
+  return Math.floor(Math.min(process.constrainedMemory() || Infinity, totalmem()) / 2.5);
 }
 
 function writeError(path: string, cause: unknown): CoterieError {

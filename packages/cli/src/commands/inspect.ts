@@ -43,13 +43,19 @@ export default class Inspect extends DaemonCommand {
 
   private async overview(engine: string, inspector: EngineInspector): Promise<object> {
     const overview = await inspector.overview();
-    const { tables, bytes, failingActions } = overview;
+    const { tables, bytes, limitBytes, bookkeeping, failingActions } = overview;
     this.list({
       items: tables,
       columns: ['Table', 'Rows'],
       cells: tables.map(({ name, rows }) => [name, `${rows}`]),
     });
-    this.log(`\n${bytes} bytes in all.`);
+    this.log(`\n${bytes} bytes in all${limitBytes === undefined ? '' : `, of at most ${limitBytes}`}.`);
+    if (bookkeeping !== undefined) {
+      const { keys, keyLimit, failures, callers } = bookkeeping;
+      this.log(
+        `Bookkeeping in bytes: idempotency keys ${keys} of ${keyLimit}, failures ${failures}, callers ${callers}.`,
+      );
+    }
     if (failingActions > 0)
       this.log(paint.bad(`Failing actions: ${failingActions}. See "coterie inspect ${engine} --failing".`));
     return overview;

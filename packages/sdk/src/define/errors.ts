@@ -8,7 +8,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_CALL_FAILED: {
     meaning:
-      'A command or query of an engine has thrown, has exceeded a limit, or has returned what cannot be sent. The message and the data fields are those of its error. With tables nothing has changed; with "state", what the command had changed before stays.',
+      'A command or query of an engine has thrown, or has returned what cannot be sent. The message and the data fields are those of its error. With tables nothing has changed; with "state", what the command had changed before stays.',
     remedy:
       'See the message. The log of the node has the stack of a TypeError, ReferenceError or RangeError.',
   },
@@ -18,15 +18,40 @@ export const errors = declareErrors({
     remedy:
       'Do not repeat it. Find what the handler allocates or calls with these arguments, and bound them with a schema.',
   },
+  COTERIE_E_CALL_FULL: {
+    meaning: 'The rows, indexes and timers of an engine would exceed its "maxBytes". Nothing has changed.',
+    remedy: 'Delete rows, which still works, or deploy a larger "maxBytes".',
+  },
   COTERIE_E_CALL_INVALID: {
     meaning: 'The engine has no such command or query, or it refuses the arguments. Nothing has changed.',
     remedy:
       'Correct the call. During a rollout, new commands and fields work on the nodes that have the new code; with "state", once every member has it.',
   },
+  COTERIE_E_CALL_KEYS_FULL: {
+    meaning:
+      'The idempotency keys of an engine have used up their room, and none is forgotten before its time. This attempt has changed nothing. Calls without a key still work, and calls that delete have a reserve.',
+    remedy:
+      'Repeat the call when keys have expired. Give keys an earlier expiry, return smaller answers, or give the nodes more memory.',
+  },
+  COTERIE_E_CALL_MEMORY: {
+    meaning:
+      'The data of the engines would exceed what the smallest node has memory for. The message names that node. Nothing has changed.',
+    remedy:
+      'Delete rows, which still works, or give that node a larger heap (--max-old-space-size) and container.',
+  },
+  COTERIE_E_CALL_TIME_LIMIT: {
+    meaning: 'A command or query was stopped at its "handlerTimeout". With tables nothing has changed.',
+    remedy: 'Do less in one call: use an index, or continue in a timer. Move slow work into an action.',
+  },
   COTERIE_E_CALL_TIMEOUT: {
     meaning:
       'A call got no answer in time. The message says what it has waited for, and "mayHaveTakenEffect" whether it may have changed the state.',
     remedy: 'Check the cluster with "coterie status", or give "use" a longer timeout.',
+  },
+  COTERIE_E_CALL_TOO_LARGE: {
+    meaning:
+      'A row, an event or an answer, or all that one command writes, has more than 1,000,000 bytes. With tables nothing has changed.',
+    remedy: 'Split the work into several calls, and read long lists in pages.',
   },
   COTERIE_E_CALL_UNANSWERED: {
     meaning:

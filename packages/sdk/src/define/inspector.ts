@@ -6,6 +6,7 @@ import { CsError } from '../cs-error.js';
 import type { ActionFailure } from './actions/action-rows.js';
 import type { ClockReport } from './clock/report.js';
 import { serviceOf } from './define-engine.js';
+import type { Sizes } from './limits/quota.js';
 import { decodeKey } from './storage/keys.js';
 import { Prefix, type Pair } from './storage/keyspace.js';
 import { rowPrefix, type Catalog } from './tables/catalog.js';
@@ -20,6 +21,10 @@ export interface EngineOverview {
   readonly tables: readonly { readonly name: string; readonly rows: number }[];
   /** What counts against `maxBytes`. */
   readonly bytes: number;
+  /** `maxBytes`, or less if the smallest node lacks the memory. Absent, as `bookkeeping`, on a node of an earlier release. */
+  readonly limitBytes?: number;
+  /** Bytes of idempotency keys with their answers, their limit, and bytes of the errors of failed work and of clients. */
+  readonly bookkeeping?: Readonly<Record<'keys' | 'keyLimit' | 'failures' | 'callers', number>>;
   readonly failingActions: number;
 }
 
@@ -79,7 +84,7 @@ export class EngineInspector implements AsyncDisposable {
       tables: await Promise.all(
         tables.map(async ({ name }) => ({ name, rows: await count(Prefix.rowCount + name) })),
       ),
-      bytes: await count(Prefix.usedBytes),
+      ...((await this.sizes()) ?? { bytes: await count(Prefix.usedBytes) }),
       failingActions: await count(Prefix.failureCount),
     };
   }
@@ -163,6 +168,16 @@ export class EngineInspector implements AsyncDisposable {
       from = slice.next;
     }
     return total;
+  }
+
+  /** Undefined: the node runs an earlier release. */
+  private async sizes(): Promise<Sizes | undefined> {
+    try {
+      return (await this.connection.call(RequestId.sizes, empty, undefined, JsonResponse)) as Sizes;
+    } catch (error) {
+      if (error instanceof ServiceError && error.csError === CsError.INVALID_PARAM) return undefined;
+      throw error;
+    }
   }
 
   private scan(prefix: string, after: string, limit: number): Promise<ScanPage> {

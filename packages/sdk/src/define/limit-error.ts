@@ -13,3 +13,8 @@ export class LimitError extends RangeError {
     return this.#kind;
   }
 }
+
+/** True: the engine is full. That is no fault of the handler, and it passes. */
+export function isOutOfRoom(error: unknown): boolean {
+  return error instanceof LimitError && ['FULL', 'KEYS_FULL', 'MEMORY'].includes(error.kind);
+}

@@ -2,18 +2,26 @@ import type { Cluster, SyncDelivery, SyncView } from '../ports/cluster.js';
 import { on } from '../replication/sync-delivery.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
 import type { EngineClock } from './clock/engine-clock.js';
+import type { Capacity } from './limits/quota.js';
 import { speakersOf } from './ports.js';
 import type { Version } from './version.js';
 import { Hello, MessageId, type CodeSummary } from './wire.js';
+
+/** With so many times its capacity, a node that is absent could not return anyway. */
+const HOPELESS_FACTOR = 1.25;
 
 /** Learns during each synchronisation which code the members run, and what their clocks show. Those with an SDK from before tables say nothing. */
 export class Peers {
   readonly delivery: SyncDelivery = on(MessageId.hello, Hello, ({ ring, code, clock }, from) => {
     if (this.ring === undefined || !sameRing(ring, this.ring)) return;
     this.summaryByNode.set(from, code);
+    if (Number.isSafeInteger(code.capacity) && code.capacity! > 0) this.capacities.set(from, code.capacity!);
+    else this.capacities.delete(from);
     if (clock !== undefined) this.clock.heard(from, clock);
   });
   private readonly summaryByNode = new Map<NodeId, CodeSummary>();
+  /** It outlasts the ring: a node that restarts has to find a state that it can hold. */
+  private readonly capacities = new Map<NodeId, number>();
   private readonly own: CodeSummary;
   private ring: RingId | undefined;
   private announced = false;
@@ -22,10 +30,12 @@ export class Peers {
     private readonly cluster: Cluster,
     { number, spec, tables, commands, actions }: Version,
     private readonly clock: EngineClock,
+    capacity: number | undefined,
   ) {
     this.own = {
       version: number,
       gone: spec.gone !== undefined,
+      capacity: tables && capacity,
       names: tables && [...commands.keys(), ...actions.keys()],
       tables: tables?.map(({ name, shape, indexes }) => ({
         name,
@@ -57,6 +67,19 @@ export class Peers {
     return [...new Set([...nodes, ...view.members])].filter(
       (node) => !this.summaryByNode.has(node) || !test(this.summaryByNode.get(node)!),
     );
+  }
+
+  /** The capacity of the smallest node. @param heldBytes returns what the engines have now */
+  smallest(heldBytes: () => number): Capacity | undefined {
+    let least: Capacity | undefined;
+    for (const [node, bytes] of this.capacities) {
+      if (least !== undefined && (bytes - least.bytes || node - least.node) > 0) continue;
+      const counts =
+        this.summaryByNode.has(node) ||
+        (this.cluster.nodes?.includes(node) === true && heldBytes() < HOPELESS_FACTOR * bytes);
+      if (counts) least = { node, bytes };
+    }
+    return least;
   }
 
   init({ ring }: SyncView): void {

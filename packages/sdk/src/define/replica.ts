@@ -1,8 +1,12 @@
 import type { SyncDelivery } from '../ports/cluster.js';
+import type { MemoryUser } from '../ports/node-memory.js';
 import type { StateSynchroniser } from '../replication/durably.js';
 import { replicateEntries } from '../replication/replicate-entries.js';
 import type { EngineClock } from './clock/engine-clock.js';
 import { unusable, type HandlerEnvironment } from './invocation.js';
+import { capacityOf } from './limits/memory-model.js';
+import { MemoryShare } from './limits/memory-share.js';
+import { DEFAULT_MAX_BYTES, Quota, type QuotaSource } from './limits/quota.js';
 import { Peers } from './peers.js';
 import type { Ports } from './ports.js';
 import type { Machine } from './state/machine.js';
@@ -16,9 +20,12 @@ export class Replica {
   readonly sync: StateSynchroniser;
   readonly peers: Peers;
   readonly state: StateReplica;
+  readonly limits: QuotaSource;
   tables = new TableMachine();
-  /** False: it is getting the state of another member. */
-  complete = true;
+  private isComplete = true;
+  /** False: entries come from this node's disk. */
+  private hasRing = false;
+  readonly share: MemoryShare;
   private readonly latest: Version;
   /** With a `state`, each commit to the disk compares all entries. */
   private rescan: (() => void) | undefined;
@@ -33,8 +40,17 @@ export class Replica {
     private readonly loaded: () => void,
   ) {
     this.latest = versions.at(-1)!;
-    const { durable = false } = this.latest.spec;
-    this.peers = new Peers(ports.Cluster, this.latest, clock);
+    const { name, durable = false, maxBytes = DEFAULT_MAX_BYTES } = this.latest.spec;
+    const memory = this.latest.tables && ports.NodeMemory;
+    this.peers = new Peers(ports.Cluster, this.latest, clock, memory && capacityOf(memory));
+    this.share = new MemoryShare(name, maxBytes, memory, () => this.tables.store);
+    const users = (): MemoryUser[] => [...(memory?.users.values() ?? [])];
+    const heldBytes = (): number => users().reduce((sum, user) => sum + user.heldBytes, 0);
+    this.limits = {
+      maxBytes,
+      capacity: () => this.peers.smallest(heldBytes),
+      neighbours: () => users().filter((user) => user !== this.share),
+    };
     this.state = new StateReplica(
       versions.filter(({ tables }) => tables === undefined),
       durable,
@@ -50,6 +66,7 @@ export class Replica {
             : this.state.entries(this.peers.allAnnounced),
         keyed: () => (this.tables.started ? this.keyedTables() : this.state.keyed()),
         clear: () => {
+          if (this.hasRing) this.share.beginTransfer();
           this.complete = false;
           clock.stop();
           this.adopt(new TableMachine());
@@ -70,6 +87,16 @@ export class Replica {
     this.sync = this.extend(replication, deliveries);
   }
 
+  /** False: it is getting the state of another member. */
+  get complete(): boolean {
+    return this.isComplete;
+  }
+
+  set complete(isComplete: boolean) {
+    this.isComplete = isComplete;
+    if (isComplete) this.share.endTransfer();
+  }
+
   /** An engine that nobody has used begins with the latest version that all members have. */
   get usesTables(): boolean {
     const { latest } = this;
@@ -82,6 +109,10 @@ export class Replica {
 
   get machine(): TableMachine | Machine {
     return this.usesTables ? this.tables : this.state.machine;
+  }
+
+  quota(): Quota {
+    return new Quota(this.tables.store, this.limits);
   }
 
   /** These tables replace all data. */
@@ -97,7 +128,7 @@ export class Replica {
   }
 
   private *load(entry: Entry): Generator<undefined, void> {
-    if (typeof entry === 'string') this.tables.load(entry);
+    if (typeof entry === 'string') this.loadTables(entry);
     else if (entry[0] === EntryKind.unusable) {
       if (this.latest.tables === undefined || !entry.equals(TABLES_MARKER))
         throw unusable(entry.toString('utf8', 1));
@@ -105,6 +136,16 @@ export class Replica {
       throw unusable('its data is that of a definition with "state": name that in "upgrade.from"');
     else yield* this.state.load(entry);
     this.loaded();
+  }
+
+  private loadTables(entry: string): void {
+    try {
+      this.share.loading(entry, () => this.tables.load(entry));
+    } catch (error) {
+      // The other engines need the memory.
+      this.adopt(new TableMachine());
+      throw error;
+    }
   }
 
   private extend(inner: StateSynchroniser, deliveries: readonly SyncDelivery[]): StateSynchroniser {
@@ -122,6 +163,7 @@ export class Replica {
         if (!this.tables.started) this.rescan?.();
       },
       init: (view) => {
+        this.hasRing = true;
         peers.init(view);
         inner.init(view);
       },

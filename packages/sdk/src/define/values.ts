@@ -1,4 +1,5 @@
 import { parse, stringify } from 'devalue';
+import { LimitError } from './limit-error.js';
 
 /** Bytes of the arguments of a call, of an answer and of an event, when they are serialised. */
 export const MAX_VALUE_BYTES = 1_000_000;
@@ -126,5 +127,5 @@ function notData(value: object | symbol): TypeError {
 }
 
 function tooLarge(): RangeError {
-  return new RangeError(`a value has more than ${MAX_VALUE_BYTES} bytes`);
+  return new LimitError('TOO_LARGE', `a value has more than ${MAX_VALUE_BYTES} bytes`);
 }

@@ -26,7 +26,8 @@ export interface StoreBatch {
 export interface DurableStore {
   /**
    * Call it once, before the first batch.
-   * @throws CoterieError COTERIE_E_STATE_READ if another process has the store, COTERIE_E_STATE_IO if a later attempt may succeed
+   * @throws CoterieError COTERIE_E_STATE_READ if another process has the store, COTERIE_E_STATE_IO if a later attempt may succeed,
+   * COTERIE_E_STATE_TOO_LARGE if the records would not fit into the memory
    */
   load(): Promise<StoreContents>;
   /**

@@ -13,6 +13,11 @@ export const errors = declareErrors({
       'The files of an engine cannot be opened now, for example on a full or read-only disk. They are not damaged. The engine stays suspended and does not vote.',
     remedy: 'Remove the cause that the message names. The node tries again by itself.',
   },
+  COTERIE_E_STATE_TOO_LARGE: {
+    meaning:
+      'The data of an engine, on the disk or from the other members, does not fit into the memory of this node. The engine stays suspended here and does not vote, and the files stay as they are.',
+    remedy: 'Start the node with a larger heap (--max-old-space-size) and container.',
+  },
 });
 
 type Codes = typeof errors;

@@ -7,7 +7,7 @@ import type { Timer } from '../ports/runtime.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
 import { DiskReports } from './disk-reports.js';
 import { DurableAcks } from './durable-acks.js';
-import type { Keyed } from './durable-diff.js';
+import { DurableDiff, type Keyed } from './durable-diff.js';
 import { ENTRY, FORMAT, backupRecords, entryOf, headOf, type Head } from './durable-format.js';
 import type { EpochTracker } from './epoch-tracker.js';
 import { BEFORE_EPOCHS } from './epoch.js';
@@ -168,8 +168,14 @@ export class DurableState<T> implements Keeper, Disk {
     }
     if (head === undefined) return;
     this.cluster.agreement!.reached(false, head.time);
-    for (const _ of this.add(records.slice(0, -1), head.wire))
-      await new Promise<void>((go) => port.timer(go).start(0));
+    try {
+      for (const _ of this.add(records.slice(0, -1), head.wire))
+        await new Promise<void>((go) => port.timer(go).start(0));
+    } catch (error) {
+      // The engine stays suspended, and must not keep the memory of the entries so far.
+      this.writer!.diff = new DurableDiff();
+      throw error;
+    }
     epochs.node.loaded(head);
     this.used = true;
     port.log.info(`has loaded ${records.length - 1} entries of epoch ${head.id.epoch} from its disk`);

@@ -306,7 +306,13 @@ class EntryTransfer<T> implements Synchroniser {
   }
 
   private *receive(receiver: EntryReceiver<T>, digests: boolean): Generator<undefined, void> {
-    yield* receiver.receive(digests);
+    try {
+      yield* receiver.receive(digests);
+    } catch (error) {
+      // Frees the entries so far: there may have been too many.
+      this.receiver = undefined;
+      throw error;
+    }
     let waiting = true;
     this.agreement.resume(() => (waiting = false));
     while (waiting) yield;

@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { FileStorage } from '@coterie/core';
 import { describeWith, root, until } from '@coterie/test-support';
+import { LevelStore } from '../../dist/level-store.js';
 import { commit, life, storeIn, temporaryFolders } from '../folder.js';
 
 describe('a store in LevelDB', function () {
@@ -21,6 +23,16 @@ describe('a store in LevelDB', function () {
       records: Object.entries({ '': 'no key', a: '2', b: '', '\ud800': 'x', '\ud801': 'y' }),
       damage: undefined,
     });
+  });
+
+  it('refuses records that would not fit into the memory, and keeps them', async () => {
+    const folder = newFolder();
+    await life(folder, { a: 'x'.repeat(2000) });
+    const [storage, log] = [new FileStorage(folder), { warn: () => undefined }];
+    const store = new LevelStore({ folder, name: 'rows', storage, log, maxBytes: 1000 });
+    await assert.rejects(store.load(), { code: 'COTERIE_E_STATE_TOO_LARGE' });
+    await store.close();
+    assert.deepEqual(await life(folder), { records: [['a', 'x'.repeat(2000)]], damage: undefined });
   });
 
   it('neither makes a file nor loads LevelDB before its first commit', () => {

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { errorOf } from '../calls.js';
 import type { Link } from '../host.js';
 import { readValue } from '../values.js';
@@ -5,9 +6,12 @@ import { EventId, RequestId, WatchRequest, WatchResult, decodeAnswer } from '../
 
 type Step = IteratorResult<unknown, undefined>;
 
+/** A longer result is remembered by its digest, so that many watchers do not hold a copy each. */
+const MAX_REMEMBERED_CHARS = 256;
+
 /** The results of one live query. It keeps only the latest one that was not read. */
 class Results implements AsyncIterableIterator<unknown, undefined> {
-  private latest: string | undefined;
+  private unread: { readonly value: string; readonly mark: string } | undefined;
   private lastRead: string | undefined;
   private ending: { reason: Error | undefined } | undefined;
   private readonly readers: (() => void)[] = [];
@@ -20,7 +24,8 @@ class Results implements AsyncIterableIterator<unknown, undefined> {
   put(line: string): void {
     const answer = decodeAnswer(line);
     if (answer.kind === 'failure') return this.end(errorOf(answer.failure));
-    this.latest = answer.value;
+    const mark = line.length > MAX_REMEMBERED_CHARS ? createHash('sha256').update(line).digest('hex') : line;
+    this.unread = mark === this.lastRead ? undefined : { value: answer.value, mark };
     for (const wake of this.readers.splice(0)) wake();
   }
 
@@ -32,9 +37,14 @@ class Results implements AsyncIterableIterator<unknown, undefined> {
   }
 
   async next(): Promise<Step> {
-    while (this.latest === this.lastRead && this.ending === undefined)
+    while (this.unread === undefined && this.ending === undefined)
       await new Promise<void>((wake) => this.readers.push(wake));
-    if (this.ending === undefined) return { done: false, value: readValue((this.lastRead = this.latest!)) };
+    if (this.ending === undefined) {
+      const { value, mark } = this.unread!;
+      this.unread = undefined;
+      this.lastRead = mark;
+      return { done: false, value: readValue(value) };
+    }
     const { reason } = this.ending;
     this.ending.reason = undefined;
     if (reason !== undefined) throw reason;

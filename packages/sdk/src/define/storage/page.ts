@@ -2,6 +2,12 @@ import { EntryKind } from './entry.js';
 import type { Pair } from './keyspace.js';
 
 const KIND = String.fromCharCode(EntryKind.page);
+const WIDE = /[^\0-\xff]/;
+
+/** True: V8 needs two bytes for each character of this text. For a one-byte string the answer takes no time. */
+export function isWide(text: string): boolean {
+  return WIDE.test(text);
+}
 
 /** A range of keys: an immutable text with a sorted line for each, and the writes since that text was made. */
 export class Page {
@@ -11,7 +17,10 @@ export class Page {
   delta: Map<string, string | null> | undefined;
   /** Characters of the text that the delta is known to have made obsolete. */
   garbage = 0;
-  private readonly start: number;
+  /** True: the text is a two-byte string, or will be with the delta. */
+  isWide: boolean;
+  /** The offset of the first line. */
+  readonly start: number;
 
   /** @param low the least key of its range */
   private constructor(
@@ -19,16 +28,23 @@ export class Page {
     public text: string,
   ) {
     this.lsn = parseInt(text.slice(1, 18), 10);
+    this.isWide = isWide(text);
     this.start = text.indexOf('\n') + 1;
   }
 
   static of(low: string, lsn: number, lines: string): Page {
     // `join` copies. A concatenation would keep alive the larger string of which `lines` is a slice.
-    return new Page(low, [`${KIND}${lsn} ${low}`, lines].join('\n'));
+    const text = [`${KIND}${lsn} ${low}`, lines].join('\n');
+    // What is made of slices of a two-byte string has two bytes too, whatever its characters are.
+    return new Page(low, isWide(text) ? text : Buffer.from(text, 'latin1').toString('latin1'));
+  }
+
+  static lowOf(text: string): string {
+    return text.slice(text.indexOf(' ') + 1, text.indexOf('\n'));
   }
 
   static parse(text: string): Page {
-    return new Page(detached(text.slice(text.indexOf(' ') + 1, text.indexOf('\n'))), text);
+    return new Page(detached(Page.lowOf(text)), text);
   }
 
   /** Other pages have replaced it. The log may refer to it for a while, but must not keep its memory. */

@@ -1,6 +1,7 @@
 import { EntryKind } from './entry.js';
 import { lowerBound, prefixEnd, type Keyspace, type Pair } from './keyspace.js';
-import { Page, detached } from './page.js';
+import { Page, detached, isWide } from './page.js';
+import { Tally, accountOf, lineBytes } from './tally.js';
 
 // Members must make the same entries of the same writes, so these numbers belong to the format.
 const PAGE_CHARS = 4096;
@@ -27,6 +28,7 @@ interface LogEntry {
 export class PagedStore implements Keyspace {
   /** Hears of each entry that is set or deleted. */
   changed: (key: string, entry: string | undefined) => void = () => undefined;
+  readonly tally = new Tally();
   private readonly pages: Page[] = [];
   /** The least key of each page. */
   private readonly lows: string[] = [];
@@ -41,6 +43,25 @@ export class PagedStore implements Keyspace {
 
   get isEmpty(): boolean {
     return this.pages.length === 0;
+  }
+
+  /** What the texts of the pages take on the heap. */
+  get pageBytes(): number {
+    return this.pageChars + this.tally.allWideChars;
+  }
+
+  /** By the least key of each page. */
+  pageTexts(): Map<string, string> {
+    return new Map(this.pages.map(({ low, text }) => [low, text]));
+  }
+
+  /** The characters of the one-byte pages that have these keys. */
+  charsWidenedBy(keys: readonly string[]): number {
+    if (keys.length === 0) return 0;
+    let chars = 0;
+    for (const page of new Set(keys.map((key) => this.pages[this.indexOf(key)])))
+      if (page?.isWide === false) chars += page.text.length;
+    return chars;
   }
 
   get(key: string): string | undefined {
@@ -104,7 +125,8 @@ export class PagedStore implements Keyspace {
     const page = Page.parse(entry);
     this.pages.push(page);
     this.lows.push(page.low);
-    this.pageChars += entry.length;
+    this.count(page, 1);
+    this.tally.addLines(entry, page.start);
     this.lsn = Math.max(this.lsn, page.lsn);
   }
 
@@ -119,6 +141,7 @@ export class PagedStore implements Keyspace {
     const lsn = Number(lines[0]!.slice(1));
     const dirtied: Page[] = [];
     const overfull: Page[] = [];
+    const anyWide = isWide(text);
     for (let at = 1; at < lines.length; at++) {
       const line = lines[at]!;
       const tab = line.indexOf('\t');
@@ -126,6 +149,16 @@ export class PagedStore implements Keyspace {
       const page = this.pages[this.indexOf(key)]!;
       if (page.lsn >= lsn) continue;
       if (page.delta === undefined) dirtied.push(page);
+      const account = accountOf(key);
+      if (account !== 'data') {
+        const old = page.get(key);
+        this.tally.bytes[account] +=
+          (tab < 0 ? 0 : Buffer.byteLength(line) + 1) - (old === undefined ? 0 : lineBytes(key, old));
+      }
+      if (anyWide && !page.isWide && tab >= 0 && isWide(line)) {
+        page.isWide = true;
+        this.tally.wideChars[accountOf(page.low)] += page.text.length;
+      }
       (page.delta ??= new Map()).set(key, tab < 0 ? null : line.slice(tab + 1));
       const obsolete = tab < 0 || page.text.length > 2 * PAGE_CHARS ? page.stored(key) : undefined;
       if (obsolete !== undefined) page.garbage += key.length + obsolete.length;
@@ -188,13 +221,18 @@ export class PagedStore implements Keyspace {
   private replace(at: number, count: number, pages: readonly Page[]): void {
     this.lows.splice(at, count, ...pages.map(({ low }) => low));
     for (const old of this.pages.splice(at, count, ...pages)) {
-      this.pageChars -= old.text.length;
+      this.count(old, -1);
       old.release();
     }
     for (const page of pages) {
-      this.pageChars += page.text.length;
+      this.count(page, 1);
       this.changed(pageKey(page), page.text);
     }
+  }
+
+  private count(page: Page, sign: 1 | -1): void {
+    this.pageChars += sign * page.text.length;
+    if (page.isWide) this.tally.wideChars[accountOf(page.low)] += sign * page.text.length;
   }
 }
 

@@ -1,4 +1,8 @@
-import { lowerBound, successor, writeLine, type Keyspace, type Pair } from './keyspace.js';
+import { Prefix, lowerBound, successor, writeLine, type Keyspace, type Pair } from './keyspace.js';
+import { isWide } from './page.js';
+import { accountOf, lineBytes } from './tally.js';
+
+const NO_KEYS: readonly string[] = [];
 
 /** Uncommitted writes on top of a keyspace, which must not change meanwhile. Reads see them. */
 export class WriteSet implements Keyspace {
@@ -6,6 +10,12 @@ export class WriteSet implements Keyspace {
   bytes = 0;
   /** Bytes by which {@link set} has made the keyspace grow. */
   growth = 0;
+  /** The parts of it that are rows with their index entries, idempotency keys, and failures of work. */
+  rowGrowth = 0;
+  keyGrowth = 0;
+  failureGrowth = 0;
+  /** True: some write has characters beyond ASCII. */
+  private mayBeWide = false;
   /** Null: the key is deleted. */
   private readonly writes = new Map<string, string | null>();
   /** The keys that were given a value. They are sorted only when somebody seeks. */
@@ -16,6 +26,21 @@ export class WriteSet implements Keyspace {
 
   constructor(private readonly base: Keyspace) {}
 
+  /** The growth without bookkeeping. */
+  get dataGrowth(): number {
+    return this.growth - this.keyGrowth - this.failureGrowth;
+  }
+
+  /** The keys of the data that would make a page a two-byte string. */
+  wideKeys(): readonly string[] {
+    if (!this.mayBeWide) return NO_KEYS;
+    const keys: string[] = [];
+    this.writes.forEach((value, key) => {
+      if (value !== null && accountOf(key) === 'data' && (isWide(key) || isWide(value))) keys.push(key);
+    });
+    return keys;
+  }
+
   get(key: string): string | undefined {
     const written = this.writes.get(key);
     return written === undefined ? this.base.get(key) : (written ?? undefined);
@@ -24,8 +49,13 @@ export class WriteSet implements Keyspace {
   /** @param old the present value, for a caller that knows it */
   set(key: string, value: string | undefined, old: string | null = this.get(key) ?? null): void {
     if ((value ?? null) === old) return;
-    if (value !== undefined) this.growth += lineBytes(key, value);
-    if (old !== null) this.growth -= lineBytes(key, old);
+    const bytes = value === undefined ? 0 : lineBytes(key, value);
+    const growth = bytes - (old === null ? 0 : lineBytes(key, old));
+    this.growth += growth;
+    if (key[0] === Prefix.row || key[0] === Prefix.index) this.rowGrowth += growth;
+    else if (accountOf(key) === 'keys') this.keyGrowth += growth;
+    else if (accountOf(key) === 'failures') this.failureGrowth += growth;
+    this.mayBeWide ||= value !== undefined && bytes > key.length + value.length + 2;
     this.put(key, value);
   }
 
@@ -56,6 +86,9 @@ export class WriteSet implements Keyspace {
   absorb(nested: WriteSet): void {
     nested.writes.forEach((value, key) => this.put(key, value ?? undefined));
     this.growth += nested.growth;
+    this.rowGrowth += nested.rowGrowth;
+    this.keyGrowth += nested.keyGrowth;
+    this.failureGrowth += nested.failureGrowth;
   }
 
   lines(): string[] {
@@ -73,8 +106,4 @@ export class WriteSet implements Keyspace {
       (this.skips ??= new Map()).set(start, bound);
     }
   }
-}
-
-function lineBytes(key: string, value: string): number {
-  return Buffer.byteLength(key) + Buffer.byteLength(value) + 2;
 }

@@ -1,12 +1,13 @@
 import type { Clock } from '../../ports/runtime.js';
 import type { Emitted } from '../invocation.js';
+import { LimitError } from '../limit-error.js';
+import { Quota } from '../limits/quota.js';
 import { Prefix } from '../storage/keyspace.js';
 import { WriteSet } from '../storage/write-set.js';
 import { MAX_VALUE_BYTES } from '../values.js';
 import { readCatalog, type Catalog } from './catalog.js';
 import type { TableMachine } from './machine.js';
 import type { CallGroup, CommitRecord } from './record.js';
-import { TemporaryError } from './rows.js';
 import type { Runtime } from './runtime.js';
 import { Transaction } from './transaction.js';
 
@@ -38,6 +39,7 @@ export class Batch {
   private readonly answers: string[] = [];
   private readonly events: Emitted[] = [];
   private readonly usedBytes: number;
+  private knownQuota: Quota | undefined;
   private otherBytes = 0;
   private phase = { bytes: BATCH_BYTES, until: Infinity };
 
@@ -51,6 +53,10 @@ export class Batch {
     this.writes = new WriteSet(machine.store);
     this.catalog = machine.catalog;
     this.usedBytes = Number(machine.store.get(Prefix.usedBytes) ?? 0);
+  }
+
+  get quota(): Quota {
+    return (this.knownQuota ??= new Quota(this.machine.store, this.runtime.limits));
   }
 
   get hasRoom(): boolean {
@@ -118,15 +124,16 @@ export class Batch {
     return { groups, answers, events, writes: writes.lines() };
   }
 
-  /** @throws Error if the transaction exceeds a limit */
-  private accept({ writes, events }: Transaction, answer: string): void {
-    const { maxBytes } = this.runtime;
+  /** @throws LimitError if the transaction exceeds a limit */
+  private accept({ writes, events, hasBriefKey }: Transaction, answer: string): void {
     let eventBytes = 0;
     for (const [name, line] of events) eventBytes += Buffer.byteLength(JSON.stringify(name) + line) + 2;
     if (writes.bytes + eventBytes + Buffer.byteLength(answer) > MAX_TRANSACTION_BYTES)
-      throw new RangeError(`its changes, events and answer have more than ${MAX_VALUE_BYTES} bytes`);
-    if (writes.growth > 0 && this.usedBytes + this.writes.growth + writes.growth > maxBytes)
-      throw new TemporaryError(`the tables would have more than ${maxBytes} bytes (maxBytes)`);
+      throw new LimitError(
+        'TOO_LARGE',
+        `its changes, events and answer have more than ${MAX_VALUE_BYTES} bytes`,
+      );
+    if (writes.bytes > 0) this.quota.admit(this.writes, writes, hasBriefKey);
     this.writes.absorb(writes);
     for (const event of events) this.events.push(event);
     this.otherBytes += eventBytes;

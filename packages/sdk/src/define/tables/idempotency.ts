@@ -1,15 +1,19 @@
 import { createHash } from 'node:crypto';
-import { invalid } from '../invocation.js';
+import { failed, invalid } from '../invocation.js';
 import { decodeParts, encodePart, skipParts } from '../storage/keys.js';
 import { Prefix, firstWith, type Keyspace } from '../storage/keyspace.js';
-import type { WriteSet } from '../storage/write-set.js';
+import { WriteSet } from '../storage/write-set.js';
 import { writeValue } from '../values.js';
 import { failure, isSuccess, type KeyedCommand } from '../wire.js';
+import type { Batch } from './batch.js';
+import type { Transaction } from './transaction.js';
 
 const RETENTION_MS = 24 * 3_600_000;
 /** Keys expire together, so that not each costs a record. */
 const EXPIRY_STEP_MS = 60_000;
 const SHORT_EXPIRY_STEP_MS = 1000;
+/** A key that expires within this time, as those of `remote` do, soon returns its room. */
+const BRIEF_MS = 5 * 60_000;
 const DIGEST_CHARS = 22;
 
 /** A transaction or a batch. */
@@ -43,17 +47,36 @@ export function recall(
 }
 
 /** With an expiry a failure counts too: a delayed copy of the call must not succeed after its caller has got an error. */
-export function remember(
-  { writes, now }: Place,
-  { key, expires, digest }: KeyedCall,
-  answer: string,
-): string {
-  if (!isSuccess(answer) && expires === undefined) return answer;
+export function remember(transaction: Transaction, call: KeyedCall, answer: string): string {
+  if (!isSuccess(answer) && call.expires === undefined) return answer;
+  transaction.hasBriefKey = isBrief(transaction, call);
+  store(transaction, call, answer);
+  return answer;
+}
+
+/** As {@link remember}, for a call whose transaction was aborted with this error. Returns the answer. */
+export function rememberError(batch: Batch, call: KeyedCall, error: unknown): string {
+  const answer = failed(error, true);
+  if (call.expires === undefined) return answer;
+  const { quota, now } = batch;
+  const writes = new WriteSet(batch.writes);
+  store({ writes, now }, call, answer);
+  // Without its key a delayed copy may still run, so this answer does not promise that nothing changes.
+  if (!quota.hasRoomForFailedCall(batch.writes, writes.keyGrowth, isBrief(batch, call)))
+    return failed(quota.keysFull(), false);
+  batch.writes.absorb(writes);
+  return answer;
+}
+
+function isBrief({ now }: Place, { expires = Infinity }: KeyedCall): boolean {
+  return expires <= now + BRIEF_MS;
+}
+
+function store({ writes, now }: Place, { key, expires, digest }: KeyedCall, answer: string): void {
   const step = expires === undefined ? EXPIRY_STEP_MS : SHORT_EXPIRY_STEP_MS;
   const expiry = Math.ceil(Math.min(expires ?? Infinity, now + RETENTION_MS) / step) * step;
   writes.set(Prefix.idempotency + key, digest + answer, null);
   writes.set(Prefix.idempotencyExpiry + encodePart(expiry) + key, '', null);
-  return answer;
 }
 
 export function nextExpiry(keyspace: Keyspace): number {

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { isOutOfRoom } from '../limit-error.js';
 import { parseValue, writeValue } from '../values.js';
 import type { TableSchema } from './schema.js';
 
@@ -6,6 +7,10 @@ import type { TableSchema } from './schema.js';
 
 /** A failure that ends without a change of the call, for example by a migration. A timer that meets one is tried again. */
 export class TemporaryError extends Error {}
+
+export function isTemporary(error: unknown): boolean {
+  return error instanceof TemporaryError || isOutOfRoom(error);
+}
 
 export function shapeOf(stored: string): number {
   return stored[0]! >= '1' && stored[0]! <= '9' ? parseInt(stored, 10) : 0;

@@ -1,6 +1,7 @@
 import type { TimeLimit, TimeLimits } from '../../ports/time-limits.js';
 import type { SettingValues } from '../definition.js';
 import { effectsContext, invoke, type Invocation, type HandlerEnvironment } from '../invocation.js';
+import { DEFAULT_MAX_BYTES, type QuotaSource } from '../limits/quota.js';
 import { writeValue } from '../values.js';
 import type { Version } from '../version.js';
 import { success } from '../wire.js';
@@ -10,7 +11,6 @@ import type { Transaction } from './transaction.js';
 
 /** Below the shortest token timeout, that of a member. */
 const HANDLER_TIMEOUT_MS = 250;
-const MAX_BYTES = 256 * 1024 * 1024;
 
 /** This node's code of an engine with tables, and the context that its handlers get. */
 export class Runtime {
@@ -18,7 +18,6 @@ export class Runtime {
   readonly context: object;
   readonly limitMs: number;
   readonly timeLimit: TimeLimit;
-  readonly maxBytes: number;
   readonly settings: () => SettingValues;
   /** The one on which the context works. */
   transaction: Transaction | undefined;
@@ -28,12 +27,16 @@ export class Runtime {
     readonly environment: HandlerEnvironment,
     timeLimits: TimeLimits,
     settings: () => SettingValues,
+    readonly limits: QuotaSource = {
+      maxBytes: version.spec.maxBytes ?? DEFAULT_MAX_BYTES,
+      capacity: () => undefined,
+      neighbours: () => [],
+    },
   ) {
     const { spec } = version;
     this.schemas = version.tables!;
     this.limitMs = spec.handlerTimeout ?? HANDLER_TIMEOUT_MS;
     this.timeLimit = timeLimits(this.limitMs);
-    this.maxBytes = spec.maxBytes ?? MAX_BYTES;
     const merged = (this.settings = () => ({ ...spec.settings, ...settings() }));
     const running = (): Transaction => {
       if (this.transaction === undefined)

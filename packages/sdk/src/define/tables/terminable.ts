@@ -1,4 +1,5 @@
 import { Script, createContext } from 'node:vm';
+import { LimitError } from '../limit-error.js';
 
 let sandbox: { readonly context: { work?: (() => void) | undefined }; readonly script: Script } | undefined;
 
@@ -21,8 +22,8 @@ export function runTerminable(work: () => void, timeoutMs: number): boolean {
   return finished;
 }
 
-export class TimeLimitError extends RangeError {}
+export class TimeLimitError extends LimitError {}
 
 export function timeLimitExceeded(limitMs: number): TimeLimitError {
-  return new TimeLimitError(`it was stopped after ${limitMs} ms (handlerTimeout)`);
+  return new TimeLimitError('TIME_LIMIT', `it was stopped after ${limitMs} ms (handlerTimeout)`);
 }

@@ -12,6 +12,8 @@ export class Transaction implements Effects {
   readonly events: Emitted[] = [];
   /** What it has to wait for. It then has no result, even if its handler has caught the error. */
   blocked: string | undefined;
+  /** True: it stores an idempotency key that expires within minutes. */
+  hasBriefKey = false;
   private readonly tables: OpenTable[] = [];
 
   /** @param caller undefined for a query */

@@ -4,8 +4,16 @@ const VALUE = '=';
 const FAILURE = '!';
 const MAX_MESSAGE_CHARS = 10_000;
 
+/** These travel as the kind FAILED with a field `limit`. Earlier releases would take an unknown kind for a node that is unavailable. */
+const LIMITS = ['FULL', 'KEYS_FULL', 'MEMORY', 'TIME_LIMIT', 'TOO_LARGE'] as const;
+type Limit = (typeof LIMITS)[number];
+
+function isLimit(kind: unknown): kind is Limit {
+  return LIMITS.includes(kind as Limit);
+}
+
 export interface Failure {
-  readonly kind: 'FAILED' | 'INVALID' | 'UNANSWERED' | 'FATAL';
+  readonly kind: 'FAILED' | 'INVALID' | 'UNANSWERED' | 'FATAL' | Limit;
   readonly message: string;
   /** The name of the error that was thrown. */
   readonly name?: string;
@@ -29,7 +37,8 @@ export function success(value = ''): string {
 }
 
 export function failure(what: Failure): string {
-  return FAILURE + JSON.stringify({ ...what, message: what.message.slice(0, MAX_MESSAGE_CHARS) });
+  const limit = isLimit(what.kind) && { kind: 'FAILED', limit: what.kind };
+  return FAILURE + JSON.stringify({ ...what, ...limit, message: what.message.slice(0, MAX_MESSAGE_CHARS) });
 }
 
 export function isSuccess(answer: string): boolean {
@@ -43,5 +52,6 @@ export function isFailure(answer: string): boolean {
 /** @throws SyntaxError for a line that is no answer */
 export function decodeAnswer(answer: string): Answer {
   if (isSuccess(answer)) return { kind: 'value', value: answer.slice(1) };
-  return { kind: 'failure', failure: JSON.parse(answer.slice(1)) as Failure };
+  const { limit, ...what } = JSON.parse(answer.slice(1)) as Failure & { limit?: unknown };
+  return { kind: 'failure', failure: isLimit(limit) ? { ...what, kind: limit } : what };
 }

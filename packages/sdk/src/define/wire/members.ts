@@ -23,6 +23,8 @@ export interface CodeSummary {
   readonly gone: boolean;
   /** Its commands and actions. Absent: it has `state`, or is of an earlier release. */
   readonly names?: readonly string[] | undefined;
+  /** The bytes up to which the engines of the node may grow. Absent: it is of an earlier release, or has no limit. */
+  readonly capacity?: number | undefined;
   /** Absent: it has `state`. */
   readonly tables?:
     | readonly { readonly name: string; readonly shape: number; readonly indexes: readonly string[] }[]

@@ -15,6 +15,7 @@ export const RequestId = {
   scan: 6,
   clock: 7,
   resetClock: 8,
+  sizes: 9,
   describe: 0x64657363,
 } as const;
 

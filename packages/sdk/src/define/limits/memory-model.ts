@@ -1,0 +1,38 @@
+import type { MemoryLimits } from '../../ports/node-memory.js';
+
+/* How much memory a node needs for a byte of its pages: docs/transactions.md. */
+
+const MIB = 1024 * 1024;
+/** For code, connections, waiting calls, and the redo log of a small store. */
+const HEAP_BASE_BYTES = 64 * MIB;
+const PROCESS_BASE_BYTES = 128 * MIB;
+/** A page, with its share of the redo log and of the deltas. */
+const HEAP_FACTOR = 1.6;
+/** With the garbage that V8 tolerates, or the buffers of a load from the disk. */
+const PROCESS_FACTOR = 2.5;
+/** A received state is stored in one batch: as buffers, in LevelDB's batch, and in its memtable. */
+const COMMIT_FACTOR = 3;
+/** A join, or a backup beside writes, holds two states. The rest is for the reserves of a full engine. */
+const HEAP_PEAK_FACTOR = 2 * HEAP_FACTOR * 1.25;
+const PROCESS_PEAK_FACTOR = (2 * PROCESS_FACTOR + COMMIT_FACTOR) * 1.125;
+
+/** The bytes up to which the engines of a node may grow, and still get through every peak. */
+export function capacityOf({ heapBytes, processBytes }: MemoryLimits): number {
+  const byHeap = (heapBytes - HEAP_BASE_BYTES) / HEAP_PEAK_FACTOR;
+  const byProcess = (processBytes - PROCESS_BASE_BYTES) / PROCESS_PEAK_FACTOR;
+  return Math.floor(Math.max(MIB, Math.min(byHeap, byProcess, Number.MAX_SAFE_INTEGER)));
+}
+
+/** @param receivedBytes the part of `heldBytes` that has come from another member, and has yet to be stored */
+export function canHold(limits: MemoryLimits, heldBytes: number, receivedBytes: number): boolean {
+  // A node below the base sizes still gets the least capacity.
+  if (heldBytes <= 2.5 * MIB) return true;
+  return (
+    HEAP_BASE_BYTES + HEAP_FACTOR * heldBytes <= limits.heapBytes &&
+    PROCESS_BASE_BYTES + PROCESS_FACTOR * heldBytes + COMMIT_FACTOR * receivedBytes <= limits.processBytes
+  );
+}
+
+export function inMib(bytes: number): string {
+  return `${Number((bytes / MIB).toFixed(1))} MiB`;
+}

@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import { canHold, capacityOf } from '../dist/define/limits/memory-model.js';
+import { DEFAULT_MAX_BYTES, Quota } from '../dist/define/limits/quota.js';
+import { memoryLimitsOf } from '../dist/define/limits/system-memory.js';
+import { writeLine } from '../dist/define/storage/keyspace.js';
+import { PagedStore } from '../dist/define/storage/paged-store.js';
+import { WriteSet } from '../dist/define/storage/write-set.js';
+import { keyedCall, remember } from '../dist/define/tables/idempotency.js';
+import { Transaction } from '../dist/define/tables/transaction.js';
+import { readCatalog } from '../dist/define/tables/catalog.js';
+import { decodeAnswer, failure, success } from '../dist/define/wire.js';
+
+const MIB = 1024 * 1024;
+
+describe('the memory of a node', () => {
+  const readings = { heapSizeLimit: 448 * MIB, options: '', constrained: undefined, total: 8192 * MIB };
+
+  it('is the old generation of its heap', () => {
+    const heapOf = (options: string, heapSizeLimit = 448 * MIB): number =>
+      memoryLimitsOf({ ...readings, options, heapSizeLimit }).heapBytes / MIB;
+    assert.equal(heapOf('--max-old-space-size=300 --max_old_space_size=256'), 256);
+    assert.equal(heapOf('', 4288 * MIB), 4096);
+    assert.equal(heapOf('--max-old-space-size=4096'), 336);
+  });
+
+  it('is the limit of its container, if there is one', () => {
+    const sizes = [undefined, 0, 2 ** 64, 512 * MIB].map(
+      (constrained) => memoryLimitsOf({ ...readings, constrained }).processBytes / MIB,
+    );
+    assert.deepEqual(sizes, [8192, 8192, 8192, 512]);
+  });
+
+  it('has room for a join that replaces a full state by another', () => {
+    for (const heap of [16, 128, 256, 4096])
+      for (const container of [64, 256, 512, 65_536]) {
+        const limits = { heapBytes: heap * MIB, processBytes: container * MIB };
+        const full = capacityOf(limits) * 1.1;
+        assert.ok(canHold(limits, 2 * full, full), `${heap} MiB of heap in ${container} MiB`);
+      }
+  });
+
+  it('has room for the keys of a day at 20 calls a second, with the defaults', () => {
+    const store = new PagedStore();
+    const transaction = new Transaction(store, readCatalog(store), 1.8e12, 'caller');
+    const call = keyedCall({
+      kind: 'keyed',
+      key: crypto.randomUUID(),
+      expires: undefined,
+      call: 'j["order"]',
+    });
+    remember(transaction, call, success('j'.padEnd(100, '1')));
+    const limits = memoryLimitsOf({ ...readings, heapSizeLimit: 4144 * MIB, total: 16_384 * MIB });
+    const { keys, memory } = new Quota(store, {
+      maxBytes: DEFAULT_MAX_BYTES,
+      capacity: () => ({ node: 1, bytes: capacityOf(limits) }),
+      neighbours: () => [],
+    });
+    assert.ok(20 * 86_400 * transaction.writes.keyGrowth < 0.8 * keys.bytes);
+    assert.ok(memory!.bytes > DEFAULT_MAX_BYTES);
+  });
+});
+
+describe('the tally of a store', () => {
+  it('has the bytes of the bookkeeping, also after a load', () => {
+    const store = new PagedStore();
+    let seed = 1;
+    const below = (bound: number): number => (seed = (seed * 48_271) % 0x7fff_ffff) % bound;
+    const write = (): string =>
+      writeLine(
+        'acefkr'[below(6)]! + below(300),
+        below(3) === 0 ? undefined : 'xxxxé€'[below(6)]!.repeat(below(99)),
+      );
+    for (let round = 0; round < 3000; round++) store.apply([write(), write()]);
+    const bytesOf = (prefixes: string): number =>
+      Buffer.byteLength(
+        [...prefixes]
+          .flatMap((prefix) => [...store.scan(prefix)].map((pair) => `${pair.join('\t')}\n`))
+          .join(''),
+      );
+    const expected = { keys: bytesOf('ek'), failures: bytesOf('f'), callers: bytesOf('ac') };
+    const loaded = new PagedStore();
+    for (const entry of store.entries()) loaded.load(entry);
+    assert.deepEqual([store.tally.bytes, loaded.tally.bytes], [expected, expected]);
+    assert.equal(loaded.pageBytes, store.pageBytes);
+  });
+
+  it('counts a page twice while it has a two-byte character', () => {
+    const store = new PagedStore();
+    store.apply([writeLine('r1', 'x'.repeat(5000))]);
+    const narrow = store.pageBytes;
+    const writes = new WriteSet(store);
+    writes.set('r2', '€');
+    assert.equal(store.charsWidenedBy(writes.wideKeys()), narrow);
+    store.apply(writes.lines());
+    assert.equal(store.pageBytes, 2 * narrow);
+    store.apply([writeLine('r2', undefined), writeLine('r1', 'y'.repeat(5000))]);
+    assert.equal(store.pageBytes, narrow);
+  });
+});
+
+describe('the answer for a limit', () => {
+  it('is an ordinary failure for earlier releases', () => {
+    const answer = failure({ kind: 'FULL', message: 'full' });
+    assert.equal((JSON.parse(answer.slice(1)) as { kind: string }).kind, 'FAILED');
+    assert.deepEqual(decodeAnswer(answer), { kind: 'failure', failure: { kind: 'FULL', message: 'full' } });
+  });
+});
