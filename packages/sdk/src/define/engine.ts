@@ -252,6 +252,12 @@ export class DefinedEngine implements Engine {
     else client.respond(RequestId.scan, CsError.OK, ScanPage, scan(this.replica.tables.store, request));
   }
 
+  @Request(RequestId.sizes, empty)
+  sizes(_: undefined, client: Client): void {
+    if (!this.replica.complete) client.respond(RequestId.sizes, CsError.TRY_AGAIN);
+    else client.respond(RequestId.sizes, CsError.OK, JsonResponse, this.replica.quota().sizes);
+  }
+
   /** Nodes with later code may emit events that this one does not declare. */
   @Request(RequestId.listen, Listen, { oneWay: true, readOnly: true })
   listen({ events }: Listen, client: Client): void {

@@ -1,6 +1,7 @@
 import type { Counter, Timer } from '../ports/runtime.js';
 import { reportProblem } from '../problems.js';
 import { describe, type HandlerEnvironment } from './invocation.js';
+import { isOutOfRoom } from './limit-error.js';
 import type { Ports } from './ports.js';
 
 const LOG_INTERVAL_MS = 1000;
@@ -24,6 +25,8 @@ export class ErrorLog {
   readonly threw: HandlerEnvironment['threw'] = (where, error, answered) => {
     const { engine, ports } = this;
     this.errors.value++;
+    // The problem `full` and the failed work say so. It is no bug.
+    if (isOutOfRoom(error)) return;
     const isBug =
       error instanceof TypeError || error instanceof ReferenceError || error instanceof RangeError;
     const now = ports.Clock.now();

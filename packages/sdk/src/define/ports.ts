@@ -3,6 +3,7 @@ import { Cluster } from '../ports/cluster.js';
 import { Config } from '../ports/config.js';
 import { Database } from '../ports/database.js';
 import { ClientRouter } from '../ports/front-end.js';
+import { NodeMemory } from '../ports/node-memory.js';
 import { Outbox } from '../ports/outbox.js';
 import { Clock, Counters, Logger, Random, Timers } from '../ports/runtime.js';
 import { Sessions } from '../ports/sessions.js';
@@ -30,7 +31,7 @@ export const PORTS = {
   ClientRouter,
   Database,
 };
-export const OPTIONAL_PORTS = { ActionFakes, ImportableEngines, TimeLimits };
+export const OPTIONAL_PORTS = { ActionFakes, ImportableEngines, NodeMemory, TimeLimits };
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;
 
 /** 128 random bits in hexadecimal. */

@@ -50,6 +50,7 @@ export class TablesForm implements Form {
       environment,
       (limitMs) => timeLimitOf(ports, limitMs),
       () => (replica.tables.started ? replica.tables.settings : (ports.Config.section as SettingValues)),
+      replica.limits,
     );
     const loopback = (this.loopback = new Loopback(ports));
     const statistics = new CallStatistics(version, ports);
@@ -62,7 +63,7 @@ export class TablesForm implements Form {
       context: () => ({ ...environment.injected(version), settings: this.runtime.settings() }),
       report: () => void (report.running || report.start(0)),
     });
-    this.gauges = new SizeGauges(ports, () => replica.tables);
+    this.gauges = new SizeGauges(engine.name, ports, replica);
     this.work = new WorkReport(engine.name, ports, () => replica.tables.store, replica.peers);
     this.trials = new Trials(this.runtime, quarantine, ports, {
       keyspace: () => replica.tables.store,
@@ -119,6 +120,7 @@ export class TablesForm implements Form {
 
   stop(): void {
     this.runner.stop();
+    this.gauges.stop();
     this.work.stop();
     this.trials.stop();
     this.quarantine.stop();
@@ -157,6 +159,8 @@ export class TablesForm implements Form {
     const replies = kind === 'commit' && record !== undefined ? tables.commit(step, record) : undefined;
     const whenSafe = this.executor.delivered(kind, session.node, replies !== undefined);
     if (replies === undefined) return undefined;
+    // Members of an earlier release do not know this node's memory.
+    this.replica.share.check();
     const answer = (safe: boolean): void => {
       for (const { session: caller, first, answers } of replies) {
         const client = this.ports.Sessions.client(caller);

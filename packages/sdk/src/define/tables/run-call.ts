@@ -5,7 +5,7 @@ import { decodeCommand, isSuccess } from '../wire.js';
 import { operate } from '../work/operator-commands.js';
 import type { Batch } from './batch.js';
 import type { RunCall } from './call-queue.js';
-import { keyedCall, recall, remember } from './idempotency.js';
+import { keyedCall, recall, remember, rememberError } from './idempotency.js';
 import type { Transaction } from './transaction.js';
 
 export interface ClientCall {
@@ -49,7 +49,5 @@ export function runCall(batch: Batch, call: ClientCall, peers: Peers, trials: Tr
   batch.outcomes.push([name, typeof result !== 'string' || !isSuccess(result), call.arrived]);
   if (typeof result === 'string') return result;
   batch.errors.push([`command ${name}`, result.error, true]);
-  return keyed === undefined
-    ? failed(result.error, true)
-    : remember(batch, keyed, failed(result.error, true));
+  return keyed === undefined ? failed(result.error, true) : rememberError(batch, keyed, result.error);
 }

@@ -14,7 +14,7 @@ import { isTerminal } from '../work/terminal-error.js';
 import type { Aborted, Batch } from './batch.js';
 import { nextCronJob, startCronJobs } from './cron-jobs.js';
 import { expireFirst, nextExpiry } from './idempotency.js';
-import { TemporaryError } from './rows.js';
+import { isTemporary } from './rows.js';
 import { TimeLimitError } from './terminable.js';
 
 const RETRY_MS = 1000;
@@ -95,7 +95,7 @@ export class Scheduled {
     const aborted = typeof result === 'string' ? undefined : result;
     if (aborted !== undefined && aborted.blocked === undefined)
       batch.errors.push(['gone', aborted.error, false]);
-    const isPostponed = aborted?.blocked !== undefined || aborted?.error instanceof TemporaryError;
+    const isPostponed = aborted?.blocked !== undefined || isTemporary(aborted?.error);
     batch.writes.put(key, isPostponed ? `${batch.now + RETRY_MS}` : undefined);
     return true;
   }
@@ -125,7 +125,7 @@ export class Scheduled {
     const { node } = this;
     if (blocked !== undefined) return moveTimer(batch.writes, timer.id, batch.now + RETRY_MS);
     batch.errors.push([`the timer for ${timer.command}`, error, false]);
-    if (error instanceof TemporaryError) return recordObstacle(batch, timer, node, explain(error));
+    if (isTemporary(error)) return recordObstacle(batch, timer, node, explain(error));
     if (error instanceof TimeLimitError)
       this.paused.set(timer.command, { at: this.clock.now(), now: batch.now });
     recordFailure(batch, {

@@ -12,6 +12,7 @@ const MAX_BACKOFF_MS = 600_000;
 /** The node on which an attempt has failed leaves the next one to the others for so long: its code may be the cause. */
 const YIELD_MS = 500;
 const MAX_ERROR_CHARS = 500;
+const SHORT_ERROR_CHARS = 40;
 /** When work is due that was given up. Earlier releases keep it too. */
 const NEVER = Number.MAX_VALUE;
 
@@ -67,13 +68,13 @@ export function explain(error: unknown): string {
   return (cause === message ? message : `${message}: ${cause}`).slice(0, MAX_ERROR_CHARS);
 }
 
-function keep({ writes, now }: Batch, name: string, attempt: FailedAttempt, due: number): void {
+function keep({ writes, now, quota }: Batch, name: string, attempt: FailedAttempt, due: number): void {
   const { timer, number: attempts, node, error, lost } = attempt;
   setFailure(writes, timer, {
     action: name,
     attempts,
     since: failureOf(writes, timer)?.since ?? now,
-    error,
+    error: quota.hasRoomForErrors ? error : error.slice(0, SHORT_ERROR_CHARS),
     node,
     lost,
   });
