@@ -25,7 +25,7 @@ import {
 } from '@coterie/platform';
 import { HistoryFiles, HistoryStore, MemoryHistory } from '@coterie/engine-history/internal';
 import type { Logger, NodeId, Storage } from '@coterie/sdk';
-import { ImportableEngines } from '@coterie/sdk/internal';
+import { ImportableEngines, NodeMemory, systemMemory } from '@coterie/sdk/internal';
 import type { MemberConfiguration } from './configuration.js';
 import { configure } from './configure.js';
 import { MemberEngine } from './engine.js';
@@ -117,6 +117,7 @@ export class MemberNode {
       uid: process.getuid?.() ?? -1,
       hostPorts: new Map<symbol, unknown>([
         [HistoryStore, history],
+        [NodeMemory, systemMemory()],
         ...((workerData as ThreadData | undefined)?.isCoterieMember
           ? [[ImportableEngines, true] as const]
           : []),

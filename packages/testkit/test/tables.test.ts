@@ -102,6 +102,7 @@ describe('an engine with tables', function () {
       /stopped after 250 ms/,
     ],
   };
+  const limits: Record<string, string> = { 'writes too much': 'TOO_LARGE', loops: 'TIME_LIMIT' };
   for (const [what, [fail, message]] of Object.entries(failures))
     it(`fails only the call, and changes nothing, if a command ${what}`, async () => {
       await run(({ users }) => users.set('a', { email: 'a', age: 1 }));
@@ -115,7 +116,11 @@ describe('an engine with tables', function () {
         context.emit('said', 'never');
         return fail(context);
       };
-      const error = { code: 'COTERIE_E_CALL_FAILED', message, mayHaveTakenEffect: false };
+      const error = {
+        code: `COTERIE_E_CALL_${limits[what] ?? 'FAILED'}`,
+        message,
+        mayHaveTakenEffect: false,
+      };
       const answers = await Promise.all([
         client.add('n'),
         assert.rejects(client.run(scripts.push(script) - 1), error),

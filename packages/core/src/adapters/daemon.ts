@@ -25,7 +25,7 @@ import {
   TraceFile,
   UnixListener,
 } from '@coterie/platform';
-import { ImportableEngines, LOOP, defaultStateDir } from '@coterie/sdk/internal';
+import { ImportableEngines, LOOP, NodeMemory, defaultStateDir, systemMemory } from '@coterie/sdk/internal';
 import { onDemand } from '../engines/state-keys.js';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';
@@ -170,6 +170,7 @@ class Daemon {
       hostPorts: new Map<symbol, unknown>([
         [ConfigurationEditor, file.editor],
         [ImportableEngines, true],
+        [NodeMemory, systemMemory()],
         [LocalSocket, { path: join(this.line.runDir, SOCKET_NAME) }],
       ]),
       httpListener: new SystemHttpListener(),

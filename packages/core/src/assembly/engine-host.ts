@@ -19,7 +19,7 @@ import type { PluginContainer } from '../plugins/container.js';
 import { Callers } from '../engines/callers.js';
 import { EngineCluster } from '../engines/engine-cluster.js';
 import { EngineTimers } from '../engines/engine-timers.js';
-import { Guard, type Failure } from '../engines/guard.js';
+import { Guard, TOO_LARGE, type Failure } from '../engines/guard.js';
 import {
   closeFollowers,
   loadFollowers,
@@ -42,11 +42,13 @@ const CAUSES: Readonly<Record<Failure, string>> = {
   threw: 'threw',
   looped: 'exceeded its timeout',
   violated: `has found an invariant of replication violated (${INVARIANT})`,
+  outgrown: `has found that its data does not fit into this node (${TOO_LARGE})`,
 };
-/** The errors of a load that an operator can mend while the node runs. */
+/** The errors of a load after which the node runs without the engine. */
 const UNLOADED: Readonly<Record<string, Participation['unloaded']>> = {
   COTERIE_E_STATE_FOREIGN: 'foreign',
   COTERIE_E_STATE_IO: 'unreadable',
+  [TOO_LARGE]: 'unreadable',
 };
 
 /**
@@ -145,6 +147,8 @@ export class EngineHost {
     const { identity, policy, participation } = running;
     if ((policy === 'continue' && failure === 'threw') || participation.disabled) return;
     const cause = `${where} ${CAUSES[failure]}`;
+    // Whatever the policy is: a new instance or process would have no more memory.
+    if (failure === 'outgrown') return this.disable(running, cause);
     if (policy === 'stop')
       return this.offer.fail(new CoterieError('COTERIE_E_ENGINE_FAILED', `${identity.name}: ${cause}`));
     // A new instance would not know what this one has found, and might replace the files.
@@ -176,6 +180,8 @@ export class EngineHost {
       this.guard.log.error(message, { code });
       this.retire(running, message);
     }
+    // The memory does not grow while the process runs.
+    if ((error as CoterieError).code === TOO_LARGE) return true;
     this.loadRetry ??= this.offer.timers.timer(() => void this.probe(running));
     if (!this.offer.state.leaving) this.loadRetry.start(LOAD_RETRY_MS);
     return true;

@@ -26,6 +26,7 @@ import {
   type NodeEvent,
   type NodeId,
 } from '@coterie/sdk';
+import { NodeMemory } from '@coterie/sdk/internal';
 import {
   createTotem,
   describeReason,
@@ -128,6 +129,7 @@ export class NodeParts {
       sent: () => router.bytesSent,
       connections,
       absent: () => this.stateKeys.absent,
+      memoryBytes: (ports.hostPorts?.get(NodeMemory) as NodeMemory | undefined)?.processBytes,
       watch,
       log: logs('ipc'),
     }));

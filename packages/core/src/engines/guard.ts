@@ -1,8 +1,10 @@
 import { CoterieError, type Counter, type Logger } from '@coterie/sdk';
 import { INVARIANT, LOOP, type Enclose, attempt } from '@coterie/sdk/internal';
 
-/** `violated`: replication has found one of its invariants violated. */
-export type Failure = 'threw' | 'looped' | 'violated';
+/** `violated`: replication has found one of its invariants violated. `outgrown`: the state does not fit into the memory. */
+export type Failure = 'threw' | 'looped' | 'violated' | 'outgrown';
+
+export const TOO_LARGE = 'COTERIE_E_STATE_TOO_LARGE';
 
 /**
  * Calls the code of one engine and catches what it throws. The failure is logged under the engine's name and counted,
@@ -62,6 +64,10 @@ export class Guard {
 
   /** Logs and counts a failure of replicated code, and reports it to the executive. */
   failedReplicated(where: string, error: unknown): void {
+    if (hasCode(error, TOO_LARGE)) {
+      this.log.error((error as CoterieError).message, { code: TOO_LARGE });
+      return this.reportFailure(where, 'outgrown');
+    }
     this.failedLocally(where, error);
     if (!isLoop(error)) this.reportFailure(where, hasCode(error, INVARIANT) ? 'violated' : 'threw');
   }

@@ -1,7 +1,9 @@
 import { EVENT_QUEUE_LIMIT } from '@coterie/sdk';
 
-/** Bytes that all programs together may leave unread beyond {@link EVENT_QUEUE_LIMIT} each. */
-export const RESERVE = 1024 * 1024 * 1024;
+/** Bytes that a program may leave unread without a share of the {@link Reserve}. */
+export const OWN_BACKLOG = 128 * 1024;
+const MAX_RESERVE = 1024 * 1024 * 1024;
+const RESERVE_SHARE_OF_MEMORY = 1 / 8;
 /** A program that is behind, and begins more messages than these without reading in between, is not going to read. */
 const MESSAGES_BETWEEN_READS = 16;
 
@@ -58,18 +60,24 @@ export interface Borrower {
   evict(): void;
 }
 
-/** Shares {@link RESERVE} among the programs of a node. */
+/** Bounds what all programs of a node together leave unread. */
 export class Reserve {
+  readonly size: number;
   /** The share of each when it last got a frame. It may have read since. */
   private readonly shares = new Map<Borrower, number>();
   private used = 0;
 
+  /** @param memoryBytes the limit of the node's process */
+  constructor(memoryBytes = Infinity) {
+    this.size = Math.min(MAX_RESERVE, Math.max(EVENT_QUEUE_LIMIT, memoryBytes * RESERVE_SHARE_OF_MEMORY));
+  }
+
   /** Makes room for a backlog of `bytes`. If there is none, it evicts the largest backlogs, perhaps that of `borrower`. */
   claim(borrower: Borrower, bytes: number): void {
     this.set(borrower, bytes);
-    if (this.used <= RESERVE) return;
+    if (this.used <= this.size) return;
     for (const other of [...this.shares.keys()]) if (other !== borrower) this.set(other, other.unread);
-    while (this.used > RESERVE) {
+    while (this.used > this.size) {
       const [largest] = [...this.shares].reduce((a, b) => (b[1] > a[1] ? b : a));
       this.release(largest);
       largest.evict();
@@ -81,7 +89,7 @@ export class Reserve {
   }
 
   private set(borrower: Borrower, bytes: number): void {
-    const share = Math.max(0, bytes - EVENT_QUEUE_LIMIT);
+    const share = Math.max(0, bytes - OWN_BACKLOG);
     this.used += share - (this.shares.get(borrower) ?? 0);
     if (share === 0) this.shares.delete(borrower);
     else this.shares.set(borrower, share);

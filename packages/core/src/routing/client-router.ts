@@ -72,6 +72,8 @@ export interface ClientPorts {
   readonly timers: Timers;
   /** The engines that this node should run, and has no instance of. */
   absent?(): readonly Readiness[];
+  /** The limit of the node's process. Undefined: it is not known. */
+  readonly memoryBytes?: number | undefined;
   readonly watch: HandlerWatch;
   readonly log: Logger;
 }
@@ -84,7 +86,7 @@ export class LocalClientRouter implements ClientRouter {
   private readonly ofUser = new Map<number, number>();
   /** Connections whose request had no room. The one that has waited longest comes first. */
   private readonly waiting = new Set<LocalClient>();
-  private readonly reserve = new Reserve();
+  private readonly reserve: Reserve;
   /** True: the daemon is leaving, so a disconnect is no cause for a warning. */
   private leaving = false;
   private nextHandle = 1;
@@ -103,6 +105,7 @@ export class LocalClientRouter implements ClientRouter {
   private readonly turn: Timer;
 
   constructor(private readonly ports: ClientPorts) {
+    this.reserve = new Reserve(ports.memoryBytes);
     this.turn = ports.timers.timer(() => this.resume());
     this.refusals = new Complaints(ports.log, ports.clock);
   }

@@ -9,7 +9,7 @@ import {
   type Observations,
 } from '@coterie/sdk';
 import type { Answerable } from '../engines/callers.js';
-import { Backlog, RESERVE, type Borrower, type Reserve } from './backlog.js';
+import { Backlog, OWN_BACKLOG, type Borrower, type Reserve } from './backlog.js';
 import { Pace } from './pace.js';
 
 /** Header of a response or event: i32 id at 0, i32 size at 8, i32 error at 16. */
@@ -104,7 +104,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
   }
 
   evict(): void {
-    const shared = `all programs together have used up the reserve of ${RESERVE / MIB} MiB`;
+    const shared = `all programs together have used up the reserve of ${Math.round(this.reserve.size / MIB)} MiB`;
     this.end(`it reads too slowly: ${this.waiting()} for it, and ${shared}`, 'behind');
   }
 
@@ -225,7 +225,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     backlog.update(unread);
     if (this.counts.paused) backlog.sending(unread);
     const wanted = unread + size;
-    if (wanted > EVENT_QUEUE_LIMIT && wanted <= backlog.limit) this.reserve.claim(this, wanted);
+    if (wanted > OWN_BACKLOG && wanted <= backlog.limit) this.reserve.claim(this, wanted);
     if (!this.open) return undefined;
     const room = this.connection.reserve(kind, size, backlog.limit);
     if (room !== undefined) return room;

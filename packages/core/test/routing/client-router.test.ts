@@ -572,11 +572,19 @@ describe('client router', () => {
       grow(recovered, 200);
       recovered.reads(200);
       grow(large, 900);
-      grow(small, 250);
+      grow(small, 100);
       assert.deepEqual(setup.log.lines, []);
       grow(small, 50);
       assert.match(large.connection.closedFor ?? '', /^it reads too slowly: 900 MiB .* reserve of 1024 MiB$/);
       assert.deepEqual([small.connection.closedFor, recovered.connection.closedFor], [undefined, undefined]);
+    }).timeout(30_000);
+
+    it('bounds the backlogs of many programs in total, although each is within its own limit', () => {
+      const all = Array.from({ length: 18 }, program);
+      for (const one of all) one.gets(60);
+      const closed = all.flatMap(({ connection }) => connection.closedFor ?? []);
+      assert.equal(closed.length, 1);
+      assert.match(closed[0]!, /^it reads too slowly: 60 MiB .* reserve of 1024 MiB$/);
     }).timeout(30_000);
   });
 

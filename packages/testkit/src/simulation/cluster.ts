@@ -44,6 +44,10 @@ export interface ClusterOptions {
   readonly nodelist?: Readonly<Record<NodeId, Settings>>;
   /** False: the nodes have no state folder, as members in containers. They keep only the number of their ring. Default true. */
   readonly folders?: boolean;
+  /** The limits of a node's heap and container, which is asked at each start. Default: none. */
+  readonly memory?: (
+    node: NodeId,
+  ) => { readonly heapBytes: number; readonly processBytes: number } | undefined;
   /** Milliseconds that the monotonic clocks show at the start. Default 0. */
   readonly uptime?: number;
   /** The sequence numbers of every ring start after this one, below 2^32. Default 0. The trace always counts from 0. */
@@ -355,6 +359,7 @@ export class SimulatedCluster {
       folder: this.options.folders ?? true,
       programs: this.programs(id),
       actions: this.actions.on(id),
+      memory: this.options.memory?.(id),
       startSeq: this.options.startSeq ?? 0,
       random: this.random.fork(),
       coverage: this.coverage,

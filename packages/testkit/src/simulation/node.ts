@@ -21,7 +21,7 @@ import {
   type View,
 } from '@coterie/sdk';
 import { loggerOf } from '@coterie/sdk/internal';
-import { ActionFakes, TimeLimits } from '@coterie/sdk/internal';
+import { ActionFakes, NodeMemory, TimeLimits, type MemoryLimits } from '@coterie/sdk/internal';
 import type { RingIdStore, RingState } from '@coterie/totem';
 import type { Coverage } from '../trace/coverage.js';
 import type { Happening } from '../trace/event.js';
@@ -53,6 +53,7 @@ export interface NodeParts {
   readonly folder: boolean;
   readonly programs: SimulatedPrograms;
   readonly actions: ActionFakes;
+  readonly memory: MemoryLimits | undefined;
   readonly socket: Socket;
   /** Other transports than the simulated one, by name. */
   readonly transports: Plugin['transports'];
@@ -126,6 +127,7 @@ export class SimulatedNode {
       hostPorts: new Map<symbol, unknown>([
         [HistoryStore, historyOn(disk)],
         [ActionFakes, parts.actions],
+        ...(parts.memory === undefined ? [] : [[NodeMemory, { ...parts.memory, users: new Map() }] as const]),
         [TimeLimits, (limitMs: number) => new SimulatedTimeLimit(limitMs, random)],
       ]),
       recentLog: this.recent,
