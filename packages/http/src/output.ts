@@ -2,7 +2,7 @@ import { STATUS_CODES, type IncomingMessage, type OutgoingHttpHeaders, type Serv
 import { toPlainJson } from '@coterie/sdk/define';
 import { PROBLEM_JSON, TYPED_JSON } from './client/protocol.js';
 import { toTypedJson } from './client/typed-json.js';
-import { MAX_UNREAD_BYTES, PEER_TIMEOUT_MS } from './limits.js';
+import { MAX_UNREAD_BYTES, MAX_UNREAD_EVENT_BYTES, PEER_TIMEOUT_MS } from './limits.js';
 import { Refusal, problemOf } from './problem.js';
 
 export const COMMON_HEADERS = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' };
@@ -24,9 +24,22 @@ export function problemText(
   return [problem.status, encode(request, { title: STATUS_CODES[problem.status] ?? 'Error', ...problem })];
 }
 
+/** A peer has yet to take what was written to it. */
+interface Stall {
+  readonly written: string;
+  queue: string[];
+  /** Of both. */
+  chars: number;
+  end(): void;
+}
+
 /** Writes responses, and disconnects peers that do not read them. */
 export class Output {
-  private unreadBytes = 0;
+  /** The peer that has stalled for the longest time comes first, and is the first to go when all together have too much. */
+  private readonly stalls = new Map<ServerResponse, Stall>();
+  private unreadChars = 0;
+
+  constructor(private readonly maxUnreadChars = MAX_UNREAD_BYTES) {}
 
   value(response: ServerResponse, value: unknown): void {
     this.send(response, 200, encode(response.req, value), {
@@ -44,9 +57,25 @@ export class Output {
     });
   }
 
-  /** Resolves when the peer has taken the text, or is gone. */
-  write(response: ServerResponse, text: string): Promise<void> | undefined {
-    return response.destroyed || response.write(text) ? undefined : this.drained(response, text, 'drain');
+  /** Writes to a stream, or queues the text until its peer has taken the earlier ones. */
+  write(response: ServerResponse, text: string): void {
+    const stall = this.stalls.get(response);
+    if (stall === undefined) {
+      if (!response.destroyed && !response.write(text)) this.stall(response, text, 'drain');
+    } else if (stall.chars - stall.written.length + text.length > MAX_UNREAD_EVENT_BYTES)
+      this.disconnect(response);
+    else {
+      stall.queue.push(text);
+      this.charge(stall, text.length);
+    }
+  }
+
+  /** As {@link write}, for a text that makes the queued ones obsolete. */
+  replace(response: ServerResponse, text: string): void {
+    const stall = this.stalls.get(response);
+    if (stall === undefined) return this.write(response, text);
+    stall.queue = stall.written.endsWith(text) ? [] : [text];
+    this.charge(stall, stall.written.length + stall.queue.length * text.length - stall.chars);
   }
 
   private send(response: ServerResponse, status: number, text: string, headers: OutgoingHttpHeaders): void {
@@ -54,23 +83,35 @@ export class Output {
       .writeHead(status, { ...COMMON_HEADERS, 'content-length': Buffer.byteLength(text), ...headers })
       .end(text);
     if (!response.destroyed && response.writableLength > response.writableHighWaterMark)
-      void this.drained(response, text, 'finish');
+      this.stall(response, text, 'finish');
   }
 
-  private drained(response: ServerResponse, { length }: string, event: string): Promise<void> {
-    return new Promise((resolve) => {
-      this.unreadBytes += length;
-      const timer = setTimeout(
-        () => (response.destroy(), done()),
-        this.unreadBytes > MAX_UNREAD_BYTES ? 0 : PEER_TIMEOUT_MS,
-      );
-      const done = (): void => {
-        clearTimeout(timer);
-        response.off(event, done).off('close', done);
-        this.unreadBytes -= length;
-        resolve();
-      };
-      response.on(event, done).on('close', done);
-    });
+  private stall(response: ServerResponse, written: string, event: string): void {
+    const timer = setTimeout(() => this.disconnect(response), PEER_TIMEOUT_MS);
+    const resume = (): void => {
+      stall.end();
+      if (stall.queue.length > 0 && !response.writableEnded) this.write(response, stall.queue.join(''));
+    };
+    const end = (): void => {
+      clearTimeout(timer);
+      response.off(event, resume).off('close', end);
+      this.stalls.delete(response);
+      this.unreadChars -= stall.chars;
+    };
+    const stall: Stall = { written, queue: [], chars: 0, end };
+    response.on(event, resume).on('close', end);
+    this.stalls.set(response, stall);
+    this.charge(stall, written.length);
+  }
+
+  private charge(stall: Stall, chars: number): void {
+    stall.chars += chars;
+    this.unreadChars += chars;
+    while (this.unreadChars > this.maxUnreadChars) this.disconnect(this.stalls.keys().next().value!);
+  }
+
+  private disconnect(response: ServerResponse): void {
+    this.stalls.get(response)?.end();
+    response.destroy();
   }
 }

@@ -1,7 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EVENT_STREAM } from './client/protocol.js';
-import { MAX_UNREAD_EVENT_BYTES } from './limits.js';
 import { COMMON_HEADERS, encode, problemText, type Output } from './output.js';
 import { Refusal } from './problem.js';
 import type { ServedEngine } from './served-engine.js';
@@ -24,32 +23,22 @@ export class Streams {
   /** The first result decides the status. */
   watch(response: ServerResponse, query: string, args: readonly unknown[]): Promise<void> {
     const results = this.engine.watch(query, args);
+    // Each result goes to the output at once, where it counts. A variable of the loop would keep it until the next one.
+    const forward = ({ done, value }: IteratorResult<unknown>): boolean => {
+      if (done !== true) this.send(response, `data: ${encode(response.req, value)}`, 'replace');
+      return done !== true;
+    };
     const pump = async (): Promise<void> => {
-      for await (const result of results) await this.send(response, `data: ${encode(response.req, result)}`);
+      while (await results.next().then(forward));
     };
     return this.serve(response, pump, () => void results.return!());
   }
 
   listen(response: ServerResponse, event: string): Promise<void> {
     const { queries } = this.engine;
-    let backlog: string[] | undefined;
-    let backlogBytes = 0;
-    const send = async (text: string): Promise<void> => {
-      if (backlog !== undefined) {
-        if ((backlogBytes += text.length) > MAX_UNREAD_EVENT_BYTES) response.destroy();
-        return void backlog.push(text);
-      }
-      for (let drained = this.send(response, text); drained !== undefined;) {
-        backlog = [];
-        backlogBytes = 0;
-        await drained;
-        drained = backlog.length === 0 ? undefined : this.send(response, backlog.join('\n\n'));
-        backlog = undefined;
-      }
-    };
     const removers = [
-      queries.on(event, (payload) => void send(`data: ${encode(response.req, payload)}`)),
-      queries.onResync(() => void send('event: resync\ndata: null')),
+      queries.on(event, (payload) => this.send(response, `data: ${encode(response.req, payload)}`)),
+      queries.onResync(() => this.send(response, 'event: resync\ndata: null')),
     ];
     // After the ping the node knows of the listener, so a caller that has the status misses no later event.
     const begin = (): Promise<void> => this.engine.ping().then(() => this.heartbeat(response));
@@ -82,17 +71,17 @@ export class Streams {
     if (response.writableNeedDrain) response.destroy();
   }
 
-  private send(response: ServerResponse, text: string): Promise<void> | undefined {
-    if (!this.open.has(response)) return undefined;
+  private send(response: ServerResponse, text: string, how: 'write' | 'replace' = 'write'): void {
+    if (!this.open.has(response) || response.destroyed) return;
     if (!response.headersSent) {
       response.writeHead(200, { ...COMMON_HEADERS, 'content-type': EVENT_STREAM, 'x-accel-buffering': 'no' });
       text = `${this.heartbeatLine()}\n\n${text}`;
     }
-    return this.output.write(response, `${text}\n\n`);
+    this.output[how](response, `${text}\n\n`);
   }
 
   private heartbeat(response: ServerResponse): void {
-    if (!response.writableNeedDrain) void this.send(response, this.heartbeatLine());
+    if (!response.writableNeedDrain) this.send(response, this.heartbeatLine());
   }
 
   /** It tells when the next one is due. */
