@@ -27,7 +27,7 @@ describe('an idempotency key with an expiry', function () {
       c.use(till, 2).withOptions({ idempotencyKey, idempotencyExpires }).add(amount);
     const bytes = async () => (
       await c.run(2000),
-      c.node(1).executive.database.get('stats.till.data.bytes')!.value
+      c.node(1).executive.database.get('stats.till.data.key_bytes')!.value
     );
     const before = await bytes();
     await assert.rejects(add('a', -2), /too little/);

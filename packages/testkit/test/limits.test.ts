@@ -117,6 +117,14 @@ describe('the bookkeeping of an engine', () => {
     await keyed('later', Number(now) + 120_000).answer(2000);
   });
 
+  it('refuses long answers when those of idle callers have used up their room', async () => {
+    const c = await started([rows], { memory: () => ({ ...LARGE, heapBytes: 128 * MIB }) });
+    await c.use(rows).put(1, 5000);
+    assert.equal(await untilRefused('MEMORY', () => c.use(rows).answer(900_000)), 10);
+    await c.use(rows).put(2, 10);
+    await c.use(rows).remove(1, 5000);
+  });
+
   it('shortens the errors of failed work beyond their room', async () => {
     const c = await started([rows], { memory: () => SMALL });
     for (let round = 0; round < 10; round++) await c.use(rows).failSoon(20);

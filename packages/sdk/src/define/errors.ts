@@ -35,7 +35,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_CALL_MEMORY: {
     meaning:
-      'The data of the engines would exceed what the smallest node has memory for. The message names that node. Nothing has changed.',
+      'The data of the engines, or the answers that are kept for their callers, would exceed what the smallest node has memory for. Nothing has changed.',
     remedy:
       'Delete rows, which still works, or give that node a larger heap (--max-old-space-size) and container.',
   },

@@ -20,8 +20,8 @@ export interface Client {
   respond(id: number, error: CsError): void;
   respond<T>(id: number, error: CsError, codec: Codec<T>, value: T, tail?: Uint8Array): void;
   /**
-   * Sends an event. Up to 64 MiB of events wait for a slow client. Then the executive disconnects it, logs why, and
-   * returns false.
+   * Sends an event. Up to 64 MiB of events wait for a slow client, and less if many are slow. Then the executive
+   * disconnects it, logs why, and returns false.
    */
   dispatch<T>(id: number, codec: Codec<T>, value: T, tail?: Uint8Array): boolean;
   /** Disconnects the client and logs `reason`. The executive then calls the engine's `onDisconnect`. */

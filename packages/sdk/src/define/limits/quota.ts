@@ -17,6 +17,9 @@ const TIMER_RESERVE = 1 / 16;
 const KEY_RESERVES = { brief: 1 / 12, failed: 1 / 12, deleting: 1 / 4 } as const;
 /** Beyond this share of the limit for keys, failures keep only the beginning of their errors. */
 const FAILURE_SHARE = 1 / 8;
+/** Members keep an answer until its caller's next call. Longer ones than this have a budget, which suffices for two busy callers. */
+export const SHORT_ANSWER_CHARS = 1000;
+const MIN_CALLER_BYTES = 8 * 1024 * 1024;
 
 /** The bytes up to which the engines of this node may grow. */
 export interface Capacity {
@@ -50,6 +53,7 @@ export class Quota {
   /** Undefined: no member has told its memory. */
   readonly memory: (Limit & { readonly node: NodeId }) | undefined;
   readonly keys: Limit;
+  private readonly callerBytes: number;
   /** Characters of the pages that accepted transactions make two-byte. */
   private widened = 0;
 
@@ -60,6 +64,7 @@ export class Quota {
     const usage = (this.usage = usageOf(store));
     const capacity = source.capacity();
     this.data = { usedBytes: usage.data, bytes: source.maxBytes };
+    this.callerBytes = Math.max(MIN_CALLER_BYTES, (capacity?.bytes ?? Infinity) * BOOKKEEPING_SHARE);
     let keyBytes = MAX_KEY_BYTES;
     if (capacity !== undefined) {
       const others = source.neighbours();
@@ -130,6 +135,16 @@ export class Quota {
     )
       throw this.keysFull();
     this.widened += widened;
+  }
+
+  /** @throws LimitError unless the members have room for a long answer. A command may always return what it deletes. */
+  admitAnswer(writes: WriteSet, answer: string): void {
+    if (this.store.tally.inMemory('callers') < this.callerBytes || answer.length <= -2 * writes.dataGrowth)
+      return;
+    throw new LimitError(
+      'MEMORY',
+      `the answers that are kept for callers have used up their ${inMib(this.callerBytes)}: close idle clients, or return less`,
+    );
   }
 
   hasRoomForFailedCall(earlier: WriteSet, bytes: number, isBrief: boolean): boolean {

@@ -1,7 +1,7 @@
 import type { Clock } from '../../ports/runtime.js';
 import type { Emitted } from '../invocation.js';
 import { LimitError } from '../limit-error.js';
-import { Quota } from '../limits/quota.js';
+import { Quota, SHORT_ANSWER_CHARS } from '../limits/quota.js';
 import { Prefix } from '../storage/keyspace.js';
 import { WriteSet } from '../storage/write-set.js';
 import { MAX_VALUE_BYTES } from '../values.js';
@@ -133,6 +133,7 @@ export class Batch {
         'TOO_LARGE',
         `its changes, events and answer have more than ${MAX_VALUE_BYTES} bytes`,
       );
+    if (answer.length > SHORT_ANSWER_CHARS) this.quota.admitAnswer(writes, answer);
     if (writes.bytes > 0) this.quota.admit(this.writes, writes, hasBriefKey);
     this.writes.absorb(writes);
     for (const event of events) this.events.push(event);
