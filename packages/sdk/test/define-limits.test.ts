@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { serialize } from 'node:v8';
 import { canHold, capacityOf } from '../dist/define/limits/memory-model.js';
 import { DEFAULT_MAX_BYTES, Quota } from '../dist/define/limits/quota.js';
 import { memoryLimitsOf } from '../dist/define/limits/system-memory.js';
@@ -95,6 +96,19 @@ describe('the tally of a store', () => {
     assert.equal(store.pageBytes, 2 * narrow);
     store.apply([writeLine('r2', undefined), writeLine('r1', 'y'.repeat(5000))]);
     assert.equal(store.pageBytes, narrow);
+  });
+});
+
+describe('the pages of a store', () => {
+  it('have one byte a character, although their rows have come in two-byte records', () => {
+    // V8 serialises a string in its representation.
+    const hasOneByte = (text: string): boolean => serialize(text).length < 1.5 * text.length;
+    const store = new PagedStore();
+    for (const other of ['an answer', 'a write']) {
+      const writes = `€\t${other}\nr\t${other.padEnd(7000, '.')}`.split('\n');
+      store.apply(other === 'a write' ? writes : writes.slice(1));
+      assert.ok(hasOneByte(store.entries().find((entry) => entry.includes(`\nr\t${other}`))!), other);
+    }
   });
 });
 

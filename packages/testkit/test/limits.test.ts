@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { defineEngine, table, type EngineClient } from '@coterie/sdk/define';
 import type { SimulatedCluster } from '@coterie/testkit';
-import { agreed, logged, restart, started } from './defined-engines.js';
+import { agreed, deployed, logged, restart, started } from './defined-engines.js';
 
 const MIB = 1024 * 1024;
 const LARGE = { heapBytes: 4096 * MIB, processBytes: 16_384 * MIB };
@@ -76,6 +76,18 @@ describe('an engine at its maxBytes', () => {
     await c.run(1000);
     assert.equal(Number(read(c, 'stats.rows.data.bytes')), 0);
     assert.ok(Number(read(c, 'stats.rows.data.key_bytes')) > 20_000);
+  });
+
+  it('lets the operator retry and drop work, also far beyond a limit that was lowered', async () => {
+    const { c, install } = await deployed(storeOf());
+    await c.use(rows).put(1, 50_000);
+    await c.use(rows).failSoon(20);
+    await install(rows);
+    await assert.rejects(c.use(rows).put(2, 1), { code: 'COTERIE_E_CALL_FULL' });
+    for (const command of ['$retry', '$drop']) {
+      await c.run(1000);
+      assert.deepEqual(await c.use(rows).call(command, {}), { count: 20, next: undefined });
+    }
   });
 
   it('takes the timer that empties it, but not timers without end', async () => {

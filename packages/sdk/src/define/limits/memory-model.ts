@@ -2,10 +2,10 @@ import type { MemoryLimits } from '../../ports/node-memory.js';
 
 /* How much memory a node needs for a byte of its pages: docs/transactions.md. */
 
-const MIB = 1024 * 1024;
+const MIB_BYTES = 1024 * 1024;
 /** For code, connections, waiting calls, and the redo log of a small store. */
-const HEAP_BASE_BYTES = 64 * MIB;
-const PROCESS_BASE_BYTES = 128 * MIB;
+const HEAP_BASE_BYTES = 64 * MIB_BYTES;
+const PROCESS_BASE_BYTES = 128 * MIB_BYTES;
 /** A page, with its share of the redo log and of the deltas. */
 const HEAP_FACTOR = 1.6;
 /** With the garbage that V8 tolerates, or the buffers of a load from the disk. */
@@ -20,13 +20,13 @@ const PROCESS_PEAK_FACTOR = (2 * PROCESS_FACTOR + COMMIT_FACTOR) * 1.125;
 export function capacityOf({ heapBytes, processBytes }: MemoryLimits): number {
   const byHeap = (heapBytes - HEAP_BASE_BYTES) / HEAP_PEAK_FACTOR;
   const byProcess = (processBytes - PROCESS_BASE_BYTES) / PROCESS_PEAK_FACTOR;
-  return Math.floor(Math.max(MIB, Math.min(byHeap, byProcess, Number.MAX_SAFE_INTEGER)));
+  return Math.floor(Math.max(MIB_BYTES, Math.min(byHeap, byProcess, Number.MAX_SAFE_INTEGER)));
 }
 
 /** @param receivedBytes the part of `heldBytes` that has come from another member, and has yet to be stored */
 export function canHold(limits: MemoryLimits, heldBytes: number, receivedBytes: number): boolean {
   // A node below the base sizes still gets the least capacity.
-  if (heldBytes <= 2.5 * MIB) return true;
+  if (heldBytes <= 2.5 * MIB_BYTES) return true;
   return (
     HEAP_BASE_BYTES + HEAP_FACTOR * heldBytes <= limits.heapBytes &&
     PROCESS_BASE_BYTES + PROCESS_FACTOR * heldBytes + COMMIT_FACTOR * receivedBytes <= limits.processBytes
@@ -34,5 +34,5 @@ export function canHold(limits: MemoryLimits, heldBytes: number, receivedBytes: 
 }
 
 export function inMib(bytes: number): string {
-  return `${Number((bytes / MIB).toFixed(1))} MiB`;
+  return `${Number((bytes / MIB_BYTES).toFixed(1))} MiB`;
 }

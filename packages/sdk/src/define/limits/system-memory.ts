@@ -2,9 +2,9 @@ import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { MemoryLimits, NodeMemory } from '../../ports/node-memory.js';
 
-const MIB = 1024 * 1024;
+const MIB_BYTES = 1024 * 1024;
 /** The largest default of any Node.js. */
-const YOUNG_GENERATION_BYTES = 192 * MIB;
+const YOUNG_GENERATION_BYTES = 192 * MIB_BYTES;
 
 export interface MemoryReadings {
   /** V8's `heap_size_limit`. It includes the young generation, in which no row stays. */
@@ -17,7 +17,7 @@ export interface MemoryReadings {
 }
 
 export function memoryLimitsOf({ heapSizeLimit, options, constrained, total }: MemoryReadings): MemoryLimits {
-  const flag = Number([...options.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]) * MIB;
+  const flag = Number([...options.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]) * MIB_BYTES;
   return {
     heapBytes:
       flag > 0 && flag < heapSizeLimit

@@ -3,8 +3,9 @@ import type { Pair } from './keyspace.js';
 
 const KIND = String.fromCharCode(EntryKind.page);
 const WIDE = /[^\0-\xff]/;
+const scratch = Buffer.allocUnsafeSlow(16_384);
 
-/** True: V8 needs two bytes for each character of this text. For a one-byte string the answer takes no time. */
+/** True: V8 needs two bytes for each character of this text. */
 export function isWide(text: string): boolean {
   return WIDE.test(text);
 }
@@ -32,11 +33,10 @@ export class Page {
     this.start = text.indexOf('\n') + 1;
   }
 
-  static of(low: string, lsn: number, lines: string): Page {
+  static of(low: string, lsn: number, lines: string, mayHaveWideSource = false): Page {
     // `join` copies. A concatenation would keep alive the larger string of which `lines` is a slice.
     const text = [`${KIND}${lsn} ${low}`, lines].join('\n');
-    // What is made of slices of a two-byte string has two bytes too, whatever its characters are.
-    return new Page(low, isWide(text) ? text : Buffer.from(text, 'latin1').toString('latin1'));
+    return new Page(low, mayHaveWideSource ? narrowed(text) : text);
   }
 
   static lowOf(text: string): string {
@@ -126,6 +126,13 @@ export class Page {
     }
     return text.charCodeAt(at + key.length) === 9 ? 0 : 1;
   }
+}
+
+/** The text as a one-byte string, if it can be one. What is made of slices of a two-byte string has two bytes, whatever its characters are. */
+export function narrowed(text: string): string {
+  if (isWide(text)) return text;
+  const buffer = text.length <= scratch.length ? scratch : Buffer.allocUnsafe(text.length);
+  return buffer.toString('latin1', 0, buffer.write(text, 'latin1'));
 }
 
 /** A copy of a slice, which does not keep its parent alive. */

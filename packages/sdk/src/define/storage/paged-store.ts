@@ -1,6 +1,6 @@
 import { EntryKind } from './entry.js';
 import { lowerBound, prefixEnd, type Keyspace, type Pair } from './keyspace.js';
-import { Page, detached, isWide } from './page.js';
+import { Page, detached, isWide, narrowed } from './page.js';
 import { Tally, accountOf, lineBytes } from './tally.js';
 
 // Members must make the same entries of the same writes, so these numbers belong to the format.
@@ -40,6 +40,8 @@ export class PagedStore implements Keyspace {
   private lsn = 0;
   private pageChars = 0;
   private logChars = 0;
+  /** False: all its strings have one byte a character, so new pages need no second copy. */
+  private hasBeenWide = false;
 
   get isEmpty(): boolean {
     return this.pages.length === 0;
@@ -90,7 +92,7 @@ export class PagedStore implements Keyspace {
   apply(writes: readonly string[]): void {
     if (writes.length === 0) return;
     if (this.isEmpty) this.replace(0, 0, [Page.of('', 0, '')]);
-    const text = [LOG_KIND + (this.lsn + 1)].concat(writes).join('\n');
+    const text = narrowed([LOG_KIND + (this.lsn + 1)].concat(writes).join('\n'));
     const overfull = this.redo(text);
     this.changed(logKey(this.lsn), text);
     for (const page of overfull) if (page.delta !== undefined) this.rewrite(page);
@@ -125,6 +127,7 @@ export class PagedStore implements Keyspace {
     const page = Page.parse(entry);
     this.pages.push(page);
     this.lows.push(page.low);
+    this.hasBeenWide ||= page.isWide;
     this.count(page, 1);
     this.tally.addLines(entry, page.start);
     this.lsn = Math.max(this.lsn, page.lsn);
@@ -142,6 +145,7 @@ export class PagedStore implements Keyspace {
     const dirtied: Page[] = [];
     const overfull: Page[] = [];
     const anyWide = isWide(text);
+    this.hasBeenWide ||= anyWide;
     for (let at = 1; at < lines.length; at++) {
       const line = lines[at]!;
       const tab = line.indexOf('\t');
@@ -211,7 +215,7 @@ export class PagedStore implements Keyspace {
           : lines.lastIndexOf('\n', from + PAGE_CHARS) + 1;
       // A long line has a page of its own.
       if (to === from) to = lines.indexOf('\n', from) + 1;
-      pages.push(Page.of(low, this.lsn, lines.slice(from, to)));
+      pages.push(Page.of(low, this.lsn, lines.slice(from, to), this.hasBeenWide));
       if (to === lines.length) return pages;
       from = to;
       low = detached(lines.slice(from, lines.indexOf('\t', from)));
