@@ -89,7 +89,11 @@ class Exercise {
     return this.client[key]!(input).then(
       () => true,
       (error: { code?: string }) => {
-        assert.match(error.code ?? '', /^COTERIE_E_CALL_(FAILED|FATAL)/, `${key}: ${String(error)}`);
+        assert.match(
+          error.code ?? '',
+          /^COTERIE_E_CALL_(FAILED|FATAL|TIME_LIMIT|TOO_LARGE)/,
+          `${key}: ${String(error)}`,
+        );
         return false;
       },
     );

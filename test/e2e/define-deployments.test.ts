@@ -94,7 +94,7 @@ describe('deployments of defined engines in real processes', function () {
     await app.call(1, 'set', '__proto__', { balance: 100 });
     for (const name of ['transfer', 'loop', 'url', 'proto', 'list'])
       await assert.rejects(app.call(1, name, '__proto__', 'unknown'), {
-        code: 'COTERIE_E_CALL_FAILED',
+        code: name === 'loop' ? 'COTERIE_E_CALL_TIME_LIMIT' : 'COTERIE_E_CALL_FAILED',
         mayHaveTakenEffect: false,
       });
     await app.start(FORMS.tables(SHOP));
