@@ -2,6 +2,13 @@ import { EntryKind } from './entry.js';
 import type { Pair } from './keyspace.js';
 
 const KIND = String.fromCharCode(EntryKind.page);
+const WIDE = /[^\0-\xff]/;
+const scratch = Buffer.allocUnsafeSlow(16_384);
+
+/** True: V8 needs two bytes for each character of this text. */
+export function isWide(text: string): boolean {
+  return WIDE.test(text);
+}
 
 /** A range of keys: an immutable text with a sorted line for each, and the writes since that text was made. */
 export class Page {
@@ -11,7 +18,10 @@ export class Page {
   delta: Map<string, string | null> | undefined;
   /** Characters of the text that the delta is known to have made obsolete. */
   garbage = 0;
-  private readonly start: number;
+  /** True: the text is a two-byte string, or will be with the delta. */
+  isWide: boolean;
+  /** The offset of the first line. */
+  readonly start: number;
 
   /** @param low the least key of its range */
   private constructor(
@@ -19,16 +29,22 @@ export class Page {
     public text: string,
   ) {
     this.lsn = parseInt(text.slice(1, 18), 10);
+    this.isWide = isWide(text);
     this.start = text.indexOf('\n') + 1;
   }
 
-  static of(low: string, lsn: number, lines: string): Page {
+  static of(low: string, lsn: number, lines: string, mayHaveWideSource = false): Page {
     // `join` copies. A concatenation would keep alive the larger string of which `lines` is a slice.
-    return new Page(low, [`${KIND}${lsn} ${low}`, lines].join('\n'));
+    const text = [`${KIND}${lsn} ${low}`, lines].join('\n');
+    return new Page(low, mayHaveWideSource ? narrowed(text) : text);
+  }
+
+  static lowOf(text: string): string {
+    return text.slice(text.indexOf(' ') + 1, text.indexOf('\n'));
   }
 
   static parse(text: string): Page {
-    return new Page(detached(text.slice(text.indexOf(' ') + 1, text.indexOf('\n'))), text);
+    return new Page(detached(Page.lowOf(text)), text);
   }
 
   /** Other pages have replaced it. The log may refer to it for a while, but must not keep its memory. */
@@ -110,6 +126,13 @@ export class Page {
     }
     return text.charCodeAt(at + key.length) === 9 ? 0 : 1;
   }
+}
+
+/** The text as a one-byte string, if it can be one. What is made of slices of a two-byte string has two bytes, whatever its characters are. */
+export function narrowed(text: string): string {
+  if (isWide(text)) return text;
+  const buffer = text.length <= scratch.length ? scratch : Buffer.allocUnsafe(text.length);
+  return buffer.toString('latin1', 0, buffer.write(text, 'latin1'));
 }
 
 /** A copy of a slice, which does not keep its parent alive. */
