@@ -19,12 +19,22 @@ export const FIXED_PART = [
   { path: 'test/faults/released-clients.test.ts', titles: ['release 64e02ad5'] },
   { path: 'test/survival/processes/surge.test.ts' },
   { path: 'test/survival/processes/survival.test.ts', titles: ['deletion of the files'] },
+  { path: 'test/survival/processes/call-in-flight.test.ts' },
 
   { path: 'test/interop/knet.test.ts', titles: ['with coteried in the middle, encrypted'] },
   { path: 'test/interop/mixed-ring.test.ts' },
   { path: 'test/interop/pacemaker.test.ts' },
   { path: 'test/interop/tools.test.ts' },
 
+  {
+    path: 'test/containment/actions.test.ts',
+    titles: ['members cost only attempts', 'daemons use what', 'daemons finish'],
+  },
+  {
+    path: 'test/containment/fatal-work.test.ts',
+    titles: ['members costs one node if "remote" carries allocate'],
+  },
+  { path: 'test/e2e/clocks.test.ts', titles: ['keeps timers and keys'] },
   { path: 'test/e2e/daemon.test.ts' },
   { path: 'test/e2e/durable.test.ts' },
   { path: 'test/e2e/force.test.ts' },

@@ -423,12 +423,6 @@ export const errors = {
     meaning: 'No simulated schedule has this name, or the file does not contain a schedule.',
     remedy: 'Use the name or the file that "coterie sim" has printed.',
   },
-  COTERIE_E_STATE_INVARIANT: {
-    meaning:
-      'Replication was about to take a step that its own rules forbid, such as dropping an acknowledged write. The engine is suspended on this node, whatever its `onFailure`, and its files are unchanged.',
-    remedy:
-      'This is a bug in Coterie. Copy the state folder of this node before you restart it, and report the error with the logs of all nodes.',
-  },
   COTERIE_E_STATE_READ: {
     meaning: 'The daemon cannot read a file in its state folder, or the file is damaged.',
     remedy: 'Check the owner and the permissions of the folder that the message names, and check the disk.',

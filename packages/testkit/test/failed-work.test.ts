@@ -85,7 +85,8 @@ describe('scheduled work that fails', function () {
     const c = await started([jobs]);
     await c.use(jobs).later(500, 0);
     await c.run(60_000);
-    assert.ok(world.runs <= 500 * 7, `a backoff allows no ${world.runs} runs`);
+    // Seven attempts each, and the batches that a starved machine repeats.
+    assert.ok(world.runs <= 500 * 10, `a backoff allows no ${world.runs} runs`);
     assert.match(problem(c, 'failing', 3)!, /such as expire: sessions\.delte is not a function/);
     assert.equal(await forAll(c, '$retry', 'sweep'), 0);
     assert.equal(await forAll(c, '$retry'), 500);

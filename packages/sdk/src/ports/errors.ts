@@ -13,6 +13,12 @@ export const errors = declareErrors({
       'The files of an engine cannot be opened now, for example on a full or read-only disk. They are not damaged. The engine stays suspended and does not vote.',
     remedy: 'Remove the cause that the message names. The node tries again by itself.',
   },
+  COTERIE_E_STATE_INVARIANT: {
+    meaning:
+      'Replication was about to take a step that its own rules forbid, such as dropping an acknowledged write. The engine is suspended on this node, whatever its `onFailure`, and its files are unchanged.',
+    remedy:
+      'This is a bug in Coterie. Copy the state folder of this node before you restart it, and report the error with the logs of all nodes.',
+  },
   COTERIE_E_STATE_TOO_LARGE: {
     meaning:
       'The data of an engine, on the disk or from the other members, does not fit into the memory of this node. The engine stays suspended here and does not vote, and the files stay as they are.',
