@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { join } from 'node:path';
 import { remote } from '@coterie/http/client';
 import type { EngineClient } from '@coterie/sdk/define';
 import { describeWith, program, until } from '@coterie/test-support';
@@ -23,6 +24,17 @@ export const plugin = defineEngine({
   },
   queries: { size: ({ rows }) => rows.size },
 });`;
+
+/** Makes each row four times as large, and indexes it. */
+const GROWN = sourceOf()
+  .replace(
+    'rows: table()',
+    `rows: table({ indexes: ['tag'], migrations: [{ up: (text) => ({ text, copy: text.repeat(3), tag: text.slice(0, 200) }), down: ({ text }) => text }] })`,
+  )
+  .replace(
+    'commands: {',
+    "commands: { tagged: ({ rows }) => [...rows.by('tag').range({ limit: 1 })].length,",
+  );
 
 const heapOf = (megabytes: number) => ({ flags: [`--max-old-space-size=${megabytes}`] });
 
@@ -88,6 +100,37 @@ for (const host of HOSTS)
           await deployment.ready(3);
           assert.equal(await deployment.client(3).call('size'), Number(size) - 1);
           assert.doesNotMatch(deployment.log(3), /damaged/);
+        },
+        heapOf(256),
+      ));
+
+    it('back a full engine up, and stop a migration that would outgrow the heap until there is room', () =>
+      Deployment.of(
+        host,
+        sourceOf(),
+        async (deployment) => {
+          assert.equal(await fill(deployment.client(1), 400, 1000, ''), 'COTERIE_E_CALL_MEMORY');
+          assert.match(
+            await deployment.coterie(1, 'backup', join(deployment.folder, 'full.backup')),
+            /^Wrote a backup/,
+          );
+          for (const node of NODES) {
+            await deployment.stop(node);
+            deployment.start(node, { ...heapOf(256), source: GROWN });
+          }
+          const client = deployment.client(1);
+          let last = '';
+          const migrates = (pattern: RegExp) => async () =>
+            pattern.test((last = await client.call('migrate').then(String, String)));
+          await until(migrates(/for which node \d has memory/), () => last, PATIENCE_MS);
+          const size = Number(await client.call('size'));
+          const removed = Array.from({ length: Math.ceil(0.9 * size) }, (_, key) =>
+            client.call('remove', key),
+          );
+          assert.ok((await Promise.all(removed)).every(Boolean));
+          await until(migrates(/^done$/), () => last, PATIENCE_MS);
+          assert.equal(await client.call('tagged'), 1);
+          assert.deepEqual(deployment.running, NODES);
         },
         heapOf(256),
       ));

@@ -109,14 +109,10 @@ class Gateway {
     if (idempotency !== undefined && tables === undefined)
       throw new Refusal(400, `${first} has a "state": only an engine with tables takes idempotency keys`);
     const live = isQuery && request.headers.accept?.includes(EVENT_STREAM) === true;
-    const client = isQuery
-      ? engine.queries
-      : idempotency === undefined
-        ? engine.commands
-        : engine.commands.withOptions(idempotency);
+    const client = isQuery ? engine.queries : engine.commands;
     const args = await this.call(request, search, async (given) => {
       if (SUSPECT_HEADER in request.headers && tables !== undefined) await engine.suspect(method, given);
-      return live ? given : this.output.value(response, await client.call(method, ...given));
+      return live ? given : this.output.value(response, await client.call(method, given, idempotency));
     });
     if (args !== undefined) await this.stream(() => streams.watch(response, method, args));
   }

@@ -1,13 +1,7 @@
 import type { DaemonOptions } from '@coterie/sdk/client';
-import {
-  describeEngine,
-  use,
-  type EngineClient,
-  type EngineDescription,
-  type Watchable,
-} from '@coterie/sdk/define';
-import { CALL_TIMEOUT_MS } from './limits.js';
+import { describeEngine, type EngineDescription, type Watchable } from '@coterie/sdk/define';
 import { Refusal } from './problem.js';
+import { SharedClient } from './shared-client.js';
 
 /** No engine has this query. Its refusal takes the way of any linearizable answer, so it proves that the node is current. */
 const PING = '';
@@ -22,22 +16,21 @@ export interface EngineAddress {
 
 /** The connections to one engine, which all requests share. */
 export class ServedEngine {
-  readonly commands: EngineClient;
+  readonly commands: SharedClient;
   /** A client of its own, because a query waits for the earlier commands of its client. Any node may get a caller's next request. */
-  readonly queries: EngineClient;
+  readonly queries: SharedClient;
 
   private constructor(
     readonly description: EngineDescription,
     daemon: DaemonOptions,
   ) {
-    const options = { timeout: CALL_TIMEOUT_MS };
-    this.commands = use(description, daemon, options);
+    this.commands = new SharedClient(description, daemon);
     const pinged: EngineDescription = {
       ...description,
       commands: [],
       queries: [...description.queries, PING, SUSPECT],
     };
-    this.queries = use(pinged, daemon, options).withOptions({ linearizable: true });
+    this.queries = new SharedClient(pinged, daemon, { linearizable: true });
   }
 
   /** @throws Refusal */
@@ -54,14 +47,13 @@ export class ServedEngine {
   }
 
   watch(query: string, args: readonly unknown[]): AsyncIterableIterator<unknown, undefined> {
-    return (Reflect.get(this.queries, query) as Watchable).watch(...args);
+    return (Reflect.get(this.queries.prompt, query) as Watchable).watch(...args);
   }
 
   /** @throws Refusal */
   async suspect(method: string, args: readonly unknown[]): Promise<void> {
     await this.queries
-      .withOptions({ linearizable: false })
-      .call(SUSPECT, method, ...args)
+      .call(SUSPECT, [method, ...args], { linearizable: false })
       .catch((error: Error & { code?: string }) => {
         if (error.code !== 'COTERIE_E_CALL_INVALID') throw new Refusal(503, error.message);
       });
@@ -70,8 +62,7 @@ export class ServedEngine {
   /** Resolves if the node has quorum and the latest state. */
   async ping(): Promise<void> {
     await this.queries
-      .withOptions({ timeout: PING_TIMEOUT_MS })
-      .call(PING)
+      .call(PING, [], { timeout: PING_TIMEOUT_MS })
       .catch((error: Error & { code?: string }) => {
         if (error.code !== 'COTERIE_E_CALL_INVALID') throw new Refusal(503, error.message.replace('.:', ':'));
       });

@@ -35,7 +35,7 @@ export class Streams {
   }
 
   listen(response: ServerResponse, event: string): Promise<void> {
-    const { queries } = this.engine;
+    const queries = this.engine.queries.prompt;
     const removers = [
       queries.on(event, (payload) => this.send(response, `data: ${encode(response.req, payload)}`)),
       queries.onResync(() => this.send(response, 'event: resync\ndata: null')),

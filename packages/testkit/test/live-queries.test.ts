@@ -44,6 +44,24 @@ describe('a live query', function () {
   beforeEach(async () => void (c = await started([board, ledger])));
   afterEach(() => assert.deepEqual(logged(c, /diverged|suspended/), []));
 
+  it('runs once for all that are equal, which come and go by themselves', async () => {
+    const writer = c.use(board, 2);
+    const readers = Array.from({ length: 100 }, () => c.use(board, 1));
+    await writer.put('a', 'x');
+    const seen = readers.map((reader) => collect(reader.votes.watch('a')));
+    await c.run(500);
+    runs = 0;
+    await writer.vote('a');
+    await c.run(200);
+    assert.equal(runs, 1);
+    await readers[0]!.close();
+    const late = collect(c.use(board, 1).votes.watch('a'));
+    await c.run(200);
+    await writer.vote('a');
+    await c.run(200);
+    assert.deepEqual([late, ...seen], [[1, 2], [0, 1], ...seen.slice(1).map(() => [0, 1, 2])]);
+  });
+
   it('gets each new result of rows, absent rows, ranges, indexes and sizes', async () => {
     const [reader, writer] = [c.use(board, 1), c.use(board, 2)];
     const seen = [

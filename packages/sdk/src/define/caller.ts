@@ -41,6 +41,7 @@ const MAX_SENT_CHARS = 2 * 1024 * 1024;
 const NO_OP_CALL = 'j[]';
 
 const NO_QUORUM = 'the node has no quorum, or its ring changes';
+const NO_INDEX = 'an index is being built';
 const REFUSALS: Readonly<Record<number, string>> = {
   [CsError.NOT_SUPPORTED]: 'durable state needs a state folder, a plugin with stores and a quorum provider',
   [CsError.NO_SPACE]: 'too many members cannot write to their disks',
@@ -75,6 +76,7 @@ export class Caller {
     private readonly host: ClientHost,
     private readonly subscriptions: Subscriptions,
     private readonly timeout: number,
+    private readonly failWhenBlocked: boolean,
   ) {
     this.queryNames = new Set(engine.queries);
     this.id = host.id();
@@ -285,13 +287,15 @@ export class Caller {
       }
       if (this.phase !== 'attached') return;
       this.phase = 'open';
-      this.wait(waitReason ?? NO_QUORUM);
+      if (waitReason === undefined || !this.evict(commands, firstCall, waitReason))
+        this.wait(waitReason ?? NO_QUORUM);
+      else this.flushSoon();
     });
     link.on(EventId.result, QueryResult, ({ query, outcome }) => {
       if (outcome.kind === 'answered') queries.answer(query, outcome.answer);
-      else {
+      else if (outcome.kind !== 'waitsForIndex' || !this.evict(queries, query, NO_INDEX)) {
         queries.rewind();
-        this.wait(outcome.kind === 'waitsForIndex' ? 'an index is being built' : NO_QUORUM);
+        this.wait(outcome.kind === 'waitsForIndex' ? NO_INDEX : NO_QUORUM);
       }
       this.flushSoon();
     });
@@ -302,6 +306,19 @@ export class Caller {
     if (subscriptions.any) this.subscribe();
     this.flush();
     if (connected) subscriptions.resync();
+  }
+
+  /** Fails a blocked call, and the others of its name that cannot have run. False: it has to wait here. */
+  private evict(calls: Calls, blocked: number, reason: string): boolean {
+    if (!this.failWhenBlocked) return false;
+    const { name } = calls.get(blocked) ?? {};
+    if (name === undefined) return true;
+    calls.fail((call) =>
+      call.name === name && call.unresolvedSends === 0
+        ? new CoterieError('COTERIE_E_CALL_BLOCKED', `${this.engine.name}.${name}: ${reason}`)
+        : undefined,
+    );
+    return calls.get(blocked) === undefined;
   }
 
   private ended(reason: Error): void {

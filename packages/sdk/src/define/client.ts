@@ -12,6 +12,8 @@ const CALL_OPTIONS = ['timeout', 'signal', 'idempotencyKey', 'idempotencyExpires
 export interface UseOptions {
   /** Milliseconds for which a call waits for quorum, a connection and its answer. Default 30,000. */
   readonly timeout?: number;
+  /** A call that has to wait for an index or a trial fails with `COTERIE_E_CALL_BLOCKED`, and so holds up no later ones. */
+  readonly failWhenBlocked?: boolean;
 }
 
 /** What every client has besides the commands and queries of its engine. */
@@ -41,11 +43,11 @@ export type EngineClient<D extends EngineDescription = EngineDescription> =
 export function clientOn<D extends EngineDescription>(
   engine: D,
   host: ClientHost,
-  { timeout = DEFAULT_TIMEOUT_MS }: UseOptions = {},
+  { timeout = DEFAULT_TIMEOUT_MS, failWhenBlocked = false }: UseOptions = {},
 ): EngineClient<D> {
   if (!(timeout > 0)) throw new RangeError(`${engine.name}: a timeout of ${timeout} ms`);
   const subscriptions = new Subscriptions();
-  const caller = new Caller(engine, host, subscriptions, timeout);
+  const caller = new Caller(engine, host, subscriptions, timeout, failWhenBlocked);
   subscriptions.changed = () => caller.subscribe();
   const declared = (name: string): string => {
     if (engine.events.includes(name)) return name;

@@ -6,6 +6,11 @@ export const errors = declareErrors({
       'The signal of a call was aborted. "cause" is its reason, and "mayHaveTakenEffect" says whether the call may have changed the state, or still may.',
     remedy: 'To repeat a command safely, give it an idempotency key.',
   },
+  COTERIE_E_CALL_BLOCKED: {
+    meaning:
+      'A call of a client with "failWhenBlocked" would have had to wait, for example for an index. It has not run.',
+    remedy: 'Repeat it on a client without that option.',
+  },
   COTERIE_E_CALL_FAILED: {
     meaning:
       'A command or query of an engine has thrown, or has returned what cannot be sent. The message and the data fields are those of its error. With tables nothing has changed; with "state", what the command had changed before stays.',

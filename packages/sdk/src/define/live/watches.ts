@@ -18,13 +18,22 @@ const MAX_INTERVALS = 1_000_000;
 const WATCHES_PER_TURN = 256;
 const RETRY_MS = 100;
 
-interface Watch {
+/** A client's loop over a live query. */
+interface Subscriber {
   readonly client: Client;
   readonly number: number;
-  readonly line: string;
-  reads: IntervalNode<Watch>[];
+  readonly watch: Watch;
   /** Of the last result that was sent. Undefined: none was. */
   digest: string | undefined;
+}
+
+/** All equal live queries of this node. */
+interface Watch {
+  readonly line: string;
+  readonly subscribers: Set<Subscriber>;
+  reads: IntervalNode<Watch>[];
+  /** True: a subscriber has come or caught up since the last run began. */
+  isAwaited: boolean;
   /** `stale`: it runs, and has to run again afterwards. */
   phase: 'idle' | 'running' | 'stale' | 'ended';
 }
@@ -38,15 +47,16 @@ export interface WatchSource {
 
 /**
  * The live queries of this node's clients. A watch runs again when a write falls into the keys that it has read. It has one run
- * underway at most, so results come in order, and a burst of writes becomes one result. Its first run is linearizable: so it is
- * never older than what the client has seen on another node.
+ * underway at most, so results come in order, and a burst of writes becomes one result. A subscriber's first result is from a
+ * linearizable run that has begun after it came: so it is never older than what its client has seen on another node.
  */
 export class Watches {
-  private readonly byClient = new Map<Client, Map<number, Watch>>();
+  private readonly byClient = new Map<Client, Map<number, Subscriber>>();
+  private readonly byLine = new Map<string, Watch>();
   private readonly tree = new IntervalTree<Watch>();
   private readonly dirty = new Set<Watch>();
   /** Those that wait for quorum, an index or their slow client. */
-  private readonly postponed = new Set<Watch>();
+  private readonly postponed = new Set<Subscriber>();
   private count = 0;
   private chars = 0;
   private readonly turn: Timer;
@@ -58,30 +68,43 @@ export class Watches {
   ) {
     this.turn = ports.Timers.timer(() => this.run());
     this.retry = ports.Timers.timer(() => {
-      if (!source.isCurrent()) return this.retry.start(RETRY_MS);
-      for (const watch of this.postponed) this.invalidate(watch);
-      this.postponed.clear();
+      if (source.isCurrent())
+        for (const subscriber of this.postponed) {
+          if (subscriber.client.behind) continue;
+          this.postponed.delete(subscriber);
+          this.request(subscriber.watch);
+        }
+      if (this.postponed.size > 0) this.retry.start(RETRY_MS);
     });
   }
 
   set(client: Client, request: WatchRequest): void {
     const { watch: number } = request;
-    const own = this.byClient.get(client) ?? new Map<number, Watch>();
+    const own = this.byClient.get(client) ?? new Map<number, Subscriber>();
     this.byClient.set(client, own);
     if (own.has(number)) this.end(own.get(number)!);
     if (request.kind === 'end') return;
     const { call: line } = request;
     if (this.count >= MAX_WATCHES || this.chars + line.length > MAX_CHARS)
       return send(client, number, invalid(`a node takes ${MAX_WATCHES} watches, with 32 MiB of arguments`));
-    const watch: Watch = { client, number, line, reads: [], digest: undefined, phase: 'idle' };
-    own.set(number, watch);
+    const watch = this.byLine.get(line) ?? {
+      line,
+      subscribers: new Set(),
+      reads: [],
+      isAwaited: true,
+      phase: 'idle',
+    };
+    const subscriber = { client, number, watch, digest: undefined };
+    this.byLine.set(line, watch);
+    watch.subscribers.add(subscriber);
+    own.set(number, subscriber);
     this.count++;
     this.chars += line.length;
-    this.invalidate(watch);
+    this.request(watch);
   }
 
   drop(client: Client): void {
-    for (const watch of this.byClient.get(client)?.values() ?? []) this.end(watch);
+    for (const subscriber of this.byClient.get(client)?.values() ?? []) this.end(subscriber);
     this.byClient.delete(client);
   }
 
@@ -89,7 +112,7 @@ export class Watches {
   changed(writes?: readonly string[]): void {
     if (this.count === 0) return;
     if (writes === undefined) {
-      for (const own of this.byClient.values()) for (const watch of own.values()) this.invalidate(watch);
+      for (const watch of this.byLine.values()) this.invalidate(watch);
       return;
     }
     const found = new Set<Watch>();
@@ -100,6 +123,11 @@ export class Watches {
       for (const watch of found) this.invalidate(watch);
       if (found.size > 0) found.clear();
     }
+  }
+
+  private request(watch: Watch): void {
+    watch.isAwaited = true;
+    if (watch.phase === 'idle') this.invalidate(watch);
   }
 
   private invalidate(watch: Watch): void {
@@ -115,14 +143,18 @@ export class Watches {
     for (const watch of this.dirty) {
       if (left-- === 0) return this.turn.start(0);
       this.dirty.delete(watch);
-      if (watch.client.behind || !this.source.isCurrent()) {
-        this.postpone(watch);
-        continue;
-      }
+      watch.isAwaited = false;
+      const isCurrent = this.source.isCurrent();
+      const served: Subscriber[] = [];
+      for (const subscriber of watch.subscribers)
+        if (isCurrent && !subscriber.client.behind) served.push(subscriber);
+        else this.postpone(subscriber);
+      if (served.length === 0) continue;
       watch.phase = 'running';
-      this.source.ask(watch.client, watch.line, watch.digest === undefined, {
+      const hasNewcomer = served.some(({ digest }) => digest === undefined);
+      this.source.ask(served[0]!.client, watch.line, hasNewcomer, {
         read: (intervals) => this.read(watch, intervals),
-        answer: (outcome) => this.answered(watch, outcome),
+        answer: (outcome) => this.answered(watch, served, outcome),
       });
     }
   }
@@ -134,22 +166,28 @@ export class Watches {
     this.track(watch, cover(intervals, this.tree.size < MAX_INTERVALS ? MAX_INTERVALS_OF_A_WATCH : 2));
   }
 
-  private answered(watch: Watch, outcome: QueryOutcome): void {
-    const { phase, client, number } = watch;
+  private answered(watch: Watch, served: readonly Subscriber[], outcome: QueryOutcome): void {
+    const { phase, subscribers } = watch;
     if (phase === 'ended') return;
     watch.phase = 'idle';
-    if (outcome.kind !== 'answered' || client.behind) return this.postpone(watch);
-    const { answer } = outcome;
-    const digest = createHash('sha256').update(answer).digest('base64');
-    const differs = digest !== watch.digest;
-    watch.digest = digest;
-    if (!isSuccess(answer)) this.end(watch);
-    else if (phase === 'stale') this.invalidate(watch);
-    if (differs) send(client, number, answer);
+    const answer = outcome.kind === 'answered' ? outcome.answer : undefined;
+    const digest = answer && createHash('sha256').update(answer).digest('base64');
+    for (const subscriber of served) {
+      if (!subscribers.has(subscriber)) continue;
+      if (answer === undefined || subscriber.client.behind) {
+        this.postpone(subscriber);
+        continue;
+      }
+      const differs = digest !== subscriber.digest;
+      subscriber.digest = digest;
+      if (!isSuccess(answer)) this.end(subscriber);
+      if (differs) send(subscriber.client, subscriber.number, answer);
+    }
+    if (watch.isAwaited || (phase === 'stale' && answer !== undefined)) this.invalidate(watch);
   }
 
-  private postpone(watch: Watch): void {
-    this.postponed.add(watch);
+  private postpone(subscriber: Subscriber): void {
+    this.postponed.add(subscriber);
     if (!this.retry.running) this.retry.start(RETRY_MS);
   }
 
@@ -159,14 +197,18 @@ export class Watches {
     watch.reads = intervals.map(([from, to]) => this.tree.add(detached(from), detached(to), watch));
   }
 
-  private end(watch: Watch): void {
+  private end(subscriber: Subscriber): void {
+    const { client, number, watch } = subscriber;
+    this.postponed.delete(subscriber);
+    this.byClient.get(client)!.delete(number);
+    this.count--;
+    this.chars -= watch.line.length;
+    watch.subscribers.delete(subscriber);
+    if (watch.subscribers.size > 0) return;
     watch.phase = 'ended';
     this.track(watch, []);
     this.dirty.delete(watch);
-    this.postponed.delete(watch);
-    this.byClient.get(watch.client)!.delete(watch.number);
-    this.count--;
-    this.chars -= watch.line.length;
+    this.byLine.delete(watch.line);
   }
 }
 
