@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync, rmSync } from 'node:fs';
 import type { Member } from '@coterie/member';
 import type * as Define from '@coterie/sdk/define';
 import { freeUdpPort, temporaryFolder, until } from '@coterie/test-support';
@@ -17,8 +18,10 @@ export interface Answers {
 
 type Checkpoints = typeof import('@coterie/engine-checkpoints/client');
 type Locks = typeof import('@coterie/engine-locks/client');
+type Keyspace = typeof import('../../../packages/sdk/dist/define/storage/keyspace.js');
 
 const PATIENCE = 60_000;
+const CLOCK_STEP = 60_000;
 
 /**
  * Runs a member of a build twice on one folder. `stateDir` gets that folder as a crash in the second life would leave it, with
@@ -53,8 +56,9 @@ export async function writeMemberState(build: Build, stateDir: string, backupFil
   await Promise.all([first.tally.close(), first.shop?.close()]);
   await first.member.close();
 
+  // A start with a clock that is behind leaves the key for a provisional time, and the step ahead that for a shift.
+  setClock(WRITTEN_AT - CLOCK_STEP);
   const { member, shop, ...second } = await live('faulty');
-  await second.tally.add('stored', 2);
   const answers = { ...(await useBuiltIns(build, member)), ...(timer !== undefined && { timer }) };
   if (shop !== undefined) {
     const isStuck = (): Promise<boolean> =>
@@ -69,9 +73,20 @@ export async function writeMemberState(build: Build, stateDir: string, backupFil
       const fails = async (): Promise<boolean> => (await inspector.overview()).failingActions === 1;
       await until(fails, () => 'a failing action', PATIENCE);
     }
+    setClock(WRITTEN_AT + CLOCK_STEP);
+    const { Prefix } = await build.load<Keyspace>('sdk/dist/define/storage/keyspace.js');
+    const hasShifted = async (): Promise<boolean> => {
+      await backup(backupFile, member);
+      const text = readFileSync(backupFile, 'latin1');
+      rmSync(backupFile);
+      // The members confirm the time after the shift, which deletes its key.
+      return new RegExp(`\n${Prefix.provisionalTime}(?![\ta-z])`).test(text);
+    };
+    if ('timeShift' in Prefix) await until(hasShifted, () => 'a shift of the time', PATIENCE);
     await shop.arrive();
     await shop.withOptions({ idempotencyKey: 'order-1' }).pay();
   }
+  await second.tally.add('stored', 2);
   await backup(backupFile, member);
   writeFolder(stateDir, readFolder(folder));
   return answers;
