@@ -1,17 +1,17 @@
 /*
- * Durable writes over HTTP, beside etcd's HTTP gateway, in turns on one machine. Then the same writers with and without live
+ * Durable writes and linearizable reads over HTTP, beside etcd's HTTP gateway, in turns on one machine. Then the same writers with and without live
  * queries of other rows, each on a connection of its own.
  *
  * usage: npm run bench:http [-- --seconds 3 --rounds 3 --writers 64 --watchers 10000 --folder /var/tmp]
  */
 import type { Socket } from 'node:net';
 import { cpus, loadavg } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Cluster } from './durable/cluster.js';
-import { AUTHORIZATION, HttpWriter, watch } from './http/connections.js';
-import { etcdArguments, freePorts, versionOf } from './locks/etcd.js';
+import { watch, type HttpWriter } from './http/connections.js';
+import { httpProducts } from './http/products.js';
+import { versionOf } from './locks/etcd.js';
 import { NODES } from './locks/service.js';
 
 const KEYS = 10_000;
@@ -29,21 +29,21 @@ const { values } = parseArgs({
   },
 });
 
-/** Writes a second, and microseconds of CPU time for one in the three nodes. */
+/** Calls a second, and microseconds of CPU time for one in the three nodes. */
 type Round = readonly [rate: number, cost: number];
 
 const median = (all: readonly number[]): number => all.toSorted((a, b) => a - b)[all.length >> 1]!;
 const inParallel = (count: number, loop: (at: number) => Promise<void>): Promise<unknown> =>
   Promise.all(Array.from({ length: count }, (_, at) => loop(at)));
 
-async function measure(cluster: Cluster): Promise<Round> {
+async function measure(cluster: Cluster, kind: 'put' | 'get' = 'put'): Promise<Round> {
   const [start, before] = [performance.now(), cluster.processorTime];
   let writes = 0;
   await inParallel(Number(values.writers), async (at) => {
     for (; performance.now() < start + 1000 * Number(values.seconds); writes++) {
       // A row that does not change would not be replicated.
       VALUE.write(`${Math.random()}`);
-      await cluster.writers[at % NODES.length]!.put(`key-${Math.floor(Math.random() * KEYS)}`, VALUE);
+      await (cluster.writers[at % NODES.length] as HttpWriter)[kind](`key-${Math.floor(Math.random() * KEYS)}`, VALUE);
     }
   });
   return [(1000 * writes) / (performance.now() - start), (1000 * (cluster.processorTime - before)) / writes];
@@ -65,48 +65,21 @@ async function withWatchers(cluster: Cluster): Promise<Round> {
   return round;
 }
 
-const ports = await freePorts(4 * NODES.length);
-const [ring, web] = [ports.splice(0, NODES.length), ports.splice(0, NODES.length)];
-const members = Object.fromEntries(
-  NODES.map((id) => [id, { ring0_addr: '127.0.0.1', ring0_port: ring[id - 1] }]),
-);
-await using own = new Cluster(
-  {
-    command: (node, folder) => [
-      process.execPath,
-      join(import.meta.dirname, 'http/member.js'),
-      JSON.stringify({ cluster: 'bench', node, members, runDir: false, folder: join(folder, `${node}`) }),
-      `${web[node - 1]}`,
-    ],
-    connect: async (node) =>
-      new HttpWriter(
-        web[node - 1]!,
-        '/values/put',
-        (key, value) => [key, value.toString('hex').slice(0, value.length)],
-        [AUTHORIZATION],
-      ),
-  },
-  values.folder,
-);
-await using etcd = new Cluster(
-  {
-    command: (node, folder) => ['etcd', ...etcdArguments(node, folder, ports)],
-    connect: async (node) =>
-      new HttpWriter(ports[node - 1]!, '/v3/kv/put', (key, value) => ({
-        key: btoa(key),
-        value: value.toString('base64'),
-      })),
-  },
-  values.folder,
-);
+const products = await httpProducts();
+await using own = new Cluster(products.Coterie, values.folder);
+await using etcd = new Cluster(products.etcd, values.folder);
 console.log(`${cpus().length} x ${cpus()[0]!.model}, Node ${process.version}, ${versionOf('etcd')}`);
 await Promise.all([own.start(), etcd.start()]);
 for (let round = 0; round < WARM_UP_ROUNDS; round++) await measure(own);
+for (let round = 0; round < WARM_UP_ROUNDS; round++) await measure(own, 'get');
 await measure(etcd);
-const cases: readonly (readonly [string, () => Promise<Round>, Round[]])[] = [
-  ['Coterie', () => measure(own), []],
-  ['etcd', () => measure(etcd), []],
-  [`Coterie with ${values.watchers} watchers`, () => withWatchers(own), []],
+type Case = readonly [name: string, run: () => Promise<Round>, rounds: Round[]];
+const cases: readonly Case[] = [
+  ['Coterie, writes', () => measure(own), []],
+  ['etcd, writes', () => measure(etcd), []],
+  ['Coterie, linearizable reads', () => measure(own, 'get'), []],
+  ['etcd, linearizable reads', () => measure(etcd, 'get'), []],
+  ...(values.watchers === '0' ? [] : [[`Coterie, writes with ${values.watchers} watchers`, () => withWatchers(own), []] as Case]),
 ];
 for (let round = 0; round < Number(values.rounds); round++)
   for (const [, run, rounds] of cases) rounds.push(await run());
@@ -116,6 +89,6 @@ console.log(
 for (const [name, , rounds] of cases) {
   const [rate, cost] = [0, 1].map((column) => Math.round(median(rounds.map((round) => round[column]!))));
   console.log(
-    `${name}: ${rate} writes a second (${rounds.map(([each]) => Math.round(each)).join(', ')}), ${cost} µs of CPU each`,
+    `${name}: ${rate} a second (${rounds.map(([each]) => Math.round(each)).join(', ')}), ${cost} µs of CPU each`,
   );
 }

@@ -1,5 +1,5 @@
 import { execFileSync, type ChildProcess } from 'node:child_process';
-import { readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { killAll, launch, temporaryFolder } from '@coterie/test-support';
@@ -43,6 +43,14 @@ export class Cluster {
       readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ').slice(11, 13),
     );
     return ticks.reduce((sum, each) => sum + 10 * Number(each), 0);
+  }
+
+  /** How often the present threads of the three nodes have gone to sleep. */
+  get wakeUps(): number {
+    const threads = this.children.flatMap(({ pid }) => readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`));
+    const sleeps = (thread: string): number =>
+      existsSync(thread) ? Number(/^voluntary_ctxt_switches:\s*(\d+)/m.exec(readFileSync(`${thread}/status`, 'latin1'))![1]) : 0;
+    return threads.reduce((sum, thread) => sum + sleeps(thread), 0);
   }
 
   /** Returns the milliseconds until each node has acknowledged a write. */

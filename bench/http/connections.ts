@@ -4,22 +4,37 @@ import { TOKEN } from './values.js';
 
 export const AUTHORIZATION = `Authorization: Bearer ${TOKEN}`;
 
+type Post = readonly [path: string, body: unknown];
+
+/** The requests of a product. */
+export interface Api {
+  put(key: string, value: Buffer): Post;
+  get(key: string): Post;
+  readonly headers: readonly string[];
+}
+
 /** HTTP/1.1 with keep-alive. Node's own client would take more CPU time than either server, which shares the machine with it. */
 export class HttpWriter implements Writer {
   private readonly idle: Socket[] = [];
 
   constructor(
     readonly port: number,
-    private readonly path: string,
-    private readonly bodyOf: (key: string, value: Buffer) => unknown,
-    private readonly headers: readonly string[] = [],
+    private readonly api: Api,
   ) {}
 
-  async put(key: string, value: Buffer): Promise<void> {
+  put(key: string, value: Buffer): Promise<void> {
+    return this.post(this.api.put(key, value));
+  }
+
+  get(key: string): Promise<void> {
+    return this.post(this.api.get(key));
+  }
+
+  private async post([path, value]: Post): Promise<void> {
     const socket = this.idle.pop() ?? open(this.port, this.idle);
-    const body = JSON.stringify(this.bodyOf(key, value));
-    const headers = [...this.headers, `Content-Length: ${body.length}`];
-    await exchange(socket, `POST ${this.path}`, headers, body, (text) => {
+    const body = JSON.stringify(value);
+    const headers = [...this.api.headers, `Content-Length: ${body.length}`];
+    await exchange(socket, `POST ${path}`, headers, body, (text) => {
       const [head, length] = /^[^]*?content-length: (\d+)[^]*?\r\n\r\n/i.exec(text) ?? [];
       return head !== undefined && text.length >= head.length + Number(length);
     });

@@ -32,7 +32,7 @@ function transfer(accounts: Accounts, from: string, to: string, amount: number):
 
 /** The longest time between two turns of the event loop of the thread that runs the engine: in CPU time, and on the clock. */
 let longest = { cpuMs: 0, wallMs: 0 };
-if (process.env['BANK_RELEASE'] !== undefined) {
+if (process.env['BANK_TURNS'] !== undefined) {
   const read = () => ({
     cpuMs: parseInt(readFileSync('/proc/thread-self/schedstat', 'latin1')) / 1e6,
     wallMs: performance.now(),
@@ -64,15 +64,24 @@ export const bank = defineEngine({
     open: ({ accounts }, from: number, to: number) => open(accounts, from, to),
     transfer: ({ accounts }, from: string, to: string, amount: number) =>
       transfer(accounts, from, to, amount),
-  },
-  queries: {
-    ownedBy: ({ accounts }, owner: string) => accounts.by('owner').get(owner),
+    // A query would run in another thread.
     longestTurn() {
       const found = longest;
       longest = { cpuMs: 0, wallMs: 0 };
       return found;
     },
   },
+  queries: {
+    ownedBy: ({ accounts }, owner: string) => accounts.by('owner').get(owner),
+    account: ({ accounts }, name: string) => accounts.get(name),
+    page: ({ accounts }, from: string, limit: number) => [...accounts.entries({ gte: from, limit })],
+    total({ accounts }) {
+      let sum = 0;
+      for (const { balance } of accounts.values()) sum += balance;
+      return sum;
+    },
+  },
+  queryTimeout: { total: 60_000 },
 });
 
 export const stateBank = defineEngine({

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { JoinOptions } from '@coterie/member';
 import { use, type EngineClient, type EngineDescription } from '@coterie/sdk/define';
 import { NODES } from '../locks/service.js';
 
@@ -17,9 +18,11 @@ export class Members {
   constructor(
     parent: string,
     private readonly ports: readonly number[],
+    /** The members that it starts. */
+    private readonly nodes: readonly number[] = NODES,
   ) {
     this.folder = mkdtempSync(join(parent, 'coterie-bench-'));
-    for (const node of NODES) this.start(node);
+    for (const node of nodes) this.start(node, nodes === NODES ? 1 : undefined);
   }
 
   /** Milliseconds that the members have computed. */
@@ -48,23 +51,27 @@ export class Members {
     return clients;
   }
 
-  start(node: number, release = 1): void {
+  optionsOf(node: number): JoinOptions {
     const members = Object.fromEntries(
-      NODES.map((id) => [id, { ring0_addr: '127.0.0.1', ring0_port: this.ports[id - 1] }]),
+      NODES.map((id) => [id, { ring0_addr: '127.0.0.1', ring0_port: this.ports[id - 1]! }]),
     );
-    const options = {
+    return {
       cluster: 'bench',
       node,
       members,
       runDir: this.runDir(node),
       folder: join(this.folder, `${node}`),
     };
-    const args = [fileURLToPath(new URL('member.js', import.meta.url)), JSON.stringify(options)];
+  }
+
+  /** @param release of the bank's code. With one, the member also samples the turns of its event loop. */
+  start(node: number, release?: number): void {
+    const args = [fileURLToPath(new URL('member.js', import.meta.url)), JSON.stringify(this.optionsOf(node))];
     this.children.set(
       node,
       spawn(process.execPath, args, {
         stdio: ['pipe', 'ignore', 'inherit'],
-        env: { ...process.env, BANK_RELEASE: `${release}` },
+        env: { ...process.env, ...(release !== undefined && { BANK_RELEASE: `${release}`, BANK_TURNS: '1' }) },
       }),
     );
   }
@@ -76,7 +83,7 @@ export class Members {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.clients.map((client) => client.close()));
-    await Promise.all(NODES.map((node) => this.kill(node)));
+    await Promise.all(this.nodes.map((node) => this.kill(node)));
     rmSync(this.folder, { recursive: true });
   }
 

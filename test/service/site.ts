@@ -33,7 +33,7 @@ export class Site {
     const random = (this.random = new Prng(seed));
     this.durable = random.chance(0.85);
     const nodes = random.pick([3, 3, 3, 5]);
-    this.cluster = cluster({ nodes, seed, plugins: (node) => [this.codeOf(node)], config: CONFIG });
+    this.cluster = cluster({ nodes, seed, plugins: (node) => [this.codeOf(node)], config: CONFIG, staleReads: true });
     this.events = new ProtocolEvents(this.cluster);
     const observer = {
       wall: () => this.wall,

@@ -2,12 +2,19 @@ import { Duplex } from 'node:stream';
 import type { MessagePort } from 'node:worker_threads';
 import type { StreamSocket } from '@coterie/sdk/client';
 
-/** Bytes, the receipt for them, or the end of what the other side writes. */
-type Note = Uint8Array | 'taken' | 'end';
+/** Bytes, a request for a receipt, that receipt, or the end of what the other side writes. */
+type Note = Uint8Array | 'confirm' | 'taken' | 'end';
+
+/** A writer waits for a receipt after so many bytes. One for each write would double the wake-ups of both threads. */
+const WINDOW_BYTES = 64 * 1024;
+/** What a message costs besides its bytes. */
+const MESSAGE_BYTES = 128;
 
 /** A stream between two threads, or within one. The other end of the port has one too. */
 export class PortStream extends Duplex implements StreamSocket {
   private written: (() => void) | undefined;
+  private unconfirmedBytes = 0;
+  private isFull = false;
   private owed = false;
 
   constructor(private readonly port: MessagePort) {
@@ -34,6 +41,7 @@ export class PortStream extends Duplex implements StreamSocket {
   }
 
   override _read(): void {
+    this.isFull = false;
     if (!this.owed) return;
     this.owed = false;
     this.port.postMessage('taken' satisfies Note);
@@ -42,8 +50,10 @@ export class PortStream extends Duplex implements StreamSocket {
   override _write(chunk: Uint8Array, _: string, done: () => void): void {
     // A message takes the whole memory behind a view along.
     const bytes = new Uint8Array(chunk);
-    this.written = done;
+    this.unconfirmedBytes += MESSAGE_BYTES + bytes.length;
     this.port.postMessage(bytes satisfies Note, [bytes.buffer]);
+    if (this.unconfirmedBytes < WINDOW_BYTES) done();
+    else this.confirm(done);
   }
 
   override _writev(chunks: { chunk: Uint8Array }[], done: () => void): void {
@@ -51,8 +61,13 @@ export class PortStream extends Duplex implements StreamSocket {
   }
 
   override _final(done: () => void): void {
-    this.port.postMessage('end' satisfies Note);
-    done();
+    const end = (): void => {
+      this.port.postMessage('end' satisfies Note);
+      done();
+    };
+    // The port may be closed next, and the other side would drop what it has not taken.
+    if (this.unconfirmedBytes === 0) end();
+    else this.confirm(end);
   }
 
   override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
@@ -63,14 +78,20 @@ export class PortStream extends Duplex implements StreamSocket {
     done(error);
   }
 
+  private confirm(then: () => void): void {
+    this.unconfirmedBytes = 0;
+    this.written = then;
+    this.port.postMessage('confirm' satisfies Note);
+  }
+
   private arrived(note: Note): void {
     if (note === 'taken') {
       const { written } = this;
       this.written = undefined;
       written?.();
     } else if (note === 'end') this.push(null);
-    else if (this.push(Buffer.from(note.buffer, note.byteOffset, note.length)))
-      this.port.postMessage('taken' satisfies Note);
-    else this.owed = true;
+    else if (note !== 'confirm') this.isFull = !this.push(Buffer.from(note.buffer, note.byteOffset, note.length));
+    else if (this.isFull) this.owed = true;
+    else this.port.postMessage('taken' satisfies Note);
   }
 }

@@ -30,6 +30,7 @@ export { runTerminable, timeLimitExceeded } from './define/tables/terminable.js'
 export { threadCpuMs } from './define/tables/thread-cpu.js';
 export { shareInspectorPort } from './define/tables/debugger.js';
 export { ImportableEngines } from './define/isolation/source.js';
+export { StaleReads } from './define/ports.js';
 export { NodeMemory, type MemoryLimits } from './ports/node-memory.js';
 export { systemMemory } from './define/limits/system-memory.js';
 export { ActionFakes, type ActionFunction } from './define/actions/action.js';

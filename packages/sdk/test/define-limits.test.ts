@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
-import { serialize } from 'node:v8';
 import { canHold, capacityOf } from '../dist/define/limits/memory-model.js';
 import { DEFAULT_MAX_BYTES, Quota } from '../dist/define/limits/quota.js';
 import { memoryLimitsOf } from '../dist/define/limits/system-memory.js';
 import { writeLine } from '../dist/define/storage/keyspace.js';
 import { PagedStore } from '../dist/define/storage/paged-store.js';
-import { WriteSet } from '../dist/define/storage/write-set.js';
 import { keyedCall, remember } from '../dist/define/tables/idempotency.js';
 import { Transaction } from '../dist/define/tables/transaction.js';
 import { readCatalog } from '../dist/define/tables/catalog.js';
@@ -83,32 +81,6 @@ describe('the tally of a store', () => {
     for (const entry of store.entries()) loaded.load(entry);
     assert.deepEqual([store.tally.bytes, loaded.tally.bytes], [expected, expected]);
     assert.equal(loaded.pageBytes, store.pageBytes);
-  });
-
-  it('counts a page twice while it has a two-byte character', () => {
-    const store = new PagedStore();
-    store.apply([writeLine('r1', 'x'.repeat(5000))]);
-    const narrow = store.pageBytes;
-    const writes = new WriteSet(store);
-    writes.set('r2', '€');
-    assert.equal(store.charsWidenedBy(writes.wideKeys()), narrow);
-    store.apply(writes.lines());
-    assert.equal(store.pageBytes, 2 * narrow);
-    store.apply([writeLine('r2', undefined), writeLine('r1', 'y'.repeat(5000))]);
-    assert.equal(store.pageBytes, narrow);
-  });
-});
-
-describe('the pages of a store', () => {
-  it('have one byte a character, although their rows have come in two-byte records', () => {
-    // V8 serialises a string in its representation.
-    const hasOneByte = (text: string): boolean => serialize(text).length < 1.5 * text.length;
-    const store = new PagedStore();
-    for (const other of ['an answer', 'a write']) {
-      const writes = `€\t${other}\nr\t${other.padEnd(7000, '.')}`.split('\n');
-      store.apply(other === 'a write' ? writes : writes.slice(1));
-      assert.ok(hasOneByte(store.entries().find((entry) => entry.includes(`\nr\t${other}`))!), other);
-    }
   });
 });
 

@@ -7,6 +7,7 @@ import { drain, flatten, unflatten } from '../dist/define/state/snapshot.js';
 import { decodeKey, encodeKey } from '../dist/define/storage/keys.js';
 import { writeLine, type Keyspace } from '../dist/define/storage/keyspace.js';
 import { PagedStore } from '../dist/define/storage/paged-store.js';
+import { StoredText } from '../dist/define/storage/stored-text.js';
 import { WriteSet } from '../dist/define/storage/write-set.js';
 import { RealTimeLimit } from '../dist/define/tables/time-limit.js';
 import { addTimer, deleteTimer, firstTimer } from '../dist/define/timer-queue.js';
@@ -64,7 +65,7 @@ describe('the store of tables', () => {
       let [copy, lead] = [new PagedStore(), 0];
       store.changed = (name, entry) => (
         lead++,
-        entry === undefined ? disk.delete(name) : disk.set(name, entry)
+        entry === undefined ? disk.delete(name) : disk.set(name, entry.toString())
       );
       for (let round = 0; round < 600; round++) {
         const writes = new WriteSet(store);
@@ -85,10 +86,10 @@ describe('the store of tables', () => {
         agrees(store, model, key(), key());
         assert.equal(lead, 0);
         if (round % 20 > 0) continue;
-        assert.deepEqual(copy.entries(), store.entries());
-        assert.deepEqual(disk, new Map(store.keyed()));
+        assert.deepEqual(copy.entries().map(String), store.entries().map(String));
+        assert.deepEqual(disk, new Map(Array.from(store.keyed(), ([name, entry]) => [name, entry.toString()])));
         copy = new PagedStore();
-        for (const name of [...disk.keys()].sort()) copy.load(disk.get(name)!);
+        for (const name of [...disk.keys()].sort()) copy.load(new StoredText(disk.get(name)!));
         assert.deepEqual(new Map(copy.scan('k')), model);
       }
     });

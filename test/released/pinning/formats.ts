@@ -20,7 +20,7 @@ export async function formatsOf(build: Build): Promise<Formats> {
   const { PagedStore } = await build.load<Paged>(`${storage}/paged-store.js`);
   const store = new PagedStore();
   const hash = createHash('sha256');
-  store.changed = (key, entry) => void hash.update(JSON.stringify([key, entry]));
+  store.changed = (key, entry) => void hash.update(JSON.stringify([key, entry?.toString()]));
   let state = 1;
   const below = (limit: number): number => (state = (state * 48_271) % 0x7fffffff) % limit;
   const key = (n: number): string =>

@@ -1,3 +1,4 @@
+import { attempt } from '../attempt.js';
 import { copyError } from '../client/copy-error.js';
 import { withEffect } from '../client/effect.js';
 import { ReconnectPolicy, failureOf } from '../client/reconnect-policy.js';
@@ -6,9 +7,9 @@ import { ServiceError } from '../client/service-error.js';
 import { CoterieError } from '../coterie-error.js';
 import { CsError } from '../cs-error.js';
 import type { Timer } from '../ports/runtime.js';
-import { Calls, type CallOptions } from './calls.js';
+import { Calls, type Call, type CallOptions } from './calls.js';
 import type { EngineDescription } from './definition.js';
-import type { ClientHost, Link } from './host.js';
+import { NO_VALUE, type ClientHost, type Link } from './host.js';
 import type { Subscriptions } from './subscriptions.js';
 import { writeValue } from './values.js';
 import {
@@ -28,6 +29,7 @@ import {
   encodeKeyedCommand,
   inBatches,
   isIdempotencyKey,
+  type QueryOutcome,
 } from './wire.js';
 
 /** Before a refused call is sent again. */
@@ -54,7 +56,12 @@ const REFUSALS: Readonly<Record<number, string>> = {
  */
 export class Caller {
   private readonly commands = new Calls(({ signal }) => this.countSignal(signal, -1));
-  private readonly queries = new Calls(({ signal }) => this.countSignal(signal, -1));
+  private readonly queries = new Calls(({ signal }, number) => {
+    this.countSignal(signal, -1);
+    this.asked.delete(number);
+  });
+  /** The queries that are underway on this link. */
+  private readonly asked = new Set<number>();
   private readonly signals = new Map<AbortSignal, number>();
   private readonly queryNames: ReadonlySet<string>;
   private readonly policy = ReconnectPolicy.unbounded();
@@ -89,16 +96,19 @@ export class Caller {
   }
 
   call(name: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
+    const value = options.inline === true ? this.resultOf(name, args, options) : NO_VALUE;
+    if (value !== NO_VALUE) return Promise.resolve(value);
     const site = new Error();
     return new Promise((resolve, reject) => {
       const { commands, queries } = this;
-      const { timeout = this.timeout, signal, linearizable = false } = options;
+      const { timeout = this.timeout, signal, linearizable = false, inline = false } = options;
       const line = this.admit(name, args, options);
       const deadline = this.host.now() + timeout;
       const call = {
         name,
         line,
         linearizable,
+        inline,
         timeout,
         deadline,
         signal,
@@ -149,6 +159,14 @@ export class Caller {
     await link?.close();
   }
 
+  /** The shortcut for an inline query that has nothing to wait for. Whatever fails here takes the way of all calls. */
+  private resultOf(name: string, args: readonly unknown[], { linearizable, signal }: CallOptions): unknown {
+    const { reads } = this.host;
+    if (reads === undefined || this.commands.size > 0 || this.isClosed || !this.queryNames.has(name)) return NO_VALUE;
+    const line = linearizable === true || signal?.aborted === true ? undefined : attempt(() => writeValue([name, ...args]));
+    return line === undefined ? NO_VALUE : reads.resultOf(line);
+  }
+
   private admit(name: string, args: readonly unknown[], options: CallOptions): string {
     try {
       if (this.phase === 'closed') throw this.closed();
@@ -197,17 +215,38 @@ export class Caller {
     }
     if (phase === 'attached') this.sendCommands(link);
     else if (phase === 'open' && commands.size > 0) this.attach(link);
-    for (; queries.unsent <= Math.min(queries.last, queries.floor + QUERY_WINDOW - 1); queries.unsent++) {
+    for (; queries.unsent <= queries.last && this.asked.size < QUERY_WINDOW; queries.unsent++) {
       const query = queries.get(queries.unsent);
+      if (query === undefined || this.asked.has(queries.unsent)) continue;
       // A query sees the commands that the program has made before it.
-      if (query !== undefined && query.after >= commands.floor) return;
-      if (query !== undefined)
-        link.send(RequestId.query, QueryRequest, {
-          query: queries.unsent,
-          call: query.line,
-          linearizable: query.linearizable,
-        });
+      if (query.after >= commands.floor) return;
+      this.ask(link, queries.unsent, query);
     }
+  }
+
+  private ask(link: Link, query: number, { line, linearizable, inline }: Call): void {
+    const { reads } = this.host;
+    const send = (): void => link.send(RequestId.query, QueryRequest, { query, call: line, linearizable });
+    this.asked.add(query);
+    if (reads === undefined || linearizable) return send();
+    let isInFlush = true;
+    const done = (outcome: QueryOutcome | undefined): void => {
+      if (isInFlush) queueMicrotask(() => done(outcome));
+      else if (this.link === link) return outcome === undefined ? send() : this.queried({ query, outcome });
+    };
+    reads.run(line, inline, done);
+    isInFlush = false;
+  }
+
+  private queried({ query, outcome }: QueryResult): void {
+    const { queries } = this;
+    this.asked.delete(query);
+    if (outcome.kind === 'answered') queries.answer(query, outcome.answer);
+    else if (outcome.kind !== 'waitsForIndex' || !this.evict(queries, query, NO_INDEX)) {
+      queries.rewind();
+      this.wait(outcome.kind === 'waitsForIndex' ? NO_INDEX : NO_QUORUM);
+    }
+    this.flushSoon();
   }
 
   private sendCommands(link: Link): void {
@@ -291,17 +330,11 @@ export class Caller {
         this.wait(waitReason ?? NO_QUORUM);
       else this.flushSoon();
     });
-    link.on(EventId.result, QueryResult, ({ query, outcome }) => {
-      if (outcome.kind === 'answered') queries.answer(query, outcome.answer);
-      else if (outcome.kind !== 'waitsForIndex' || !this.evict(queries, query, NO_INDEX)) {
-        queries.rewind();
-        this.wait(outcome.kind === 'waitsForIndex' ? NO_INDEX : NO_QUORUM);
-      }
-      this.flushSoon();
-    });
+    link.on(EventId.result, QueryResult, (result) => this.queried(result));
     link.on(EventId.emitted, EventBatch, ({ lines }) => subscriptions.receive(lines));
     link.on(EventId.missed, Missed, () => subscriptions.resync());
     subscriptions.live.connected(link);
+    this.asked.clear();
     queries.rewind();
     if (subscriptions.any) this.subscribe();
     this.flush();

@@ -20,6 +20,11 @@ export interface CallOptions {
   readonly idempotencyExpires?: number | undefined;
   /** For queries: it sees every command that any client has had an answer to. That costs a message through the ring. */
   readonly linearizable?: boolean | undefined;
+  /**
+   * For queries of a member's program: runs the handler in the calling thread, which is fastest. It has no time limit there, so
+   * an endless query blocks the program. Where the tables are in another process, the option has no effect.
+   */
+  readonly inline?: boolean | undefined;
 }
 
 export interface Call {
@@ -27,6 +32,7 @@ export interface Call {
   readonly line: string;
   /** Only counts for a query. */
   readonly linearizable: boolean;
+  readonly inline: boolean;
   readonly timeout: number;
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;
@@ -50,7 +56,7 @@ export class Calls {
   sentChars = 0;
   private readonly waiting = new Map<number, Call>();
 
-  constructor(private readonly ended: (call: Call) => void) {}
+  constructor(private readonly ended: (call: Call, number: number) => void) {}
 
   get size(): number {
     return this.waiting.size;
@@ -98,7 +104,7 @@ export class Calls {
     const call = this.waiting.get(number);
     if (call === undefined) return undefined;
     this.waiting.delete(number);
-    this.ended(call);
+    this.ended(call, number);
     if (number < this.unsent) this.sentChars -= call.line.length;
     while (this.floor <= this.last && !this.waiting.has(this.floor)) this.floor++;
     this.unsent = Math.max(this.unsent, this.floor);

@@ -7,7 +7,7 @@ import { Subscriptions } from './subscriptions.js';
 export type { CallOptions };
 
 const DEFAULT_TIMEOUT_MS = 30_000;
-const CALL_OPTIONS = ['timeout', 'signal', 'idempotencyKey', 'idempotencyExpires', 'linearizable'];
+const CALL_OPTIONS = ['timeout', 'signal', 'idempotencyKey', 'idempotencyExpires', 'linearizable', 'inline'];
 
 export interface UseOptions {
   /** Milliseconds for which a call waits for quorum, a connection and its answer. Default 30,000. */

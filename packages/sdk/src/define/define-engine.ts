@@ -122,7 +122,7 @@ export function serviceOf(name: string): number {
   return FIRST_SERVICE + ((hash >>> 0) % (0x10000 - FIRST_SERVICE));
 }
 
-function versionsOf(value: unknown): readonly Version[] | undefined {
+export function versionsOf(value: unknown): readonly Version[] | undefined {
   return (value as { [VERSIONS]?: readonly Version[] } | null | undefined)?.[VERSIONS];
 }
 

@@ -172,6 +172,8 @@ export interface TablesSpec<
   readonly cron?: NoInfer<{ readonly [K in N | M | keyof C]?: string }>;
   /** After so many failed attempts, a timer, cron job or action of this name waits for an operator. Default: no limit. */
   readonly maxAttempts?: NoInfer<{ readonly [K in N | M | keyof C]?: number }>;
+  /** Milliseconds for long queries by name, in place of `handlerTimeout`. These run in a thread of their own, and delay no other call. */
+  readonly queryTimeout?: NoInfer<{ readonly [K in keyof Q]?: number }>;
   /** Each is a serialisable transaction on its caller's node. One that throws changes nothing. */
   readonly commands: C & Handlers<NoInfer<TransactionContext<B, P & A, E, Widened<T>> & Injected<I>>>;
   /** Runs as a command when `caller` has closed its client or lost its connection, or its node has left. */

@@ -18,7 +18,7 @@ import { Quarantine } from './isolation/quarantine.js';
 import { Listeners } from './listeners.js';
 import { Watches } from './live/watches.js';
 import { randomId, tokenTrigger, type Ports } from './ports.js';
-import { Queries, type Query } from './queries.js';
+import { Queries, refuseQueries, type Query } from './queries.js';
 import { Replica } from './replica.js';
 import { refuseBatch } from './replies.js';
 import { jsonSchemaOf } from './schemas.js';
@@ -31,14 +31,17 @@ import type { Version } from './version.js';
 import {
   Attach,
   CallBatch,
+  EventId,
   JsonResponse,
   Leave,
   Listen,
   MessageId,
   QueryRequest,
+  QueryResult,
   RequestId,
   ScanPage,
   ScanRequest,
+  Share,
   Step,
   TABLES_VERSION,
   WINDOW,
@@ -47,7 +50,6 @@ import {
   isTime,
   sessionEnded,
   stepOf,
-  type QueryOutcome,
   type StepBody,
   type StepOf,
 } from './wire.js';
@@ -104,6 +106,7 @@ export class DefinedEngine implements Engine {
     const environment = { injected, threw: this.errorLog.threw, randomId: () => randomId(ports) };
     const sender: StepSender = {
       writable: () => this.refusal === undefined,
+      isCurrent: () => this.isCurrent,
       now: () => this.clock.now(),
       send: (body, client) => this.send(body, client),
       requestToken: tokenTrigger(ports, () => this.form.atToken()),
@@ -131,23 +134,21 @@ export class DefinedEngine implements Engine {
       sender.now,
       () => sender.writable() && this.form.wake(),
     );
-    this.queries = new Queries(ports, {
-      evaluate: (queries) => this.evaluate(queries),
-      whenSafe: (listener) =>
-        this.stability.safe === undefined ? (this.stability.waiting ??= []).push(listener) : listener(true),
+    this.queries = new Queries({
+      run: (queries) => this.answer(queries),
       sendBarrier: () => sender.writable() && (this.send({ kind: 'tick', isBarrier: true }), true),
     });
-    // Negative, so that the time limit tells each run from all others.
-    let run = 0;
     this.watches = new Watches(ports, {
       isCurrent: () => this.isCurrent,
-      ask: (client, call, linearizable, watcher) =>
-        this.queries.add(client, { query: --run, call, linearizable }, replica.usesTables, watcher),
+      ask: (line, linearizable, watcher) =>
+        this.queries.add({ line, linearizable, watcher, answer: (outcome) => watcher.answer(outcome) }, replica.usesTables),
     });
     ports.Sessions.onEnd((ended, only) => this.ended(ended, only));
-    ports.Cluster.onQuorum((quorate) =>
-      quorate ? this.announce() : this.tablesForm?.runner.abort('its node has lost quorum'),
-    );
+    ports.Cluster.onQuorum((quorate) => {
+      this.tablesForm?.feed.update();
+      if (quorate) this.announce();
+      else this.tablesForm?.runner.abort('its node has lost quorum');
+    });
     if (versions.every(({ spec }) => spec.settings === undefined)) return;
     this.proposal = { text: JSON.stringify(ports.Config.section) };
     ports.Config.onReload((section) => {
@@ -185,6 +186,7 @@ export class DefinedEngine implements Engine {
     this.listeners.set(client, []);
     this.watches.drop(client);
     this.tablesForm?.drop(client);
+    this.tablesForm?.feed.drop(client);
   }
 
   /** The next start may have other code, which should find a snapshot and no commands to replay. */
@@ -235,8 +237,15 @@ export class DefinedEngine implements Engine {
   }
 
   @Request(RequestId.query, QueryRequest, { oneWay: true, readOnly: true })
-  query(request: QueryRequest, client: Client): void {
-    this.queries.add(client, request, this.replica.usesTables);
+  query({ query, call: line, linearizable }: QueryRequest, client: Client): void {
+    const answer: Query['answer'] = (outcome) => void client.dispatch(EventId.result, QueryResult, { query, outcome });
+    this.queries.add({ line, linearizable, watcher: undefined, answer }, this.replica.usesTables);
+  }
+
+  @Request(RequestId.share, Share)
+  share({ channel }: Share, client: Client): void {
+    this.tablesForm?.feed.add(client, channel);
+    client.respond(RequestId.share, this.tablesForm === undefined ? CsError.NOT_SUPPORTED : CsError.OK);
   }
 
   @Request(RequestId.watch, WatchRequest, { oneWay: true, readOnly: true })
@@ -313,9 +322,14 @@ export class DefinedEngine implements Engine {
       this.proposal = applied === undefined ? { text: step.json } : undefined;
     if (applied === undefined) return client && refuseStep(client, step);
     const stability: StepStability = (this.stability = { safe: undefined, waiting: undefined });
-    if (applied.significant === true || step.kind === 'settings') this.watches.changed(applied.writes);
+    const isVisible = applied.significant === true || step.kind === 'settings';
+    // The queries of tables read the last safe version, and those of a state the latest one.
+    const publish = this.replica.usesTables ? this.replica.safe.applied() : undefined;
+    if (isVisible && publish === undefined) this.watches.changed();
     this.ports.Stability.reached((safe) => {
       stability.safe = safe;
+      publish?.(safe);
+      if (isVisible && publish !== undefined) this.watches.changed(safe ? applied.writes : undefined);
       if (applied.events.length > 0) this.listeners.tell(applied.events, safe);
       applied.reply?.(safe);
       if (step.kind === 'attach')
@@ -379,11 +393,27 @@ export class DefinedEngine implements Engine {
     return unknown ? CsError.NOT_EXIST : CsError.OK;
   }
 
-  private evaluate(queries: readonly Query[]): QueryOutcome[] | undefined {
-    if (!this.isCurrent) return undefined;
-    if (this.stability.safe !== false || !this.replica.machine.started) return this.form.evaluate(queries);
-    if (this.refusal === undefined) this.send({ kind: 'tick', isBarrier: false });
-    return undefined;
+  private answer(queries: readonly Query[]): void {
+    const { stability, replica, ports } = this;
+    if (!this.isCurrent) return refuseQueries(queries);
+    if (stability.safe === false && replica.machine.started) {
+      if (this.refusal === undefined) this.send({ kind: 'tick', isBarrier: false });
+      return refuseQueries(queries);
+    }
+    const whenSafe = (waiting: readonly Query[], then: () => void): void => {
+      if (stability.safe !== undefined) return then();
+      (stability.waiting ??= []).push((safe) => (safe ? then() : refuseQueries(waiting)));
+    };
+    if (!replica.usesTables) {
+      const outcomes = this.stateForm.evaluate(queries);
+      if (outcomes === undefined) return refuseQueries(queries);
+      return whenSafe(queries, () => queries.forEach((query, at) => query.answer(outcomes[at]!)));
+    }
+    const { reads } = this.tablesForm!;
+    const mayBeStale = reads.hasVersion && (ports.ImportableEngines ?? ports.StaleReads) === true;
+    const latest = mayBeStale ? queries.filter(({ linearizable }) => linearizable) : queries;
+    if (latest.length < queries.length) reads.run(queries.filter(({ linearizable }) => !linearizable));
+    if (latest.length > 0) whenSafe(latest, () => reads.run(latest));
   }
 
   private ended(ended: (session: Session) => boolean, only: Session | undefined): void {

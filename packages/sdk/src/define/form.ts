@@ -1,12 +1,13 @@
 import type { Client } from '../ports/clients.js';
 import type { Emitted } from './invocation.js';
-import type { Query } from './queries.js';
-import type { CallBatch, QueryOutcome, Step, StepBody } from './wire.js';
+import type { CallBatch, Step, StepBody } from './wire.js';
 
 /** What a form needs of its engine. */
 export interface StepSender {
   /** False: this node may send no changes now. */
   writable(): boolean;
+  /** False: another part of the cluster may have a later state. */
+  isCurrent(): boolean;
   /** The agreed time. */
   now(): number;
   send(body: StepBody, client?: Client): void;
@@ -37,8 +38,6 @@ export interface Form {
   /** This node's copy, for tests. */
   readonly contents: object;
   submit(batch: CallBatch, client: Client): void;
-  /** As in `QuerySource`. */
-  evaluate(queries: readonly Query[]): QueryOutcome[] | undefined;
   /** Undefined: it was refused, and has changed nothing. */
   apply(step: Step): Applied | undefined;
   atToken(): void;

@@ -1,5 +1,6 @@
 import type { Codec } from '../codec/codec.js';
 import type { Timers } from '../ports/runtime.js';
+import type { QueryOutcome } from './wire.js';
 
 /** One connection to an engine. */
 export interface Link {
@@ -16,10 +17,23 @@ export interface LinkListener {
   ended(reason: Error): void;
 }
 
+/** In place of a result: the query has not succeeded here. */
+export const NO_VALUE = Symbol('no value');
+
+/** Answers queries without the node, from tables that are in this process. */
+export interface LocalReads {
+  /** Runs a query in this thread at once, and returns its result or {@link NO_VALUE}. */
+  resultOf(line: string): unknown;
+  /** @param done gets undefined if the node has to be asked */
+  run(line: string, isInline: boolean, done: (outcome: QueryOutcome | undefined) => void): void;
+  close(): void;
+}
+
 /** The connections and the time of a client: real ones for `use`, simulated ones in the testkit. */
 export interface ClientHost extends Timers {
   /** Calls the listener later, not during this call. */
   connect(listener: LinkListener): void;
+  readonly reads?: LocalReads | undefined;
   /** Monotonic milliseconds. */
   now(): number;
   /** Runs `step` after the calls that the program makes at this moment. */

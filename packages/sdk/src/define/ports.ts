@@ -10,11 +10,18 @@ import { Sessions } from '../ports/sessions.js';
 import { Stability } from '../ports/stability.js';
 import { TimeLimits, type TimeLimit } from '../ports/time-limits.js';
 import type { TokenOutbox } from '../ports/token-hook.js';
+import { token } from '../ports/token.js';
 import type { NodeId } from '../ring.js';
 import { ActionFakes } from './actions/action.js';
 import type { Injected } from './definition.js';
 import { ImportableEngines } from './isolation/source.js';
 import { RealTimeLimit } from './tables/time-limit.js';
+
+/**
+ * Offered by a host that has no query threads, but whose queries wait for no write either. Without it, a query in the ring's thread
+ * waits until the node's latest state is safe: the tests of programs rely on that when they write on one node and read on another.
+ */
+export const StaleReads = token<true>('StaleReads');
 
 /** What every defined engine injects. */
 export const PORTS = {
@@ -31,7 +38,7 @@ export const PORTS = {
   ClientRouter,
   Database,
 };
-export const OPTIONAL_PORTS = { ActionFakes, ImportableEngines, NodeMemory, TimeLimits };
+export const OPTIONAL_PORTS = { ActionFakes, ImportableEngines, NodeMemory, StaleReads, TimeLimits };
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;
 
 /** 128 random bits in hexadecimal. */

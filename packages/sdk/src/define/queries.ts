@@ -1,35 +1,38 @@
-import type { Client } from '../ports/clients.js';
-import type { Timer } from '../ports/runtime.js';
 import type { KeyInterval } from './live/read-set.js';
-import type { Ports } from './ports.js';
-import { EventId, QueryResult, type QueryOutcome, type QueryRequest } from './wire.js';
+import type { QueryOutcome } from './wire.js';
 
-/** Of the queries that wait on a node. A query counts somewhat more than its text. */
+/** For the queries that wait on a node. A query counts somewhat more than its text. */
 const MAX_QUEUED_CHARS = 32 * 1024 * 1024;
 const QUERY_OVERHEAD_CHARS = 200;
 const UNAVAILABLE: QueryOutcome = { kind: 'unavailable' };
 
 export interface Query {
-  readonly client: Client;
-  readonly number: number;
   readonly line: string;
+  readonly linearizable: boolean;
   readonly watcher: Watcher | undefined;
+  /** Must be called once. */
+  readonly answer: (outcome: QueryOutcome) => void;
 }
 
-/** Takes the answer of a live query, in place of its client. */
+/** Follows a run of a live query. */
 export interface Watcher {
-  /** The query has just read these keys. */
+  /** The run sees all changes that were announced so far. */
+  began(): void;
+  /** @param intervals the keys that it has read, sorted and disjoint */
   read(intervals: readonly KeyInterval[]): void;
   answer(outcome: QueryOutcome): void;
 }
 
 export interface QuerySource {
-  /** The outcomes of the first of these queries. Undefined: this node cannot answer now. */
-  evaluate(queries: readonly Query[]): QueryOutcome[] | undefined;
-  /** Tells whether the present state is safe. */
-  whenSafe(listener: (safe: boolean) => void): void;
+  /** Answers each of these queries, now or later. */
+  run(queries: readonly Query[]): void;
   /** False: this node cannot send now. */
   sendBarrier(): boolean;
+}
+
+/** Their clients have to ask again. */
+export function refuseQueries(queries: readonly Query[]): void {
+  for (const query of queries) query.answer(UNAVAILABLE);
 }
 
 /**
@@ -40,27 +43,17 @@ export class Queries {
   private ready: Query[] = [];
   /** Those whose barrier is underway, and those that need the next one. */
   private fenced: Query[] = [];
-  private unfenced: Query[] = [];
+  private readonly unfenced: Query[] = [];
   private chars = 0;
-  private readonly timer: Timer;
 
-  constructor(
-    ports: Ports,
-    private readonly source: QuerySource,
-  ) {
-    this.timer = ports.Timers.timer(() => this.run());
-  }
+  constructor(private readonly source: QuerySource) {}
 
   /** @param batched it may wait for other queries of this turn of the event loop */
-  add(
-    client: Client,
-    { query: number, call, linearizable }: QueryRequest,
-    batched: boolean,
-    watcher?: Watcher,
-  ): void {
-    const query = { client, number, line: call, watcher };
-    this.chars += query.line.length + QUERY_OVERHEAD_CHARS;
-    if (this.chars > MAX_QUEUED_CHARS) return this.answer(query, UNAVAILABLE);
+  add({ line, linearizable, watcher, answer }: Query, batched: boolean): void {
+    const chars = line.length + QUERY_OVERHEAD_CHARS;
+    if (this.chars + chars > MAX_QUEUED_CHARS) return answer(UNAVAILABLE);
+    this.chars += chars;
+    const query: Query = { line, linearizable, watcher, answer: (outcome) => ((this.chars -= chars), answer(outcome)) };
     if (linearizable) {
       this.unfenced.push(query);
       return this.fence();
@@ -78,33 +71,16 @@ export class Queries {
 
   /** The ring has changed. */
   reset(): void {
-    for (const list of [this.ready, this.fenced, this.unfenced]) this.refuse(list);
+    for (const list of [this.ready, this.fenced, this.unfenced]) refuseQueries(list.splice(0));
   }
 
   private fence(): void {
     if (this.fenced.length > 0 || this.unfenced.length === 0) return;
     if (this.source.sendBarrier()) this.fenced = this.unfenced.splice(0);
-    else this.refuse(this.unfenced);
+    else refuseQueries(this.unfenced.splice(0));
   }
 
   private run(): void {
-    if (this.ready.length === 0) return;
-    const answers = this.source.evaluate(this.ready);
-    if (answers === undefined) return this.refuse(this.ready);
-    const done = this.ready.splice(0, answers.length);
-    this.source.whenSafe((safe) =>
-      done.forEach((query, at) => this.answer(query, safe ? answers[at]! : UNAVAILABLE)),
-    );
-    if (this.ready.length > 0) this.timer.start(1);
-  }
-
-  private refuse(list: Query[]): void {
-    for (const query of list.splice(0)) this.answer(query, UNAVAILABLE);
-  }
-
-  private answer({ client, number, line, watcher }: Query, outcome: QueryOutcome): void {
-    this.chars -= line.length + QUERY_OVERHEAD_CHARS;
-    if (watcher !== undefined) return watcher.answer(outcome);
-    client.dispatch(EventId.result, QueryResult, { query: number, outcome });
+    if (this.ready.length > 0) this.source.run(this.ready.splice(0));
   }
 }

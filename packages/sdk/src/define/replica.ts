@@ -9,9 +9,11 @@ import { MemoryShare } from './limits/memory-share.js';
 import { DEFAULT_MAX_BYTES, Quota, type QuotaSource } from './limits/quota.js';
 import { Peers } from './peers.js';
 import type { Ports } from './ports.js';
+import { SafeVersion } from './reads/safe-version.js';
 import type { Machine } from './state/machine.js';
 import { StateReplica } from './state/state-replica.js';
 import { Entry, EntryKind, TABLES_MARKER } from './storage/entry.js';
+import { StoredText } from './storage/stored-text.js';
 import { TableMachine } from './tables/machine.js';
 import type { Version } from './version.js';
 
@@ -22,6 +24,7 @@ export class Replica {
   readonly state: StateReplica;
   readonly limits: QuotaSource;
   tables = new TableMachine();
+  readonly safe = new SafeVersion(this.tables.store);
   private isComplete = true;
   /** False: entries come from this node's disk. */
   private hasRing = false;
@@ -119,6 +122,7 @@ export class Replica {
   adopt(tables: TableMachine): void {
     tables.store.changed = this.tables.store.changed;
     this.tables = tables;
+    this.safe.replace(tables.store);
     this.state.clear();
   }
 
@@ -128,7 +132,7 @@ export class Replica {
   }
 
   private *load(entry: Entry): Generator<undefined, void> {
-    if (typeof entry === 'string') this.loadTables(entry);
+    if (entry instanceof StoredText) this.loadTables(entry);
     else if (entry[0] === EntryKind.unusable) {
       if (this.latest.tables === undefined || !entry.equals(TABLES_MARKER))
         throw unusable(entry.toString('utf8', 1));
@@ -138,7 +142,7 @@ export class Replica {
     this.loaded();
   }
 
-  private loadTables(entry: string): void {
+  private loadTables(entry: StoredText): void {
     try {
       this.share.loading(entry, () => this.tables.load(entry));
     } catch (error) {

@@ -5,10 +5,11 @@ import { empty } from '../codec/scalars.js';
 import { CoterieError } from '../coterie-error.js';
 import { CsError } from '../cs-error.js';
 import { clientOn, type EngineClient, type UseOptions } from './client.js';
-import { serviceOf } from './define-engine.js';
+import { serviceOf, versionsOf } from './define-engine.js';
 import type { EngineDescription } from './definition.js';
 import type { ClientHost, Link } from './host.js';
-import { SystemHost } from './system-host.js';
+import { programReads } from './reads/program-reads.js';
+import { SystemHost, systemTimers } from './system-host.js';
 import { JsonResponse, RequestId } from './wire.js';
 
 /**
@@ -23,7 +24,9 @@ export function use<D extends EngineDescription>(
   daemon: DaemonOptions = {},
   options?: UseOptions,
 ): EngineClient<D> {
-  return clientOn(engine, new SystemHost(connector(engine.service, daemon)), options);
+  const version = versionsOf(engine)?.at(-1);
+  const reads = version?.tables && daemon.open && programReads(version, engine.service, daemon.open, systemTimers);
+  return clientOn(engine, new SystemHost(connector(engine.service, daemon), reads), options);
 }
 
 /**

@@ -60,6 +60,11 @@ export function readValue(text: string): unknown {
   return value;
 }
 
+/** @throws Error unless it is plain data within the limits */
+export function checkValue(value: unknown): void {
+  inspect(value);
+}
+
 /** For text that {@link writeValue} has written. */
 export function parseValue(text: string): unknown {
   return text[0] === PLAIN ? JSON.parse(text.slice(1)) : readState(text, 2 * MAX_VALUE_BYTES);

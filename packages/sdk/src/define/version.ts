@@ -16,6 +16,7 @@ export interface Spec extends Omit<Untyped, 'gone'> {
   readonly cron?: Readonly<Record<string, string>>;
   readonly maxAttempts?: Readonly<Record<string, number>>;
   readonly maxBytes?: number;
+  readonly queryTimeout?: Readonly<Record<string, number>>;
 }
 type Untyped = EngineSpec<
   object,
@@ -57,6 +58,17 @@ export interface Version {
   /** By the name of a command or an action. */
   readonly cron: ReadonlyMap<string, Schedule>;
   readonly maxAttempts: ReadonlyMap<string, number>;
+  /** The milliseconds that each long query may take. */
+  readonly queryTimeouts: ReadonlyMap<string, number>;
+}
+
+/** Below the shortest token timeout, that of a member. */
+const HANDLER_TIMEOUT_MS = 250;
+const MAX_QUERY_TIMEOUT_MS = 600_000;
+
+/** The time limit of a transaction. */
+export function handlerLimitMs({ spec }: Version): number {
+  return spec.handlerTimeout ?? HANDLER_TIMEOUT_MS;
 }
 
 const OPTIONS =
@@ -90,7 +102,7 @@ export function versionOf(
   const named = typeof name === 'string' && /^[a-z][a-z0-9-]{1,39}$/.test(name);
   demand(named, 'a name is a lower-case letter, then 1 to 39 of a-z, 0-9 and -');
   const known =
-    `${spec.tables === undefined ? 'state' : 'tables internal actions actionOptions cron maxAttempts maxBytes'} ${OPTIONS}`.split(
+    `${spec.tables === undefined ? 'state' : 'tables internal actions actionOptions cron maxAttempts maxBytes queryTimeout'} ${OPTIONS}`.split(
       ' ',
     );
   demand((spec.tables === undefined) !== (spec.state === undefined), 'it needs either "tables" or "state"');
@@ -179,6 +191,12 @@ export function versionOf(
     );
     demand(isWithin(most, 1, Infinity), `"maxAttempts" of ${key} must be a whole number from 1`);
   }
+  const queryTimeouts = new Map(Object.entries(spec.queryTimeout ?? {}));
+  demand(typeof (spec.queryTimeout ?? {}) === 'object', '"queryTimeout" has the milliseconds of queries by name');
+  for (const [key, limitMs] of queryTimeouts) {
+    demand(Object.hasOwn(queries, key), `"queryTimeout" names ${key}, which is no query`);
+    demand(isWithin(limitMs, 10, MAX_QUERY_TIMEOUT_MS), `"queryTimeout" of ${key} is 10 to 600,000 ms`);
+  }
   return {
     number,
     spec,
@@ -190,6 +208,7 @@ export function versionOf(
     actions: actionsOf(actions, spec.actionOptions ?? {}, demand),
     cron: new Map(cron),
     maxAttempts,
+    queryTimeouts,
   };
 }
 

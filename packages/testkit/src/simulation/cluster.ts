@@ -48,6 +48,11 @@ export interface ClusterOptions {
   readonly memory?: (
     node: NodeId,
   ) => { readonly heapBytes: number; readonly processBytes: number } | undefined;
+  /**
+   * True: as on real nodes, a query that is not linearizable can miss a command that another node has just answered. Default: it
+   * waits for all that its node has received.
+   */
+  readonly staleReads?: boolean;
   /** Milliseconds that the monotonic clocks show at the start. Default 0. */
   readonly uptime?: number;
   /** The sequence numbers of every ring start after this one, below 2^32. Default 0. The trace always counts from 0. */
@@ -366,6 +371,7 @@ export class SimulatedCluster {
       programs: this.programs(id),
       actions: this.actions.on(id),
       memory: this.options.memory?.(id),
+      staleReads: this.options.staleReads === true,
       startSeq: this.options.startSeq ?? 0,
       random: this.random.fork(),
       coverage: this.coverage,

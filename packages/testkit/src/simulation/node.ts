@@ -21,7 +21,7 @@ import {
   type View,
 } from '@coterie/sdk';
 import { loggerOf } from '@coterie/sdk/internal';
-import { ActionFakes, NodeMemory, TimeLimits, type MemoryLimits } from '@coterie/sdk/internal';
+import { ActionFakes, NodeMemory, StaleReads, TimeLimits, type MemoryLimits } from '@coterie/sdk/internal';
 import type { RingIdStore, RingState } from '@coterie/totem';
 import type { Coverage } from '../trace/coverage.js';
 import type { Happening } from '../trace/event.js';
@@ -54,6 +54,7 @@ export interface NodeParts {
   readonly programs: SimulatedPrograms;
   readonly actions: ActionFakes;
   readonly memory: MemoryLimits | undefined;
+  readonly staleReads: boolean;
   readonly socket: Socket;
   /** Other transports than the simulated one, by name. */
   readonly transports: Plugin['transports'];
@@ -128,6 +129,7 @@ export class SimulatedNode {
         [HistoryStore, historyOn(disk)],
         [ActionFakes, parts.actions],
         ...(parts.memory === undefined ? [] : [[NodeMemory, { ...parts.memory, users: new Map() }] as const]),
+        ...(parts.staleReads ? [[StaleReads, true] as const] : []),
         [TimeLimits, (limitMs: number) => new SimulatedTimeLimit(limitMs, random)],
       ]),
       recentLog: this.recent,

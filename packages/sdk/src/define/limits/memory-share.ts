@@ -1,18 +1,16 @@
 import { CoterieError } from '../../coterie-error.js';
 import type { MemoryUser, NodeMemory } from '../../ports/node-memory.js';
-import { Page } from '../storage/page.js';
 import type { PagedStore } from '../storage/paged-store.js';
+import type { StoredText } from '../storage/stored-text.js';
 import { canHold, inMib } from './memory-model.js';
 import { usageOf } from './usage.js';
 
 /** Accounts for one engine in its node's memory, and stops it before a state that is too large ends the process. */
 export class MemoryShare implements MemoryUser {
-  /** The pages of the state that a transfer replaces, by their least keys. The replication keeps them until it is complete. */
-  private former: Map<string, string> | undefined;
-  /** The bytes of those that the new state does not share, and of the pages that it has got in their place. */
-  private formerBytes = 0;
+  /** The pages of the state that a transfer replaces. The replication keeps them until it is complete. */
+  private formerBytes: number | undefined;
+  /** The pages that have come from another member, and have yet to be stored. */
   private receivedBytes = 0;
-  private wholeFormerBytes = 0;
   private checkedBytes = 0;
 
   constructor(
@@ -25,44 +23,38 @@ export class MemoryShare implements MemoryUser {
   }
 
   get dataBytes(): number {
-    return usageOf(this.store()).dataInMemory;
+    return usageOf(this.store()).data;
   }
 
   get keyBytes(): number {
-    return this.store().tally.inMemory('keys');
+    return this.store().tally.bytes.keys;
   }
 
   get bookkeepingBytes(): number {
-    return usageOf(this.store()).bookkeepingInMemory;
+    return usageOf(this.store()).bookkeeping;
   }
 
   get heldBytes(): number {
-    return this.store().pageBytes + this.formerBytes;
+    return this.store().pageBytes + (this.formerBytes ?? 0);
   }
 
   /** The present store is about to be replaced by that of another member. An interrupted transfer begins again. */
   beginTransfer(): void {
-    if (this.memory === undefined) return;
-    if (this.former === undefined) {
-      this.former = this.store().pageTexts();
-      this.wholeFormerBytes = this.store().pageBytes;
-    }
-    this.formerBytes = this.wholeFormerBytes;
+    this.formerBytes ??= this.store().pageBytes;
     this.receivedBytes = this.checkedBytes = 0;
   }
 
   endTransfer(): void {
-    this.former = undefined;
-    this.formerBytes = this.receivedBytes = 0;
+    this.formerBytes = undefined;
+    this.receivedBytes = 0;
   }
 
   /** Adds an entry to the store with `load`. @throws as {@link check} */
-  loading(entry: string, load: () => void): void {
+  loading(entry: StoredText, load: () => void): void {
     const before = this.store().pageBytes;
+    const isReceived = this.formerBytes !== undefined && !entry.isStored;
     load();
-    const bytes = this.store().pageBytes - before;
-    if (this.former?.get(Page.lowOf(entry)) === entry) this.formerBytes -= bytes;
-    else if (this.former !== undefined) this.receivedBytes += bytes;
+    if (isReceived) this.receivedBytes += this.store().pageBytes - before;
     this.check();
   }
 

@@ -54,11 +54,9 @@ export class Quota {
   readonly memory: (Limit & { readonly node: NodeId }) | undefined;
   readonly keys: Limit;
   private readonly callerBytes: number;
-  /** Characters of the pages that accepted transactions make two-byte. */
-  private widened = 0;
 
   constructor(
-    private readonly store: PagedStore,
+    store: PagedStore,
     source: QuotaSource,
   ) {
     const usage = (this.usage = usageOf(store));
@@ -70,34 +68,29 @@ export class Quota {
       const others = source.neighbours();
       const sum = (field: keyof MemoryUser): number => others.reduce((total, user) => total + user[field], 0);
       const forData = capacity.bytes * (1 - BOOKKEEPING_SHARE);
-      const bookkeeping = usage.bookkeepingInMemory + sum('bookkeepingBytes');
+      const bookkeeping = usage.bookkeeping + sum('bookkeepingBytes');
       const room = Math.min(forData, capacity.bytes - bookkeeping) - sum('dataBytes');
       this.memory = {
         node: capacity.node,
-        usedBytes: usage.dataInMemory,
+        usedBytes: usage.data,
         bytes: Math.max(0, Math.floor(room)),
       };
       // Keys get the memory that data cannot claim.
-      const claimed = Math.max(source.maxBytes + sum('maxBytes'), usage.dataInMemory + sum('dataBytes'));
+      const claimed = Math.max(source.maxBytes + sum('maxBytes'), usage.data + sum('dataBytes'));
       const forKeys = capacity.bytes - Math.min(forData, claimed);
       const withoutReserves = forKeys / (1 + KEY_RESERVES.brief + KEY_RESERVES.deleting);
       // A neighbour's keys must not take the reserves.
       keyBytes = Math.min(keyBytes, Math.max(withoutReserves - sum('keyBytes'), withoutReserves / 16));
     }
-    this.keys = { usedBytes: store.tally.inMemory('keys'), bytes: Math.floor(keyBytes) };
+    this.keys = { usedBytes: usage.keys, bytes: Math.floor(keyBytes) };
   }
 
   get sizes(): Sizes {
     const { data, memory, usage } = this;
-    // In two-byte pages, fewer serialised bytes fill the memory.
-    const byMemory =
-      memory === undefined
-        ? Infinity
-        : memory.bytes * (data.usedBytes > 0 ? data.usedBytes / memory.usedBytes : 1);
     const { keys, failures, callers } = usage;
     return {
       bytes: data.usedBytes,
-      limitBytes: Math.floor(Math.min(data.bytes, byMemory, Number.MAX_SAFE_INTEGER)),
+      limitBytes: Math.floor(Math.min(data.bytes, memory?.bytes ?? Infinity, Number.MAX_SAFE_INTEGER)),
       bookkeeping: { keys, keyLimit: this.keys.bytes, failures, callers },
     };
   }
@@ -117,12 +110,7 @@ export class Quota {
     const pending = earlier.dataGrowth + growth;
     if (growth > 0 && !isExempt && data.usedBytes + pending > data.bytes * reserve)
       throw new LimitError('FULL', `the tables would have more than ${data.bytes} bytes (maxBytes)`);
-    const widened = memory === undefined ? 0 : this.store.charsWidenedBy(writes.wideKeys());
-    if (
-      memory !== undefined &&
-      (isExempt ? Math.min(growth, 0) : growth) + widened > 0 &&
-      memory.usedBytes + pending + this.widened + widened > memory.bytes * (widened > 0 ? 1 : reserve)
-    )
+    if (memory !== undefined && growth > 0 && !isExempt && memory.usedBytes + pending > memory.bytes * reserve)
       throw new LimitError(
         'MEMORY',
         `the tables would take more than the ${inMib(memory.bytes)} for which node ${memory.node} has memory`,
@@ -134,12 +122,11 @@ export class Quota {
       !this.hasRoomForKey(earlier, writes.keyGrowth, keyReserve)
     )
       throw this.keysFull();
-    this.widened += widened;
   }
 
   /** @throws LimitError unless the members have room for a long answer. A command may always return what it deletes. */
   admitAnswer(writes: WriteSet, answer: string): void {
-    if (this.store.tally.inMemory('callers') < this.callerBytes || answer.length <= -2 * writes.dataGrowth)
+    if (this.usage.callers < this.callerBytes || answer.length <= -2 * writes.dataGrowth)
       return;
     throw new LimitError(
       'MEMORY',

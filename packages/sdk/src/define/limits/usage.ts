@@ -8,9 +8,8 @@ export interface Usage {
   readonly keys: number;
   readonly failures: number;
   readonly callers: number;
-  /** With the second byte of each character in a two-byte page. */
-  readonly dataInMemory: number;
-  readonly bookkeepingInMemory: number;
+  /** The sum of these three. */
+  readonly bookkeeping: number;
 }
 
 /**
@@ -18,15 +17,13 @@ export interface Usage {
  * so the result is right whichever release has written it.
  */
 export function usageOf(store: PagedStore): Usage {
-  const { tally } = store;
-  const { keys, failures, callers } = tally.bytes;
+  const { keys, failures, callers } = store.tally.bytes;
   const data = Number(store.get(Prefix.usedBytes) ?? 0) - keys - failures;
   return {
     data,
     keys,
     failures,
     callers,
-    dataInMemory: data + tally.wideChars.data,
-    bookkeepingInMemory: tally.inMemory('keys') + tally.inMemory('failures') + tally.inMemory('callers'),
+    bookkeeping: keys + failures + callers,
   };
 }

@@ -1,13 +1,14 @@
-import { successor, type Keyspace, type Pair } from '../storage/keyspace.js';
+import { seekingCursor, successor, type Cursor, type Keyspace, type Pair } from '../storage/keyspace.js';
 
 /** The keys from `from` up to but not including `to`. */
 export type KeyInterval = [from: string, to: string];
 
+/** Beyond these, a watch covers the keys between those that it has read, and may run without need. */
+export const MAX_INTERVALS_OF_A_WATCH = 1000;
+
 /** A keyspace that notes which keys were read, and which were found to be absent. */
 export class ReadSet implements Keyspace {
   readonly intervals: KeyInterval[] = [];
-  /** That of the last seek, which the next step of a scan extends. */
-  private scan: KeyInterval | undefined;
 
   constructor(private readonly base: Keyspace) {}
 
@@ -17,13 +18,25 @@ export class ReadSet implements Keyspace {
   }
 
   seek(from: string, to: string, reverse = false): Pair | undefined {
-    const pair = this.base.seek(from, to, reverse);
-    if (from >= to) return pair;
-    if (pair !== undefined) [from, to] = reverse ? [pair[0], to] : [from, successor(pair[0])];
-    if (this.scan?.[1] === from) this.scan[1] = to;
-    else if (this.scan?.[0] === to) this.scan[0] = from;
-    else this.intervals.push((this.scan = [from, to]));
-    return pair;
+    return this.noting(seekingCursor(this.base, from, to, reverse), from, to, reverse).next();
+  }
+
+  cursor(from: string, to: string, reverse = false): Cursor {
+    const inner = this.base.cursor?.(from, to, reverse) ?? seekingCursor(this.base, from, to, reverse);
+    return this.noting(inner, from, to, reverse);
+  }
+
+  private noting(inner: Cursor, from: string, to: string, reverse: boolean): Cursor {
+    const passed: KeyInterval = reverse ? [to, to] : [from, from];
+    this.intervals.push(passed);
+    return {
+      next() {
+        const pair = inner.next();
+        if (reverse) passed[0] = pair?.[0] ?? from;
+        else passed[1] = pair === undefined ? to : successor(pair[0]);
+        return pair;
+      },
+    };
   }
 }
 
@@ -39,4 +52,15 @@ export function cover(intervals: readonly KeyInterval[], limit: number): KeyInte
   return disjoint.flatMap(([from], at): KeyInterval[] =>
     at % step === 0 ? [[from, disjoint[Math.min(at + step, disjoint.length) - 1]![1]]] : [],
   );
+}
+
+/** @param intervals from {@link cover} */
+export function isCovered(intervals: readonly KeyInterval[], key: string): boolean {
+  let low = 0;
+  for (let high = intervals.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (intervals[middle]![1] <= key) low = middle + 1;
+    else high = middle;
+  }
+  return low < intervals.length && intervals[low]![0] <= key;
 }

@@ -7,14 +7,15 @@ import type { Watcher } from '../queries.js';
 import { detached } from '../storage/page.js';
 import { EventId, WatchResult, isSuccess, type QueryOutcome, type WatchRequest } from '../wire.js';
 import { IntervalTree, type IntervalNode } from './interval-tree.js';
-import { cover, type KeyInterval } from './read-set.js';
+import { cover, isCovered, type KeyInterval } from './read-set.js';
 
 /** For an engine on one node. */
 const MAX_WATCHES = 100_000;
 const MAX_CHARS = 32 * 1024 * 1024;
 /** Beyond these, a watch covers the keys between those that it has read, and may run without need. */
-const MAX_INTERVALS_OF_A_WATCH = 1000;
 const MAX_INTERVALS = 1_000_000;
+/** With more writes during its run, a watch runs again whatever it has read. */
+const MAX_CHECKED_WRITES = 2000;
 const WATCHES_PER_TURN = 256;
 const RETRY_MS = 100;
 
@@ -38,11 +39,17 @@ interface Watch {
   phase: 'idle' | 'running' | 'stale' | 'ended';
 }
 
+/** The writes that have become safe, as a list. A run keeps its end, and so all that follow during it. */
+interface Change {
+  readonly writes: readonly string[];
+  next: Change | undefined;
+}
+
 export interface WatchSource {
   /** False: this node cannot answer queries now. */
   isCurrent(): boolean;
   /** Runs a query. */
-  ask(client: Client, call: string, linearizable: boolean, watcher: Watcher): void;
+  ask(call: string, linearizable: boolean, watcher: Watcher): void;
 }
 
 /**
@@ -57,6 +64,7 @@ export class Watches {
   private readonly dirty = new Set<Watch>();
   /** Those that wait for quorum, an index or their slow client. */
   private readonly postponed = new Set<Subscriber>();
+  private lastChange: Change = { writes: [], next: undefined };
   private count = 0;
   private chars = 0;
   private readonly turn: Timer;
@@ -115,10 +123,12 @@ export class Watches {
       for (const watch of this.byLine.values()) this.invalidate(watch);
       return;
     }
+    const change = { writes, next: undefined };
+    this.lastChange.next = change;
+    this.lastChange = change;
     const found = new Set<Watch>();
     for (const write of writes) {
-      const tab = write.indexOf('\t');
-      this.tree.stab(tab < 0 ? write : write.slice(0, tab), found);
+      this.tree.stab(keyOf(write), found);
       // Without their intervals, further writes do not find them again.
       for (const watch of found) this.invalidate(watch);
       if (found.size > 0) found.clear();
@@ -152,18 +162,23 @@ export class Watches {
       if (served.length === 0) continue;
       watch.phase = 'running';
       const hasNewcomer = served.some(({ digest }) => digest === undefined);
-      this.source.ask(served[0]!.client, watch.line, hasNewcomer, {
-        read: (intervals) => this.read(watch, intervals),
+      let before = this.lastChange;
+      this.source.ask(watch.line, hasNewcomer, {
+        began: () => {
+          before = this.lastChange;
+          if (watch.phase === 'stale') watch.phase = 'running';
+        },
+        read: (intervals) => this.read(watch, intervals, before),
         answer: (outcome) => this.answered(watch, served, outcome),
       });
     }
   }
 
-  /** Writes before this moment are in the result. */
-  private read(watch: Watch, intervals: readonly KeyInterval[]): void {
-    if (watch.phase === 'ended') return;
-    watch.phase = 'running';
-    this.track(watch, cover(intervals, this.tree.size < MAX_INTERVALS ? MAX_INTERVALS_OF_A_WATCH : 2));
+  /** @param before the last change that the run has seen */
+  private read(watch: Watch, intervals: readonly KeyInterval[], before: Change): void {
+    if (watch.phase !== 'running') return;
+    if (hasMissed(intervals, before)) watch.phase = 'stale';
+    else this.track(watch, this.tree.size < MAX_INTERVALS ? intervals : cover(intervals, 2));
   }
 
   private answered(watch: Watch, served: readonly Subscriber[], outcome: QueryOutcome): void {
@@ -210,6 +225,19 @@ export class Watches {
     this.dirty.delete(watch);
     this.byLine.delete(watch.line);
   }
+}
+
+function hasMissed(intervals: readonly KeyInterval[], before: Change): boolean {
+  let checked = 0;
+  for (let change = before.next; change !== undefined; change = change.next)
+    for (const write of change.writes)
+      if (++checked > MAX_CHECKED_WRITES || isCovered(intervals, keyOf(write))) return true;
+  return false;
+}
+
+function keyOf(write: string): string {
+  const tab = write.indexOf('\t');
+  return tab < 0 ? write : write.slice(0, tab);
 }
 
 function send(client: Client, watch: number, answer: string): void {

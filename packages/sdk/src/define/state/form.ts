@@ -83,7 +83,7 @@ export class StateForm implements Form {
   evaluate(queries: readonly Query[]): QueryOutcome[] | undefined {
     const { machine, agreedVersion } = this;
     if (machine.precedes(agreedVersion.number)) return undefined;
-    for (const { watcher } of queries) watcher?.read([]);
+    for (const { watcher } of queries) watcher?.began();
     return queries.map(({ line }) => ({
       kind: 'answered',
       answer: machine.query(

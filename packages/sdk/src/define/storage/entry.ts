@@ -1,5 +1,6 @@
 import type { Codec } from '../../codec/codec.js';
 import { bufferOf } from '../wire/layout.js';
+import { StoredText } from './stored-text.js';
 
 /**
  * The first byte of an entry. A definition with `state` has a `snapshot` and `steps`, or in `unusable` the reason why it has none.
@@ -14,18 +15,17 @@ export const TABLES_MARKER = textEntry(
 );
 
 /** What a defined engine transfers and stores. Pages and the log are text. */
-export type Entry = Buffer | string;
+export type Entry = Buffer | StoredText;
 
 /** Copies the bytes: an entry outlives the message that it came in. */
 export const Entry: Codec<Entry> = {
-  size: (entry) => Buffer.byteLength(entry),
+  size: (entry) => (entry instanceof StoredText ? entry.bytes : entry.length),
   encode: (entry, into, offset) =>
-    offset +
-    (typeof entry === 'string' ? bufferOf(into).write(entry, offset) : entry.copy(bufferOf(into), offset)),
+    entry instanceof StoredText ? entry.writeTo(bufferOf(into), offset) : offset + entry.copy(bufferOf(into), offset),
   decode(from, offset, length) {
     const bytes = Buffer.from(from.buffer, from.byteOffset + offset, length);
     if (length === 0 || bytes[0]! > EntryKind.log) return { ok: false, reason: 'an unknown kind of entry' };
-    return { ok: true, value: bytes[0]! >= EntryKind.page ? bytes.toString() : Buffer.from(bytes) };
+    return { ok: true, value: bytes[0]! >= EntryKind.page ? new StoredText(bytes.toString()) : Buffer.from(bytes) };
   },
 };
 

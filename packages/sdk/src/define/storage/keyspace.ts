@@ -5,6 +5,26 @@ export interface Keyspace {
   get(key: string): string | undefined;
   /** The first pair from `from` up to but not including `to`, or the last one. */
   seek(from: string, to: string, reverse?: boolean): Pair | undefined;
+  /** All pairs within these bounds. Only a keyspace that never changes has it. */
+  cursor?(from: string, to: string, reverse?: boolean): Cursor;
+}
+
+export interface Cursor {
+  /** Undefined: there are no more. */
+  next(): Pair | undefined;
+}
+
+/** A cursor that sees the writes made between its steps. */
+export function seekingCursor(keyspace: Keyspace, from: string, to: string, reverse = false): Cursor {
+  return {
+    next() {
+      const pair = keyspace.seek(from, to, reverse);
+      if (pair === undefined) return undefined;
+      if (reverse) to = pair[0];
+      else from = successor(pair[0]);
+      return pair;
+    },
+  };
 }
 
 /** The first character of a key says what it holds. Stores on disks have these. */

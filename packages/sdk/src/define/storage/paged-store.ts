@@ -1,7 +1,14 @@
+import { contentOffset } from './arena.js';
+import { Directory } from './directory.js';
 import { EntryKind } from './entry.js';
 import { lowerBound, prefixEnd, type Keyspace, type Pair } from './keyspace.js';
-import { Page, detached, isWide, narrowed } from './page.js';
+import { PageReader } from './page-reader.js';
+import { Page } from './page.js';
+import { SearchKey } from './search-key.js';
+import { Snapshot } from './snapshot.js';
+import { StoredText } from './stored-text.js';
 import { Tally, accountOf, lineBytes } from './tally.js';
+import { Versions, type Hold } from './versions.js';
 
 // Members must make the same entries of the same writes, so these numbers belong to the format.
 const PAGE_CHARS = 4096;
@@ -13,22 +20,35 @@ const MAX_CHECKPOINT_STEPS = 128;
 const SAMPLED_PAGES = 32;
 
 const LOG_KIND = String.fromCharCode(EntryKind.log);
+const PAGE_HEADER = /^.\d+ /;
+const written = new SearchKey();
 
 interface LogEntry {
-  readonly text: string;
+  readonly entry: StoredText;
+  readonly address: number;
+  readonly born: number;
+  readonly chars: number;
   /** The pages whose delta begins with this entry. */
   readonly dirtied: Page[];
 }
 
 /**
  * An ordered keyspace as pages and a redo log, with fuzzy checkpoints as in ARIES. A write set adds one log entry, and a page is
- * rewritten only after many writes. So a write costs the same at any size, and a million rows are some ten thousand strings for the
- * garbage collector, the disk and a transfer. A store that has loaded the entries of another one goes on exactly as that one.
+ * rewritten only after many writes. So a write costs the same at any size, and a million rows are some ten thousand entries for the
+ * disk and a transfer. A store that has loaded the entries of another one continues exactly as that one.
+ *
+ * All of it is in shared memory, and each write set makes a new version, which other threads can read while it is held.
  */
 export class PagedStore implements Keyspace {
   /** Hears of each entry that is set or deleted. */
-  changed: (key: string, entry: string | undefined) => void = () => undefined;
+  changed: (key: string, entry: StoredText | undefined) => void = () => undefined;
   readonly tally = new Tally();
+  readonly versions = new Versions();
+  /** The bytes of the texts of the pages. */
+  pageBytes = 0;
+  private readonly directory = new Directory(this.versions);
+  private readonly reader = new PageReader(this.versions.arena);
+  private latest = new Snapshot(this.versions.arena, 0);
   private readonly pages: Page[] = [];
   /** The least key of each page. */
   private readonly lows: string[] = [];
@@ -40,97 +60,79 @@ export class PagedStore implements Keyspace {
   private lsn = 0;
   private pageChars = 0;
   private logChars = 0;
-  /** False: all its strings have one byte a character, so new pages need no second copy. */
-  private hasBeenWide = false;
 
   get isEmpty(): boolean {
     return this.pages.length === 0;
   }
 
-  /** What the texts of the pages take on the heap. */
-  get pageBytes(): number {
-    return this.pageChars + this.tally.allWideChars;
-  }
-
-  /** By the least key of each page. */
-  pageTexts(): Map<string, string> {
-    return new Map(this.pages.map(({ low, text }) => [low, text]));
-  }
-
-  /** The characters of the one-byte pages that have these keys. */
-  charsWidenedBy(keys: readonly string[]): number {
-    if (keys.length === 0) return 0;
-    let chars = 0;
-    for (const page of new Set(keys.map((key) => this.pages[this.indexOf(key)])))
-      if (page?.isWide === false) chars += page.text.length;
-    return chars;
+  /** Keeps the present version readable, until `versions.release`. */
+  hold(): Hold {
+    return this.versions.hold(this.latest.root);
   }
 
   get(key: string): string | undefined {
-    return this.pages[this.indexOf(key)]?.get(key);
+    return this.latest.get(key);
   }
 
   seek(from: string, to: string, reverse = false): Pair | undefined {
-    for (let at = this.indexOf(reverse ? to : from); ; at += reverse ? -1 : 1) {
-      const page = this.pages[at];
-      if (page === undefined || (!reverse && page.low >= to)) return undefined;
-      const pair = page.seek(from, to, reverse);
-      if (pair !== undefined || (reverse && page.low <= from)) return pair;
-    }
+    return this.latest.seek(from, to, reverse);
   }
 
   /** All pairs with this prefix. The store must not change meanwhile. */
   *scan(prefix: string): Generator<Pair, void> {
-    for (const page of this.pages.slice(this.indexOf(prefix), this.indexOf(prefixEnd(prefix)) + 1))
-      for (const line of page.merged().split('\n')) {
-        const tab = line.indexOf('\t');
-        if (tab >= 0 && line.startsWith(prefix)) yield [line.slice(0, tab), line.slice(tab + 1)];
-      }
+    const cursor = this.latest.cursor(prefix, prefixEnd(prefix));
+    for (let pair; (pair = cursor.next()) !== undefined;) yield pair;
   }
 
   /** @param writes from `writeLine` */
   apply(writes: readonly string[]): void {
     if (writes.length === 0) return;
-    if (this.isEmpty) this.replace(0, 0, [Page.of('', 0, '')]);
-    const text = narrowed([LOG_KIND + (this.lsn + 1)].concat(writes).join('\n'));
-    const overfull = this.redo(text);
-    this.changed(logKey(this.lsn), text);
+    if (this.isEmpty) this.replace(0, 0, [Page.of(this.versions, '', 0, '')]);
+    const text = `${LOG_KIND}${this.lsn + 1}\n${writes.join('\n')}`;
+    const entry = new StoredText(text);
+    const overfull = this.redo(entry, text);
+    this.changed(logKey(this.lsn), entry);
     for (const page of overfull) if (page.delta !== undefined) this.rewrite(page);
     this.checkpoint(Math.min(MAX_CHECKPOINT_STEPS, 8 + writes.length));
+    this.seal();
   }
 
   /** In the order of their keys. */
-  entries(): string[] {
-    return this.pages.map(({ text }) => text).concat(Array.from(this.log.values(), ({ text }) => text));
+  entries(): StoredText[] {
+    return this.pages.map(({ entry }) => entry!).concat(Array.from(this.log.values(), ({ entry }) => entry));
   }
 
   /** For the comparison between members: the totals, and some pages, which change with each write. */
   sample(): unknown[] {
     const { pages, lsn, pageChars, logChars } = this;
     const first = (lsn % Math.ceil(pages.length / SAMPLED_PAGES)) * SAMPLED_PAGES;
-    return [
-      lsn,
-      pageChars,
-      logChars,
-      ...pages.slice(first, first + SAMPLED_PAGES).map((page) => page.merged()),
-    ];
+    return [lsn, pageChars, logChars, ...pages.slice(first, first + SAMPLED_PAGES).map((page) => this.merged(page))];
   }
 
-  *keyed(): Generator<Pair, void> {
-    for (const page of this.pages) yield [pageKey(page), page.text];
-    for (const [lsn, { text }] of this.log) yield [logKey(lsn), text];
+  *keyed(): Generator<readonly [key: string, entry: StoredText], void> {
+    for (const page of this.pages) yield [pageKey(page), page.entry!];
+    for (const [lsn, { entry }] of this.log) yield [logKey(lsn), entry];
   }
 
-  /** Takes the next of another store's {@link entries}. */
-  load(entry: string): void {
-    if (entry[0] === LOG_KIND) return void this.redo(entry);
-    const page = Page.parse(entry);
-    this.pages.push(page);
-    this.lows.push(page.low);
-    this.hasBeenWide ||= page.isWide;
-    this.count(page, 1);
-    this.tally.addLines(entry, page.start);
-    this.lsn = Math.max(this.lsn, page.lsn);
+  /** Takes the next of another store's {@link entries}. @throws TypeError if that is malformed, or out of place */
+  load(entry: StoredText): void {
+    const text = entry.toString();
+    const isLog = text[0] === LOG_KIND;
+    // Readers of shared memory rely on the ends of lines, and on a page for every key.
+    if (isLog ? this.isEmpty : !text.endsWith('\n') || !PAGE_HEADER.test(text))
+      throw new TypeError('an entry of the tables is malformed');
+    if (isLog) this.redo(entry, text);
+    else {
+      const page = new Page(this.versions, entry, text);
+      this.insert(this.pages.length, [page]);
+      this.tally.addLines(text, text.indexOf('\n') + 1);
+      this.lsn = Math.max(this.lsn, page.lsn);
+    }
+    this.seal();
+  }
+
+  private seal(): void {
+    this.latest = new Snapshot(this.versions.arena, this.directory.seal());
   }
 
   private indexOf(key: string): number {
@@ -138,38 +140,46 @@ export class PagedStore implements Keyspace {
     return this.lows[at] === key ? at : at - 1;
   }
 
+  private merged(page: Page): string {
+    return page.openIn(this.reader).merged();
+  }
+
   /** Adds a log entry to the deltas of the pages that lack it. Returns the pages that should be rewritten. */
-  private redo(text: string): Page[] {
-    const lines = text.split('\n');
-    const lsn = Number(lines[0]!.slice(1));
+  private redo(entry: StoredText, text: string): Page[] {
+    const { versions, reader } = this;
+    const address = entry.store(versions);
+    const chunk = versions.arena.chunkOf(address);
+    const isAscii = entry.bytes === text.length;
+    const [head, ...lines] = text.split('\n') as [string, ...string[]];
+    const lsn = Number(head.slice(1));
     const dirtied: Page[] = [];
     const overfull: Page[] = [];
-    const anyWide = isWide(text);
-    this.hasBeenWide ||= anyWide;
-    for (let at = 1; at < lines.length; at++) {
-      const line = lines[at]!;
+    let next = contentOffset(address) + Buffer.byteLength(head) + 1;
+    for (const line of lines) {
+      const offset = next;
+      next += (isAscii ? line.length : Buffer.byteLength(line)) + 1;
       const tab = line.indexOf('\t');
       const key = tab < 0 ? line : line.slice(0, tab);
-      const page = this.pages[this.indexOf(key)]!;
+      const index = this.indexOf(key);
+      const page = this.pages[index]!;
       if (page.lsn >= lsn) continue;
-      if (page.delta === undefined) dirtied.push(page);
+      written.pointAt(chunk, offset);
+      const before = page.delta?.address;
+      if (before === undefined) dirtied.push(page);
       const account = accountOf(key);
       if (account !== 'data') {
-        const old = page.get(key);
-        this.tally.bytes[account] +=
-          (tab < 0 ? 0 : Buffer.byteLength(line) + 1) - (old === undefined ? 0 : lineBytes(key, old));
+        const old = page.openIn(reader).get(written);
+        this.tally.bytes[account] += (tab < 0 ? 0 : next - offset) - (old === undefined ? 0 : lineBytes(key, old));
       }
-      if (anyWide && !page.isWide && tab >= 0 && isWide(line)) {
-        page.isWide = true;
-        this.tally.wideChars[accountOf(page.low)] += page.text.length;
-      }
-      (page.delta ??= new Map()).set(key, tab < 0 ? null : line.slice(tab + 1));
-      const obsolete = tab < 0 || page.text.length > 2 * PAGE_CHARS ? page.stored(key) : undefined;
+      page.write(reader, written, address, offset);
+      const delta = page.delta!;
+      if (delta.address !== before) this.directory.set(index, page.address, delta.address);
+      const obsolete = tab < 0 || page.chars > 2 * PAGE_CHARS ? page.openIn(reader).stored(written) : undefined;
       if (obsolete !== undefined) page.garbage += key.length + obsolete.length;
-      if (page.delta.size > MAX_DELTA_KEYS || 2 * page.garbage > page.text.length || line.length > PAGE_CHARS)
+      if (delta.count > MAX_DELTA_KEYS || 2 * page.garbage > page.chars || line.length > PAGE_CHARS)
         overfull.push(page);
     }
-    this.log.set(lsn, { text, dirtied });
+    this.log.set(lsn, { entry, address, born: versions.current, chars: text.length, dirtied });
     this.logChars += text.length + LOG_ENTRY_OVERHEAD_CHARS;
     this.lsn = Math.max(this.lsn, lsn);
     return overfull;
@@ -178,13 +188,14 @@ export class PagedStore implements Keyspace {
   /** The oldest log entry can go when all pages have its writes. */
   private checkpoint(steps: number): void {
     while (steps > 0 && this.logChars > maxLogChars(this.pageChars)) {
-      const [lsn, { text, dirtied }] = (this.oldest ??= (this.logCursor ??=
+      const [lsn, { entry, address, born, chars, dirtied }] = (this.oldest ??= (this.logCursor ??=
         this.log.entries()).next().value!);
       const page = dirtied.pop();
       if (page === undefined) {
         this.log.delete(lsn);
         this.oldest = undefined;
-        this.logChars -= text.length + LOG_ENTRY_OVERHEAD_CHARS;
+        this.logChars -= chars + LOG_ENTRY_OVERHEAD_CHARS;
+        entry.retire(this.versions, address, born);
         this.changed(logKey(lsn), undefined);
       } else if (page.delta === undefined) continue;
       else this.rewrite(page);
@@ -195,14 +206,11 @@ export class PagedStore implements Keyspace {
   /** Merges the delta into the text. A small page joins the one before it, and a large one is split. */
   private rewrite(page: Page): void {
     const at = this.indexOf(page.low);
-    const lines = page.merged();
+    const lines = this.merged(page);
     const before = this.pages[at - 1];
-    if (
-      before !== undefined &&
-      (lines === '' || (lines.length < PAGE_CHARS / 4 && before.text.length < PAGE_CHARS))
-    ) {
+    if (before !== undefined && (lines === '' || (lines.length < PAGE_CHARS / 4 && before.chars < PAGE_CHARS))) {
       this.changed(pageKey(page), undefined);
-      this.replace(at - 1, 2, this.split(before.low, before.merged() + lines));
+      this.replace(at - 1, 2, this.split(before.low, this.merged(before) + lines));
     } else this.replace(at, 1, this.split(page.low, lines));
   }
 
@@ -215,28 +223,45 @@ export class PagedStore implements Keyspace {
           : lines.lastIndexOf('\n', from + PAGE_CHARS) + 1;
       // A long line has a page of its own.
       if (to === from) to = lines.indexOf('\n', from) + 1;
-      pages.push(Page.of(low, this.lsn, lines.slice(from, to), this.hasBeenWide));
+      pages.push(Page.of(this.versions, low, this.lsn, lines.slice(from, to)));
       if (to === lines.length) return pages;
       from = to;
-      low = detached(lines.slice(from, lines.indexOf('\t', from)));
+      low = lines.slice(from, lines.indexOf('\t', from));
     }
   }
 
+  /** The new pages begin with the same key as the old ones. */
   private replace(at: number, count: number, pages: readonly Page[]): void {
-    this.lows.splice(at, count, ...pages.map(({ low }) => low));
-    for (const old of this.pages.splice(at, count, ...pages)) {
+    const kept = Math.min(count, 1);
+    for (const old of this.pages.slice(at, at + count)) {
       this.count(old, -1);
-      old.release();
+      old.retire();
     }
-    for (const page of pages) {
+    if (kept > 0) {
+      this.count((this.pages[at] = pages[0]!), 1);
+      this.directory.set(at, pages[0]!.address, 0);
+    }
+    if (count > 1) {
+      this.pages.splice(at + 1, 1);
+      this.lows.splice(at + 1, 1);
+      this.directory.remove(at + 1);
+    }
+    if (pages.length > kept) this.insert(at + kept, pages.slice(kept));
+    for (const page of pages) this.changed(pageKey(page), page.entry);
+  }
+
+  private insert(at: number, pages: readonly Page[]): void {
+    this.pages.splice(at, 0, ...pages);
+    this.lows.splice(at, 0, ...pages.map(({ low }) => low));
+    pages.forEach((page, offset) => {
       this.count(page, 1);
-      this.changed(pageKey(page), page.text);
-    }
+      this.directory.insert(at + offset, page.address);
+    });
   }
 
   private count(page: Page, sign: 1 | -1): void {
-    this.pageChars += sign * page.text.length;
-    if (page.isWide) this.tally.wideChars[accountOf(page.low)] += sign * page.text.length;
+    this.pageChars += sign * page.chars;
+    this.pageBytes += sign * page.entry!.bytes;
   }
 }
 

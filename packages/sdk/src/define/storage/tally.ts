@@ -25,17 +25,6 @@ export function lineBytes(key: string, value: string): number {
 /** The sizes that a store derives from its contents. They are no part of the stored format. */
 export class Tally {
   readonly bytes: Record<Bookkeeping, number> = { keys: 0, failures: 0, callers: 0 };
-  /** The characters of two-byte pages, by the account of each page's least key. */
-  readonly wideChars: Record<Account, number> = { data: 0, keys: 0, failures: 0, callers: 0 };
-
-  get allWideChars(): number {
-    const { data, keys, failures, callers } = this.wideChars;
-    return data + keys + failures + callers;
-  }
-
-  inMemory(account: Bookkeeping): number {
-    return this.bytes[account] + this.wideChars[account];
-  }
 
   /** Counts the sorted lines of a page, which begin at `from`. */
   addLines(text: string, from: number): void {

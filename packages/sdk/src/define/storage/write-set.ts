@@ -1,8 +1,5 @@
 import { Prefix, lowerBound, successor, writeLine, type Keyspace, type Pair } from './keyspace.js';
-import { isWide } from './page.js';
 import { accountOf, lineBytes } from './tally.js';
-
-const NO_KEYS: readonly string[] = [];
 
 /** Uncommitted writes on top of a keyspace, which must not change meanwhile. Reads see them. */
 export class WriteSet implements Keyspace {
@@ -14,8 +11,6 @@ export class WriteSet implements Keyspace {
   rowGrowth = 0;
   keyGrowth = 0;
   failureGrowth = 0;
-  /** True: some write has characters beyond ASCII. */
-  private mayBeWide = false;
   /** Null: the key is deleted. */
   private readonly writes = new Map<string, string | null>();
   /** The keys that were given a value. They are sorted only when somebody seeks. */
@@ -29,16 +24,6 @@ export class WriteSet implements Keyspace {
   /** The growth without bookkeeping. */
   get dataGrowth(): number {
     return this.growth - this.keyGrowth - this.failureGrowth;
-  }
-
-  /** The keys of the data that would make a page a two-byte string. */
-  wideKeys(): readonly string[] {
-    if (!this.mayBeWide) return NO_KEYS;
-    const keys: string[] = [];
-    this.writes.forEach((value, key) => {
-      if (value !== null && accountOf(key) === 'data' && (isWide(key) || isWide(value))) keys.push(key);
-    });
-    return keys;
   }
 
   get(key: string): string | undefined {
@@ -55,7 +40,6 @@ export class WriteSet implements Keyspace {
     if (key[0] === Prefix.row || key[0] === Prefix.index) this.rowGrowth += growth;
     else if (accountOf(key) === 'keys') this.keyGrowth += growth;
     else if (accountOf(key) === 'failures') this.failureGrowth += growth;
-    this.mayBeWide ||= value !== undefined && bytes > key.length + value.length + 2;
     this.put(key, value);
   }
 

@@ -10,15 +10,15 @@ import { unusable, type HandlerEnvironment } from '../invocation.js';
 import type { Quarantine } from '../isolation/quarantine.js';
 import { Trials } from '../isolation/trials.js';
 import { timeLimitOf, type Ports } from '../ports.js';
-import type { Query } from '../queries.js';
+import { Feed } from '../reads/feed.js';
+import { NodeReads } from '../reads/node-reads.js';
 import type { Replica } from '../replica.js';
 import { reply } from '../replies.js';
 import { Prefix } from '../storage/keyspace.js';
 import type { Version } from '../version.js';
-import { TABLES_VERSION, type CallBatch, type QueryOutcome, type Step } from '../wire.js';
+import { TABLES_VERSION, type CallBatch, type Step } from '../wire.js';
 import { WorkReport } from '../work/work-report.js';
 import { named } from './catalog.js';
-import { evaluate } from './evaluate.js';
 import { Executor } from './executor.js';
 import { decodeRecord } from './record.js';
 import { Runtime } from './runtime.js';
@@ -30,6 +30,8 @@ export class TablesForm implements Form {
   readonly runtime: Runtime;
   readonly loopback: Loopback;
   readonly runner: ActionRunner;
+  readonly reads: NodeReads;
+  readonly feed: Feed;
   private readonly gauges: SizeGauges;
   private readonly work: WorkReport;
   private readonly trials: Trials;
@@ -70,6 +72,16 @@ export class TablesForm implements Form {
       now: () => sender.now(),
       decided: () => void (report.running || report.start(0)),
     });
+    const source = { safe: replica.safe, isCurrent: () => sender.isCurrent(), now: () => sender.now() };
+    const reads = (this.reads = new NodeReads(version, environment, ports, source, this.trials));
+    this.feed = new Feed(ports.Timers, {
+      ...source,
+      version,
+      hasThreads: () => reads.hasThreads,
+      isOpen: () => replica.usesTables && quarantine.isEmpty,
+      report: reads.report,
+    });
+    replica.safe.changed = () => this.feed.update();
     const dependencies = {
       trials: this.trials,
       runner: this.runner,
@@ -105,6 +117,7 @@ export class TablesForm implements Form {
 
   synchronised(): void {
     this.checkShapes();
+    this.feed.update();
     if (!this.replica.tables.started) return;
     this.report();
     this.quarantine.announce();
@@ -120,6 +133,8 @@ export class TablesForm implements Form {
 
   stop(): void {
     this.runner.stop();
+    this.reads.stop();
+    this.feed.stop();
     this.gauges.stop();
     this.loopback.close();
     this.work.stop();
@@ -138,17 +153,6 @@ export class TablesForm implements Form {
 
   drop(client: Client): void {
     this.executor.calls.drop(client);
-  }
-
-  evaluate(queries: readonly Query[]): QueryOutcome[] {
-    return evaluate(
-      queries,
-      this.runtime,
-      this.replica.tables,
-      this.ports.Clock,
-      this.sender.now(),
-      this.trials,
-    );
   }
 
   apply(step: Step): Applied | undefined {
@@ -189,6 +193,7 @@ export class TablesForm implements Form {
   /** @param left the members that the ring has lost */
   ringChanged(left: readonly NodeId[]): void {
     this.hasLostNode ||= left.length > 0;
+    this.feed.update();
     this.reset();
   }
 

@@ -5,6 +5,7 @@ import type { SettingValues } from '../definition.js';
 import { decodeKey, encodePart } from '../storage/keys.js';
 import { Prefix, writeLine } from '../storage/keyspace.js';
 import { PagedStore } from '../storage/paged-store.js';
+import type { StoredText } from '../storage/stored-text.js';
 import { WINDOW, type Step, type StepOf } from '../wire.js';
 import { CallerRows } from './caller-rows.js';
 import { readCatalog, rowPrefix, type Catalog } from './catalog.js';
@@ -67,7 +68,7 @@ export class TableMachine {
     return cache.catalog[1];
   }
 
-  load(entry: string): void {
+  load(entry: StoredText): void {
     this.store.load(entry);
     this.cache = {};
   }

@@ -4,14 +4,11 @@ import type { SettingValues } from '../definition.js';
 import { effectsContext, invoke, type Invocation, type HandlerEnvironment } from '../invocation.js';
 import { DEFAULT_MAX_BYTES, type QuotaSource } from '../limits/quota.js';
 import { writeValue } from '../values.js';
-import type { Version } from '../version.js';
+import { handlerLimitMs, type Version } from '../version.js';
 import { success } from '../wire.js';
 import type { TableSchema } from './schema.js';
 import { TableView } from './table-view.js';
 import type { Transaction } from './transaction.js';
-
-/** Below the shortest token timeout, that of a member. */
-const HANDLER_TIMEOUT_MS = 250;
 
 /** This node's code of an engine with tables, and the context that its handlers get. */
 export class Runtime {
@@ -39,7 +36,7 @@ export class Runtime {
   ) {
     const { spec } = version;
     this.schemas = version.tables!;
-    this.limitMs = spec.handlerTimeout ?? HANDLER_TIMEOUT_MS;
+    this.limitMs = handlerLimitMs(version);
     this.timeLimit = timeLimits(this.limitMs);
     const merged = (this.settings = () => ({ ...spec.settings, ...settings() }));
     const running = (): Transaction => {
@@ -51,8 +48,7 @@ export class Runtime {
       if (running().caller === undefined) throw new TypeError('a query cannot use timers or emit events');
       return running();
     };
-    this.context = Object.freeze({
-      ...environment.injected(version),
+    const own = {
       ...Object.fromEntries(this.schemas.map((schema) => [schema.name, new TableView(schema, running)])),
       ...effectsContext(version, environment, writing),
       get settings() {
@@ -64,13 +60,15 @@ export class Runtime {
       get caller() {
         return running().caller;
       },
-    });
+    };
+    // A spread would call the getters.
+    this.context = Object.freeze(Object.defineProperties(own, Object.getOwnPropertyDescriptors(environment.injected(version))));
   }
 
   /** Runs transactions under the time limit, which may call `work` again. False: the work was terminated. */
-  limited(work: () => void): boolean {
+  limited(work: () => void, timeLimit = this.timeLimit): boolean {
     try {
-      return claimingStrayErrors(this.stray, () => this.timeLimit.run(work));
+      return claimingStrayErrors(this.stray, () => timeLimit.run(work));
     } finally {
       this.transaction = undefined;
     }

@@ -1,5 +1,5 @@
 import { decodeKey, encodeKey, encodePart, skipParts } from '../storage/keys.js';
-import { prefixEnd, successor, type Pair } from '../storage/keyspace.js';
+import { prefixEnd, type Pair } from '../storage/keyspace.js';
 import { indexPrefix, type CatalogIndex } from './catalog.js';
 import type { OpenTable } from './open-table.js';
 import { TemporaryError } from './rows.js';
@@ -137,7 +137,7 @@ export class TableView {
     );
   }
 
-  /** Seeks anew for each pair, so the handler may write meanwhile. The keys come without `space`. */
+  /** The handler may write meanwhile. The keys come without `space`. */
   *#scan(space: string, encode: (key: unknown) => string, range: Range = {}): Generator<Pair, void> {
     const unknown = Object.keys(range).find((key) => !RANGE_OPTIONS.includes(key));
     if (unknown !== undefined || typeof range !== 'object')
@@ -152,11 +152,12 @@ export class TableView {
     if (gt !== undefined) from = max(from, prefixEnd(space + encode(gt)));
     if (lt !== undefined) to = min(to, space + encode(lt));
     if (lte !== undefined) to = min(to, prefixEnd(space + encode(lte)));
+    const transaction = this.#running();
+    const cursor = transaction.cursor(from, to, reverse);
     for (let count = 0; count < limit; count++) {
-      const pair = this.#running().writes.seek(from, to, reverse);
+      if (this.#running() !== transaction) throw new TypeError('a loop over a table has outlived its handler');
+      const pair = cursor.next();
       if (pair === undefined) return;
-      if (reverse) to = pair[0];
-      else from = successor(pair[0]);
       yield [pair[0].slice(space.length), pair[1]];
     }
   }

@@ -24,6 +24,6 @@ export function runTerminable(work: () => void, timeoutMs: number): boolean {
 
 export class TimeLimitError extends LimitError {}
 
-export function timeLimitExceeded(limitMs: number): TimeLimitError {
-  return new TimeLimitError('TIME_LIMIT', `it was stopped after ${limitMs} ms (handlerTimeout)`);
+export function timeLimitExceeded(limitMs: number, setting = 'handlerTimeout'): TimeLimitError {
+  return new TimeLimitError('TIME_LIMIT', `it was stopped after ${limitMs} ms (${setting})`);
 }

@@ -4,9 +4,9 @@ import { runTerminable, timeLimitExceeded } from './terminable.js';
 import { threadCpuMs } from './thread-cpu.js';
 
 /** A job has exceeded its limit with this share of it in CPU time. The rest allows for the noise of the measurement. */
-const EXCEEDED_SHARE = 0.8;
+export const EXCEEDED_SHARE = 0.8;
 /** Or with so many times the limit in real time, in at least two runs: one may have been a pause of the machine. */
-const MAX_BLOCKED_FACTOR = 2.5;
+export const MAX_BLOCKED_FACTOR = 2.5;
 const MAX_REMEMBERED_JOBS = 4096;
 
 /** What the terminated runs of a job have used. */

@@ -1,5 +1,5 @@
 import type { Effects, Emitted } from '../invocation.js';
-import type { Keyspace } from '../storage/keyspace.js';
+import { seekingCursor, type Cursor, type Keyspace } from '../storage/keyspace.js';
 import { WriteSet } from '../storage/write-set.js';
 import { named, type Catalog } from './catalog.js';
 import { OpenTable } from './open-table.js';
@@ -18,7 +18,7 @@ export class Transaction implements Effects {
 
   /** @param caller undefined for a query */
   constructor(
-    base: Keyspace,
+    private readonly base: Keyspace,
     private readonly catalog: Catalog,
     readonly now: number,
     readonly caller: string | undefined,
@@ -36,6 +36,12 @@ export class Transaction implements Effects {
     const table = new OpenTable(schema, catalog, this.writes, this.caller === undefined);
     this.tables.push(table);
     return table;
+  }
+
+  /** That of a command sees the writes between its steps. */
+  cursor(from: string, to: string, reverse: boolean): Cursor {
+    const fixed = this.caller === undefined ? this.base.cursor?.(from, to, reverse) : undefined;
+    return fixed ?? seekingCursor(this.writes, from, to, reverse);
   }
 
   waitFor({ name }: TableSchema, { fields }: IndexSchema): never {

@@ -16,6 +16,7 @@ export const RequestId = {
   clock: 7,
   resetClock: 8,
   sizes: 9,
+  share: 32,
   describe: 0x64657363,
 } as const;
 
@@ -82,6 +83,17 @@ export const Listen = named<Slots, Listen>(
   Slots,
   ({ events }) => slots(0, 0, events.join('\n')),
   ({ text }) => ({ events: text === '' ? [] : text.split('\n', MAX_EVENT_NAMES) }),
+);
+
+/** A program in the node's process asks for the memory of the tables. */
+export interface Share {
+  /** The name of a `BroadcastChannel`. */
+  readonly channel: string;
+}
+export const Share = named<Slots, Share>(
+  Slots,
+  ({ channel }) => slots(0, 0, channel),
+  ({ text }) => ({ channel: text }),
 );
 
 export interface ScanRequest {

@@ -1,0 +1,42 @@
+import { join } from '@coterie/member';
+import { use, type EngineClient } from '@coterie/sdk/define';
+import { freePorts } from '../locks/etcd.js';
+import { NODES } from '../locks/service.js';
+import { bank } from '../transactions/banks.js';
+import { Members } from '../transactions/members.js';
+import { RANGE_ROWS, type Session, type Store } from './store.js';
+
+const ROWS_PER_CALL = 200;
+
+function sessionOf(client: EngineClient<typeof bank>): Session {
+  return {
+    read: (name) => client.account(name),
+    range: (from) => client.page(from, RANGE_ROWS),
+    sum: () => client.total(),
+    transfer: (from, to) => client.transfer(from, to, 1),
+  };
+}
+
+/** This process is the program of member 1, and the others have processes of their own. */
+export async function startCoterie(parent: string, accounts: number): Promise<Store> {
+  const others = new Members(parent, await freePorts(NODES.length), NODES.slice(1));
+  const member = await join({ ...others.optionsOf(1), key: false, engines: [bank] });
+  const own = member.use(bank);
+  const sockets = others.use(bank);
+  const loads = Array.from({ length: Math.ceil(accounts / ROWS_PER_CALL) }, (_, at) => at * ROWS_PER_CALL);
+  for (const from of loads) await own.open(from, Math.min(accounts, from + ROWS_PER_CALL));
+  const writer = use(bank, member);
+  return {
+    readers: {
+      inline: sessionOf(own.withOptions({ inline: true })),
+      member: sessionOf(own),
+      socket: sessionOf(sockets[1]!),
+    },
+    // A client's queries wait for its commands, so no writer shares one with a reader.
+    writers: async (count) => Array.from({ length: count }, (_, at) => sessionOf(count === 1 ? sockets[2]! : [writer, sockets[1]!, sockets[2]!][at % 3]!)),
+    async [Symbol.asyncDispose]() {
+      await Promise.all([writer.close(), member.close()]);
+      await others[Symbol.asyncDispose]();
+    },
+  };
+}

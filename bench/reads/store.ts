@@ -1,0 +1,19 @@
+/** One connection to a product that holds the accounts. An operation that it lacks is absent. */
+export interface Session {
+  read(name: string): Promise<unknown>;
+  /** The 50 accounts from this name on. */
+  range?(from: string): Promise<unknown>;
+  sum?(): Promise<unknown>;
+  /** Resolves when two of three nodes have it on their disks, or for Redis when one replica has received it. */
+  transfer(from: string, to: string): Promise<unknown>;
+}
+
+/** Three durable copies on this machine. */
+export interface Store extends AsyncDisposable {
+  /** The ways to read, by the name of their column. */
+  readonly readers: Readonly<Record<string, Session>>;
+  /** A session for each of so many concurrent writers. */
+  writers(count: number): Promise<readonly Session[]>;
+}
+
+export const RANGE_ROWS = 50;

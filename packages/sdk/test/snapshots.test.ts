@@ -1,0 +1,137 @@
+import assert from 'node:assert/strict';
+import { Watches } from '../dist/define/live/watches.js';
+import type { Ports } from '../dist/define/ports.js';
+import type { Watcher } from '../dist/define/queries.js';
+import { Allocator } from '../dist/define/storage/allocator.js';
+import { Arena, contentOffset } from '../dist/define/storage/arena.js';
+import { writeLine, type Cursor, type Pair } from '../dist/define/storage/keyspace.js';
+import { PagedStore } from '../dist/define/storage/paged-store.js';
+import { Snapshot } from '../dist/define/storage/snapshot.js';
+import { StoredText } from '../dist/define/storage/stored-text.js';
+import type { Hold } from '../dist/define/storage/versions.js';
+import type { Client } from '../dist/index.js';
+
+function seeded(seed: number): (bound: number) => number {
+  return (bound) => (seed = (seed * 48_271) % 0x7fff_ffff) % bound;
+}
+
+function drained(cursor: Cursor): Pair[] {
+  const pairs: Pair[] = [];
+  for (let pair; (pair = cursor.next()) !== undefined;) pairs.push(pair);
+  return pairs;
+}
+
+describe('the allocator of an arena', () => {
+  it('gives no byte to two blocks, and reuses freed ones for other sizes', () => {
+    const below = seeded(1);
+    const arena = new Arena();
+    const allocator = new Allocator(arena);
+    const blocks: { readonly address: number; readonly bytes: Buffer; readonly mark: number }[] = [];
+    const free = (at: number): void => {
+      const { address, bytes, mark } = blocks.splice(at, 1)[0]!;
+      assert.deepEqual(bytes, Buffer.alloc(bytes.length, mark));
+      allocator.free(address);
+    };
+    for (const largest of [40, 700, 9000, 300, 5000])
+      for (let step = 0; step < 3000; step++) {
+        while (allocator.usedBytes > 200_000) free(below(blocks.length));
+        const size = below(largest);
+        const address = allocator.allocate(size);
+        const bytes = arena.chunkOf(address).bytes.subarray(contentOffset(address), contentOffset(address) + size);
+        blocks.push({ address, bytes: bytes.fill(step), mark: step });
+      }
+    while (blocks.length > 0) free(0);
+    assert.equal(allocator.usedBytes, 0);
+    assert.ok(arena.chunks.reduce((sum, { bytes }) => sum + bytes.length, 0) < 500_000);
+  });
+});
+
+describe('a snapshot of a store', () => {
+  for (const seed of [1, 2])
+    it(`stays as it was while it is held, whichever others are released, seed ${seed}`, () => {
+      const below = seeded(seed);
+      // The order of these differs between UTF-8 and UTF-16.
+      const key = (): string => `k${below(1500)}${['', '\x01', 'é', '\ue000', '😀'][below(5)]}`;
+      const [store, model] = [new PagedStore(), new Map<string, string>()];
+      const held: { readonly hold: Hold; readonly pairs: Pair[] }[] = [];
+      for (let round = 0; round < 400; round++) {
+        const writes = Array.from({ length: 1 + below(40) }, () => {
+          const name = round >= 300 ? (store.seek(key(), 'l')?.[0] ?? key()) : key();
+          const value = round >= 300 || below(5) === 0 ? undefined : `${round}€`.repeat(below(120));
+          if (value === undefined) model.delete(name);
+          else model.set(name, value);
+          return writeLine(name, value);
+        });
+        store.apply(writes);
+        if (below(8) === 0) held.push({ hold: store.hold(), pairs: [...model].sort(([a], [b]) => (a < b ? -1 : 1)) });
+        if (held.length < 6) continue;
+        const { hold, pairs } = held.splice(below(held.length), 1)[0]!;
+        const snapshot = new Snapshot(store.versions.arena, hold.root);
+        const [from, to] = [key(), key()].sort() as [string, string];
+        const within = pairs.filter(([name]) => name >= from && name < to);
+        assert.deepEqual(drained(snapshot.cursor('', 'l')), pairs);
+        assert.deepEqual(drained(snapshot.cursor(from, to)), within);
+        assert.deepEqual(drained(snapshot.cursor(from, to, true)), within.toReversed());
+        assert.deepEqual([snapshot.seek(from, to), snapshot.seek(from, to, true)], [within[0], within.at(-1)]);
+        for (const [name, value] of within.slice(0, 50)) assert.equal(snapshot.get(name), value);
+        store.versions.release(hold);
+      }
+    });
+
+  it('costs at most one state, however many writes follow, and nothing after its release', () => {
+    const [store, twin] = [new PagedStore(), new PagedStore()];
+    const overwrite = (round: number): void => {
+      for (let from = 0; from < 2000; from += 50)
+        for (const each of [store, twin])
+          each.apply(Array.from({ length: 50 }, (_, n) => writeLine(`k${from + n}`, `${round}`.padEnd(100))));
+    };
+    overwrite(0);
+    const [hold, state] = [store.hold(), store.versions.usedBytes];
+    for (let round = 1; round < 15; round++) overwrite(round);
+    const kept = store.versions.usedBytes - twin.versions.usedBytes;
+    assert.ok(kept > state / 2 && kept <= state, `${kept} of ${state} bytes`);
+    store.versions.release(hold);
+    assert.equal(store.versions.usedBytes, twin.versions.usedBytes);
+  });
+});
+
+describe('the entries of a store', () => {
+  it('stay the same for a transfer or a backup, while the store reuses their memory', () => {
+    const store = new PagedStore();
+    const overwrite = (round: number): void =>
+      store.apply(Array.from({ length: 500 }, (_, n) => writeLine(`k${n}`, `${round}é`.padEnd(400))));
+    overwrite(0);
+    const entries = store.entries();
+    const texts = entries.map(String);
+    for (let round = 1; round < 10; round++) overwrite(round);
+    assert.deepEqual(entries.map(String), texts);
+  });
+
+  it('are refused if a reader could not find the end of a line, or a page for a key', () => {
+    for (const text of ['\x031 \nk\tno end', '\x03\nk\tv\n', '\x041\nk\tv'])
+      assert.throws(() => new PagedStore().load(new StoredText(text)), /malformed/);
+  });
+});
+
+describe('a live query that runs in another thread', () => {
+  for (const [write, runs] of [['b\t2', 2], ['b', 2], ['c\t2', 1]] as const)
+    it(`runs ${runs} times if ${JSON.stringify(write)} becomes safe while it reads from a to c`, () => {
+      const due = new Set<() => void>();
+      const timer = (expire: () => void): object => ({ start: () => due.add(expire) });
+      const pass = (): void => due.forEach((expire) => (due.delete(expire), expire()));
+      const asked: Watcher[] = [];
+      const watches = new Watches({ Timers: { timer } } as unknown as Ports, {
+        isCurrent: () => true,
+        ask: (_line, _linearizable, watcher) => asked.push(watcher),
+      });
+      watches.set({ dispatch: () => true } as unknown as Client, { kind: 'begin', watch: 1, call: 'j["q"]' });
+      pass();
+      watches.changed(['a\tseen by the run']);
+      asked[0]!.began();
+      watches.changed([write]);
+      asked[0]!.read([['a', 'c']]);
+      asked[0]!.answer({ kind: 'answered', answer: '=j1' });
+      pass();
+      assert.equal(asked.length, runs);
+    });
+});
