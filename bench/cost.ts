@@ -57,7 +57,7 @@ async function paced(cluster: Cluster): Promise<void> {
   const start = performance.now();
   for (let done = 1; done <= seconds * rate; done++) {
     await write(cluster, NODE);
-    await sleep(start + (1000 * done) / rate - performance.now());
+    await sleep(Math.max(0, start + (1000 * done) / rate - performance.now()));
   }
 }
 

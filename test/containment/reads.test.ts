@@ -81,7 +81,7 @@ describe('the queries of members with real threads', function () {
       await until(() => log.some((line) => line.includes(`line ${at} of a query`)), 'the line', PATIENCE_MS);
     }
     await assert.rejects(inline(1).hasBug(), { code: 'COTERIE_E_CALL_FAILED', message: /balance/ });
-    await until(() => log.some((line) => /query hasBug threw: TypeError[^]*ledger\.js/.test(line)), 'the stack', PATIENCE_MS);
+    await until(() => log.some((line) => /query hasBug threw: TypeError[^]*ledger\.[jt]s/.test(line)), 'the stack', PATIENCE_MS);
   });
 
   for (const [way, clientOf] of Object.entries({ program: own, socket })) {
@@ -150,7 +150,7 @@ describe('the queries of members with real threads', function () {
   it('wait without quorum, also in the thread of the program', async () => {
     await inline(1).transfers();
     await Promise.all([2, 3].map((node) => members.get(node)!.close()));
-    await until(async () => !(await members.get(1)!.health()).ready, 'the loss of quorum', PATIENCE_MS);
+    await until(async () => /no quorum/.test((await members.get(1)!.health()).reason ?? ''), 'the loss of quorum', PATIENCE_MS);
     for (const client of [inline(1), own(1)])
       await assert.rejects(client.withOptions({ timeout: 300 }).transfers(), /no answer.*no quorum/);
     const waiting = inline(1).audit();

@@ -3,9 +3,14 @@ import type { Clock, Timer, Timers } from '@coterie/sdk';
 /** The largest number of milliseconds for a timeout of Node, which takes a larger one for 1. */
 const LONGEST = 2 ** 31 - 1;
 
+/** A timeout of this age is replaced at a restart. Waking an idle process in vain costs a hundred times as much. */
+const REPLACE_AFTER_MS = 5;
+/** Node.js truncates its clock, so a timeout can fire a millisecond early. From this length on, it gets one more. */
+const PADDED_FROM_MS = 20;
+
 /**
- * Timers on the event loop. The ring restarts its timers at every token, but few of them run out. So a restart only
- * moves a deadline, and a timeout that fires too early is set again.
+ * Timers on the event loop. A busy ring restarts its timers at every token, but few of them run out. So a restart in quick
+ * succession only moves a deadline, and a timeout that fires too early is set again.
  */
 export class SystemTimers implements Timers {
   constructor(private readonly clock: Clock) {}
@@ -19,7 +24,8 @@ class SystemTimer implements Timer {
   running = false;
   private deadline = 0;
   private timeout: NodeJS.Timeout | undefined;
-  /** The time at which `timeout` fires. */
+  /** The times at which `timeout` was set, and at which it fires. */
+  private armedAt = 0;
   private wake = 0;
   private readonly fire = () => this.fired();
 
@@ -32,27 +38,26 @@ class SystemTimer implements Timer {
     const now = this.clock.now();
     this.deadline = now + milliseconds;
     this.running = true;
-    if (this.timeout === undefined) this.arm(now);
-    else if (this.wake > this.deadline) {
-      clearTimeout(this.timeout);
-      this.arm(now);
-    } else this.timeout.ref();
+    if (this.timeout !== undefined && this.wake <= this.deadline && now - this.armedAt < REPLACE_AFTER_MS) return;
+    clearTimeout(this.timeout);
+    this.arm(now);
   }
 
   stop(): void {
     this.running = false;
-    this.timeout?.unref();
+    clearTimeout(this.timeout);
+    this.timeout = undefined;
   }
 
   private arm(now: number): void {
-    const delay = Math.min(Math.max(0, Math.ceil(this.deadline - now)), LONGEST);
+    const delay = Math.min(Math.max(0, Math.ceil(this.deadline - now)), LONGEST - 1);
+    this.armedAt = now;
     this.wake = now + delay;
-    this.timeout = setTimeout(this.fire, delay);
+    this.timeout = setTimeout(this.fire, delay < PADDED_FROM_MS ? delay : delay + 1);
   }
 
   private fired(): void {
     this.timeout = undefined;
-    if (!this.running) return;
     const now = this.clock.now();
     if (now < this.deadline) {
       this.arm(now);

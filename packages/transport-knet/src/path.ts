@@ -18,6 +18,9 @@ const SEGMENT = 1280;
 /** A smaller MTU is certain after so many answered pings in a row: lost probes alone do not tell it from packet loss. */
 const CERTAIN = 6;
 
+/** A path without much traffic is probed with at most one ping in this time: the probes are a thousand times as large. */
+const IDLE_PROBE_INTERVAL_MS = 3000;
+
 /** The transport, as its paths see it. */
 export interface PathOwner {
   readonly signals: Signals;
@@ -49,7 +52,8 @@ export class Path implements Candidate {
   private mtu: MtuSearch;
   /** True if the system has refused a packet as too long for the interface. The size in use may then be too large. */
   private mtuDoubted = false;
-  /** The number of data bytes that had been sent when the MTU was verified last. */
+  /** When the MTU was verified last, and the number of data bytes that had been sent then. */
+  private verifiedAt = -Infinity;
   private sentAtVerify = 0;
   /** The number of pings that have been answered since a probe of the size in use was lost. */
   private sinceShrink = Infinity;
@@ -145,14 +149,15 @@ export class Path implements Candidate {
     if (!this.up) return next;
     if (now >= this.loss.due) this.pingForLoss(now);
     const { size } = mtu;
-    if (pinging || this.mtuDoubted) this.verifyMtu(now);
+    const probing = pinging && (this.isBusy || this.loss.recent || now - this.verifiedAt >= IDLE_PROBE_INTERVAL_MS);
+    if (probing || this.mtuDoubted) this.verifyMtu(now);
     if (pinging && this.loss.recent) mtu.probeLarger();
     const { mtu: configured, mtuInterval } = owner.settings();
     mtu.beat(now, pings.latency.mean, pings.answered, mtuInterval);
     if (mtu.size < size) this.sinceShrink = 0;
     if (pinging && !mtu.isSearching && !this.loss.recent)
       this.mtuReport.settled(mtu.size, configured !== 0 && mtu.isLimited ? configured : undefined, now);
-    this.segmentation.beat(pinging);
+    this.segmentation.beat(probing || (pinging && this.segmentation.isInDoubt));
     return Math.min(next, mtu.due, this.loss.due);
   }
 
@@ -217,10 +222,14 @@ export class Path implements Candidate {
     this.loss.sent(now, true);
   }
 
+  private get isBusy(): boolean {
+    return this.traffic.sent.bytes[PacketKind.data]! - this.sentAtVerify > LARGEST_IDLE_CHECK;
+  }
+
   private verifyMtu(now: number): void {
-    const sent = this.traffic.sent.bytes[PacketKind.data]!;
-    const busy = this.mtuDoubted || sent - this.sentAtVerify > LARGEST_IDLE_CHECK;
-    this.sentAtVerify = sent;
+    const busy = this.mtuDoubted || this.isBusy;
+    this.verifiedAt = now;
+    this.sentAtVerify = this.traffic.sent.bytes[PacketKind.data]!;
     this.mtuDoubted = false;
     this.mtu.verify(now, this.pings.latency.mean, busy);
   }

@@ -1,8 +1,8 @@
 import { CoterieError, type KnetSettings, type TotemTransportSettings } from '@coterie/sdk';
 import './errors.js';
 
-/** With no link to fail over to, more frequent pings would only wake an idle process. */
-const MIN_SOLE_PING_INTERVAL_MS = 250;
+/** With no link to fail over to, more frequent pings would only wake an idle process. It is corosync's shortest default. */
+const MIN_SOLE_PING_INTERVAL_MS = 750;
 
 /** The keys that package.json declares in `totem`. */
 interface TotemKeys {

@@ -53,15 +53,15 @@ describe('the settings of knet', () => {
     });
     assert.deepEqual(settings.compression, { model: 'zlib', threshold: 50, level: 6 });
     const [derived, explicit] = deprecated!.links;
-    assert.deepEqual(settings, { ...deprecated, links: [{ ...derived, solePingInterval: 250 }, explicit] });
+    assert.deepEqual(settings, { ...deprecated, links: [{ ...derived, solePingInterval: 750 }, explicit] });
   });
 
-  it('ping the only link to a member four times a second, unless it is down or an answer is late', () => {
+  it('ping the only link to a member every 750 ms, unless it is down or an answer is late', () => {
     const pings = new Pings(load({ token: 400 }).settings.links[0]!);
     pings.sent(0);
     assert.equal(pings.due(true), 100);
     pings.up = true;
-    assert.deepEqual([pings.due(true), pings.due(false)], [250, 100]);
+    assert.deepEqual([pings.due(true), pings.due(false)], [750, 100]);
     pings.judge(30, true);
     assert.equal(pings.due(true), 25);
   });
