@@ -1,5 +1,5 @@
 import type { Client } from '../../ports/clients.js';
-import type { Counter } from '../../ports/runtime.js';
+import type { Counter, Timer } from '../../ports/runtime.js';
 import type { NodeId } from '../../ring.js';
 import type { ActionRunner, Attempt } from '../actions/action-runner.js';
 import { ActionScheduler, type ActionPlan } from '../actions/action-scheduler.js';
@@ -19,6 +19,12 @@ import { Scheduled } from './scheduled.js';
 import { SchemaChanges } from './schema-changes.js';
 import { isShifting } from './shift-progress.js';
 import { continueShift } from './time-shift.js';
+
+/**
+ * Every member pays for each record, and little for each call in it. So, as in Nagle's algorithm, calls wait while this node's last
+ * record is not safe yet, but only for so long after it: a slow disk or network keeps its pipeline.
+ */
+const MAX_GATHER_MS = Number(process.env['GATHER'] ?? 8);
 
 /** What runs beside the transactions on this node. */
 export interface ExecutorDependencies {
@@ -45,6 +51,9 @@ export class Executor {
   private readonly conflicts: Counter;
   /** The running attempts whose calls may have killed another node. */
   private readonly suspects = new Set<Attempt>();
+  /** It runs while calls gather for the next record. */
+  private readonly gathering: Timer;
+  private records = 0;
   private turns: NodeId[] = [];
   /** True: a record or a claim of this node is underway. */
   private underway = false;
@@ -71,6 +80,7 @@ export class Executor {
     );
     this.schemaChanges = new SchemaChanges(runtime.schemas, peers);
     this.conflicts = ports.Counters.counter('conflicts');
+    this.gathering = ports.Timers.timer(() => this.gathered());
   }
 
   /** When there is something to do without any call. */
@@ -85,6 +95,7 @@ export class Executor {
   reset(): void {
     this.calls.refuseAll();
     this.calls.settled(false);
+    this.gathering.stop();
     this.turns = [];
     this.pending = undefined;
     this.underway = false;
@@ -97,7 +108,7 @@ export class Executor {
     if (!sender.writable()) {
       this.calls.refuseAll();
       if (place === 0) this.commit(EMPTY_RECORD);
-    } else if (place < 0 && this.calls.isEmpty && this.due > sender.now()) return;
+    } else if (place < 0 && !this.hasCalls && this.due > sender.now()) return;
     else if (place < 0 && turns.length > 0) this.claim();
     else this.execute();
   }
@@ -119,9 +130,19 @@ export class Executor {
       this.pending = undefined;
       if (!committed && kind === 'commit') this.conflicts.value++;
     }
-    if (!this.calls.isEmpty || this.turns[0] === nodeId || this.dependencies.runner.finished.size > 0)
+    if (this.hasCalls || this.turns[0] === nodeId || this.dependencies.runner.finished.size > 0)
       this.sender.requestToken();
     return whenSafe;
+  }
+
+  /** True: calls wait for the token, and for nothing else. */
+  get hasCalls(): boolean {
+    return !this.calls.isEmpty && !this.gathering.running;
+  }
+
+  private gathered(): void {
+    this.gathering.stop();
+    if (!this.calls.isEmpty) this.sender.requestToken();
   }
 
   private committed(): ((safe: boolean) => void) | undefined {
@@ -132,7 +153,9 @@ export class Executor {
     for (const attempt of suspects) this.suspects.add(attempt);
     for (const attempt of reported) this.suspects.delete(attempt);
     const start = runner.committed(leased, reported);
+    const { records } = this;
     return (safe) => {
+      if (records === this.records) this.gathered();
       for (const outcome of outcomes) statistics.add(...outcome);
       if (!safe) for (const attempt of suspects) this.suspects.delete(attempt);
       start(safe);
@@ -176,6 +199,8 @@ export class Executor {
     this.pending = { errors: batch.errors, outcomes: batch.outcomes, ...plan };
     this.commit(batch.record());
     calls.sent(taken);
+    this.records++;
+    if (taken.length > 0 && batch.hasRoom && MAX_GATHER_MS > 0) this.gathering.start(MAX_GATHER_MS);
   }
 
   private commit(record: CommitRecord): void {

@@ -148,7 +148,7 @@ export class TablesForm implements Form {
 
   submit(batch: CallBatch, client: Client): void {
     this.executor.calls.add(client, this.ports.Sessions.of(client), batch, this.ports.Clock.now());
-    this.sender.requestToken();
+    if (this.executor.hasCalls) this.sender.requestToken();
   }
 
   drop(client: Client): void {
