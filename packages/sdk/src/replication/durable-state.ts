@@ -310,8 +310,9 @@ export class DurableState<T> implements Keeper, Disk {
   }
 
   private suffice(nodes: ReadonlySet<NodeId>): boolean {
-    const { members, decision } = this.epochs;
-    if (members.every((node) => nodes.has(node))) return true;
+    const { members, decision, volatile } = this.epochs;
+    // While `durable` is rolled out, a change is as durable as the members can make it.
+    if (members.every((node) => nodes.has(node) || volatile.includes(node))) return true;
     // A quorum device, or a corosync node, can make any single node quorate.
     if (decision === undefined || decision.hasWitness || this.custody?.byMajority !== true) return false;
     return 2 * nodes.size > members.length && decision.isMajority(nodes);

@@ -14,7 +14,7 @@ import { RingLog, unknownLog } from './log-summary.js';
 import { most } from './majority.js';
 import { NodeState, type Knowledge } from './node-state.js';
 import { giveUp, preserve, type Disk, type Transfer } from './replacement.js';
-import { Flag, REPORT, Report, flagsOf } from './report.js';
+import { Flag, REPORT, Report, flagsOf, isVolatile } from './report.js';
 import { on } from './sync-delivery.js';
 
 /** How long requests wait for the disks of the members, before they are refused. */
@@ -44,6 +44,8 @@ export class EpochTracker implements Custodian, Ballots {
   log: RingLog;
   /** Undefined: the state is not durable. */
   disk: Disk | undefined;
+  /** The members whose code does not make the state durable, and which so never report a disk. */
+  volatile: readonly NodeId[] = [];
   /** Of the synchronisation that is running. */
   reports = new Map<NodeId, Report>();
   /** Of the ring that was synchronised last. Undefined: it has ended, or has excluded this node. */
@@ -243,6 +245,7 @@ export class EpochTracker implements Custodian, Ballots {
     const peers = custody.recovery?.peers;
     const suspended = [...(peers?.suspended ?? []), ...custody.speakers.filter((node) => !reports.has(node))];
     this.log = logOf(round);
+    this.volatile = taking.flatMap(([node, report]) => (isVolatile(report) ? node : []));
     this.messages = 0;
     this.decision = peers
       ? new EpochDecision({ ...round, ...peers, suspended, speakers: [...reports.keys()] })
@@ -400,7 +403,15 @@ export class EpochTracker implements Custodian, Ballots {
     const flags =
       node.flags |
       Flag.catchesUp |
-      flagsOf({ quorate, lenient: !byMajority, timedOut, forces, leaving, countsMessages });
+      flagsOf({
+        quorate,
+        lenient: !byMajority,
+        timedOut,
+        forces,
+        leaving,
+        countsMessages,
+        volatile: this.disk === undefined,
+      });
     const text = `${flags & REPORTED} ${saved} ${listed.join()}`;
     if (text === this.sent) return true;
     const report: Report = {

@@ -40,6 +40,8 @@ export const Flag = {
   catchesUp: 16384,
   /** Its release reports the position of a state in memory. */
   countsMessages: 32768,
+  /** Its code does not make the state durable. */
+  volatile: 65536,
 } as const;
 
 export const REPORT = 0xfff8;
@@ -69,6 +71,11 @@ export type Reports = ReadonlyMap<NodeId, Report>;
 
 export function has(report: Pick<Report, 'flags'> | undefined, flag: number): boolean {
   return report !== undefined && (report.flags & flag) !== 0;
+}
+
+/** @param first a member's report in the synchronisation. Earlier releases lack the flag, and leave out the log if the state is not durable. */
+export function isVolatile(first: Report): boolean {
+  return has(first, Flag.volatile) || (has(first, Flag.catchesUp) && first.log === undefined);
 }
 
 export function flagsOf(set: Readonly<Partial<Record<keyof typeof Flag, boolean>>>): number {
