@@ -112,7 +112,7 @@ describe('a deployment of an engine with tables', function () {
     await client.put(2, { cents: 500 });
     assert.deepEqual(await c.use(plain, 3).get(2), { euros: 5 });
     await assert.rejects(client.raise(2, 'cents'), /does not fit the earlier shape/);
-    await assert.rejects(client.find('cents', 500), /"migrate" has not been called/);
+    assert.deepEqual(await client.find('cents', 500), [2, 5]);
     await assert.rejects(client.migrate(), /these do not: 3/);
     await install(next, [3]);
     c.crash(3);
@@ -138,18 +138,24 @@ describe('a deployment of an engine with tables', function () {
   });
 
   it('names the row at which a migration throws, and goes on with corrected code', async () => {
-    const up = (row: Row) => (assert.notEqual(row['euros'], 250, 'too dear'), toCents.up(row));
-    const { c, install } = await deployed(plain);
+    const up = (row: Row) => (assert.notEqual(row['euros'], 2950, 'too dear'), toCents.up(row));
+    const { c, code, install } = await deployed(plain);
     const client = c.use(plain);
-    await client.fill(300);
+    await client.fill(3000);
     await install(shopOf({ migrations: [{ ...toCents, up }] }));
-    await assert.rejects(migrated(c, client), /the migration of items is stuck: row 250: too dear/);
-    await client.raise(299, 'cents');
+    await assert.rejects(client.migrate(), /has not begun: items: row 2950: too dear/);
+    await install(shopOf({ migrations: [toCents] }));
+    // Past the point of no return, only other code can still fail.
+    assert.equal(await client.migrate(), 'running');
+    for (const id of c.ids) code.set(id, shopOf({ migrations: [{ ...toCents, up }] }));
+    for (const id of c.ids) c.restart(id);
+    await assert.rejects(migrated(c, client), /the migration of items is stuck: row 2950: too dear/);
+    await client.raise(2999, 'cents');
     await install(shopOf({ migrations: [toCents] }));
     await c.run(6000);
     assert.deepEqual(
-      [await client.migrate(), await client.get(250)],
-      ['done', { name: 'item 250', cents: 25_000 }],
+      [await client.migrate(), await client.get(2950)],
+      ['done', { name: 'item 2950', cents: 295_000 }],
     );
   });
 

@@ -99,6 +99,9 @@ const commands = [
   'j["migrate"]',
   'j["$retry",1]',
   'j["$drop",1]',
+  'j["$repair",{"kind":"set","table":"rows","key":"key","row":1,"create":true}]',
+  'j["$repair",{"kind":"load","table":"rows","rows":[["key",1,0]],"replace":true}]',
+  'j["$repair",{"kind":"drop","table":"rows"}]',
 ];
 const requests: readonly (readonly [id: number, text: string])[] = [
   ...commands.map((text) => [RequestId.calls, text] as const),
@@ -107,6 +110,10 @@ const requests: readonly (readonly [id: number, text: string])[] = [
   [RequestId.watch, 'j["get","key"]'],
   [RequestId.listen, 'changed'],
   [RequestId.scan, '\t"key"'],
+  [RequestId.inspect, 'j{"kind":"find","table":"rows","where":{"key":1},"limit":2}'],
+  [RequestId.inspect, 'j{"kind":"try","table":"rows","rows":[["key",1,0]]}'],
+  [RequestId.inspect, 'j{"kind":"snapshot","table":"rows"}'],
+  [RequestId.inspect, 'j{"kind":"read","part":"pages"}'],
   [RequestId.attach, '"caller"'],
   [RequestId.leave, ''],
 ];

@@ -31,6 +31,7 @@ import type { Version } from './version.js';
 import {
   Attach,
   CallBatch,
+  InspectRequest,
   JsonResponse,
   Leave,
   Listen,
@@ -252,6 +253,14 @@ export class DefinedEngine implements Engine {
     else client.respond(RequestId.scan, CsError.OK, ScanPage, scan(this.replica.tables.store, request));
   }
 
+  /** Not `readOnly` either. */
+  @Request(RequestId.inspect, InspectRequest)
+  inspect(request: InspectRequest, client: Client): void {
+    if (!this.replica.complete) client.respond(RequestId.inspect, CsError.TRY_AGAIN);
+    else if (!this.replica.usesTables) client.respond(RequestId.inspect, CsError.NOT_SUPPORTED);
+    else this.tablesForm!.inspections.answer(request, client);
+  }
+
   @Request(RequestId.sizes, empty)
   sizes(_: undefined, client: Client): void {
     if (!this.replica.complete) client.respond(RequestId.sizes, CsError.TRY_AGAIN);
@@ -313,7 +322,8 @@ export class DefinedEngine implements Engine {
       this.proposal = applied === undefined ? { text: step.json } : undefined;
     if (applied === undefined) return client && refuseStep(client, step);
     const stability: StepStability = (this.stability = { safe: undefined, waiting: undefined });
-    if (applied.significant === true || step.kind === 'settings') this.watches.changed(applied.writes);
+    if (applied.significant === true || applied.writes !== undefined || step.kind === 'settings')
+      this.watches.changed(applied.writes);
     this.ports.Stability.reached((safe) => {
       stability.safe = safe;
       if (applied.events.length > 0) this.listeners.tell(applied.events, safe);

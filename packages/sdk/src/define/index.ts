@@ -34,17 +34,30 @@ export {
   type PageRequest,
 } from './inspector.js';
 export { parsePlainJson, toPlainJson } from './plain-json.js';
+export { EngineAdmin } from './repair/admin.js';
+export { snapshotOfEntries } from './repair/table-snapshot.js';
+export type {
+  EngineSchema,
+  LoadCounts,
+  LoadTrial,
+  TableDescription,
+  TableRow,
+  TableSnapshot,
+} from './repair/types.js';
 export {
   table,
   type EngineTable,
   type EngineTableOptions,
+  type KeyBounds,
   type KeyRange,
   type MapsOf,
+  type PageRange,
   type ReadonlyEngineTable,
   type ReadonlyTablesOf,
   type RowKey,
   type RowMigration,
   type TableIndex,
+  type TablePage,
   type TablesOf,
   type TableType,
 } from './tables/table.js';

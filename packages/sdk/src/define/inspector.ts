@@ -7,9 +7,11 @@ import type { ActionFailure } from './actions/action-rows.js';
 import type { ClockReport } from './clock/report.js';
 import { serviceOf } from './define-engine.js';
 import type { Sizes } from './limits/quota.js';
+import { ask } from './repair/ask.js';
+import type { EngineSchema } from './repair/types.js';
 import { decodeKey } from './storage/keys.js';
 import { Prefix, type Pair } from './storage/keyspace.js';
-import { rowPrefix, type Catalog } from './tables/catalog.js';
+import { parseCatalog, rowPrefix } from './tables/catalog.js';
 import { storedRow } from './tables/rows.js';
 import { timerOf } from './timer-queue.js';
 import { use } from './use.js';
@@ -79,10 +81,12 @@ export class EngineInspector implements AsyncDisposable {
 
   async overview(): Promise<EngineOverview> {
     const count = async (key: string): Promise<number> => Number((await this.get(key)) ?? 0);
-    const { tables } = JSON.parse((await this.get(Prefix.catalog)) ?? '{"tables":[]}') as Catalog;
+    const { tables } = parseCatalog(await this.get(Prefix.catalog));
+    const declared = await this.tables();
+    const nameOf = (name: string): string => declared.find(({ storedAs }) => storedAs === name)?.name ?? name;
     return {
       tables: await Promise.all(
-        tables.map(async ({ name }) => ({ name, rows: await count(Prefix.rowCount + name) })),
+        tables.map(async ({ name }) => ({ name: nameOf(name), rows: await count(Prefix.rowCount + name) })),
       ),
       ...((await this.sizes()) ?? { bytes: await count(Prefix.usedBytes) }),
       failingActions: await count(Prefix.failureCount),
@@ -90,12 +94,17 @@ export class EngineInspector implements AsyncDisposable {
   }
 
   /** In the order of their keys, and in the shape in which they are stored. */
-  rows(table: string, page: PageRequest = {}): Promise<InspectedPage<{ key: unknown; row: unknown }>> {
-    const prefix = rowPrefix(table);
+  async rows(table: string, page: PageRequest = {}): Promise<InspectedPage<{ key: unknown; row: unknown }>> {
+    const prefix = rowPrefix((await this.tables()).findLast(({ name }) => name === table)?.storedAs ?? table);
     return this.page(prefix, page, ([key, row]) => ({
       key: decodeKey(key.slice(prefix.length)),
       row: storedRow(row),
     }));
+  }
+
+  /** The fields of each index of a table. None on a node of an earlier release. */
+  async indexes(table: string): Promise<readonly (readonly string[])[]> {
+    return (await this.tables()).findLast(({ name }) => name === table)?.indexes ?? [];
   }
 
   /** By name, and then by time. */
@@ -176,6 +185,16 @@ export class EngineInspector implements AsyncDisposable {
       return (await this.connection.call(RequestId.sizes, empty, undefined, JsonResponse)) as Sizes;
     } catch (error) {
       if (error instanceof ServiceError && error.csError === CsError.INVALID_PARAM) return undefined;
+      throw error;
+    }
+  }
+
+  /** None on a node of an earlier release, where each table is stored under its name. */
+  private async tables(): Promise<EngineSchema['tables']> {
+    try {
+      return (await ask<EngineSchema>(this.connection, { kind: 'schema' })).value.tables;
+    } catch (error) {
+      if (error instanceof ServiceError && error.csError === CsError.INVALID_PARAM) return [];
       throw error;
     }
   }

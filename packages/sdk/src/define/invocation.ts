@@ -1,7 +1,7 @@
 import { attempt } from '../attempt.js';
 import { CoterieError } from '../coterie-error.js';
 import { cancelTimer, setActionId } from './actions/action-rows.js';
-import { LimitError } from './limit-error.js';
+import { InvalidCallError, LimitError } from './limit-error.js';
 import type { WriteSet } from './storage/write-set.js';
 import { addTimer } from './timer-queue.js';
 import { readValue, writeValue } from './values.js';
@@ -135,7 +135,7 @@ export function invalid(message: string): string {
 export function failed(error: unknown, rolledBack: boolean): string {
   const data = attempt(() => dataOf(error));
   return failure({
-    kind: error instanceof LimitError ? error.kind : 'FAILED',
+    kind: error instanceof LimitError ? error.kind : error instanceof InvalidCallError ? 'INVALID' : 'FAILED',
     ...describe(error),
     ...(data && { data }),
     ...(rolledBack && { rolledBack }),

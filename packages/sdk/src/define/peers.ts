@@ -15,6 +15,7 @@ export class Peers {
   readonly delivery: SyncDelivery = on(MessageId.hello, Hello, ({ ring, code, clock }, from) => {
     if (this.ring === undefined || !sameRing(ring, this.ring)) return;
     this.summaryByNode.set(from, code);
+    this.summaries = [...this.summaryByNode.values()];
     if (Number.isSafeInteger(code.capacity) && code.capacity! > 0) this.capacities.set(from, code.capacity!);
     else this.capacities.delete(from);
     if (clock !== undefined) this.clock.heard(from, clock);
@@ -22,6 +23,7 @@ export class Peers {
   private readonly summaryByNode = new Map<NodeId, CodeSummary>();
   /** It outlasts the ring: a node that restarts has to find a state that it can hold. */
   private readonly capacities = new Map<NodeId, number>();
+  private summaries: readonly CodeSummary[] = [];
   private readonly own: CodeSummary;
   private ring: RingId | undefined;
   private announced = false;
@@ -37,16 +39,31 @@ export class Peers {
       gone: spec.gone !== undefined,
       capacity: tables && capacity,
       names: tables && [...commands.keys(), ...actions.keys()],
-      tables: tables?.map(({ name, shape, indexes }) => ({
-        name,
+      tables: tables?.map(({ storedAs, shape, indexes }) => ({
+        name: storedAs,
         shape,
         indexes: indexes.map(({ signature }) => signature),
+        since: indexes.map(({ since }) => since),
+        derivations: indexes.map(({ derivation }) => derivation),
       })),
+      cron: spec.cron ?? {},
+      durable: spec.durable === true,
     };
   }
 
-  get codes(): CodeSummary[] {
-    return [...this.summaryByNode.values()];
+  /** The same list as long as it has not changed. */
+  get codes(): readonly CodeSummary[] {
+    return this.summaries;
+  }
+
+  /** Differs for each ring. */
+  get ringName(): string {
+    return `${this.ring?.representative}.${this.ring?.sequence}`;
+  }
+
+  /** True: a member has tables, and an SDK that knows no derived indexes, no clearing, and no schedules but its own. */
+  get hasEarlierRelease(): boolean {
+    return this.codes.some(({ tables, cron }) => tables !== undefined && cron === undefined);
   }
 
   /** True: no member runs the engine with an SDK from before tables. */
@@ -86,6 +103,7 @@ export class Peers {
     this.ring = ring;
     this.announced = false;
     this.summaryByNode.clear();
+    this.summaries = [];
     this.clock.reset();
   }
 

@@ -9,5 +9,6 @@ export * from './wire/commands.js';
 export * from './wire/events.js';
 export * from './wire/lines.js';
 export * from './wire/members.js';
+export * from './wire/repair.js';
 export * from './wire/requests.js';
 export * from './wire/steps.js';

@@ -48,6 +48,16 @@ export function firstWith(keyspace: Keyspace, prefix: string): Pair | undefined 
   return keyspace.seek(prefix, prefixEnd(prefix));
 }
 
+/** Seeks anew for each pair, so the keyspace may change meanwhile. */
+export function* pairsWith(keyspace: Keyspace, prefix: string): Generator<Pair, void> {
+  for (
+    let pair = firstWith(keyspace, prefix);
+    pair !== undefined;
+    pair = keyspace.seek(successor(pair[0]), prefixEnd(prefix))
+  )
+    yield pair;
+}
+
 /** A write, as records and the log have it. Without a value it deletes the key. */
 export function writeLine(key: string, value: string | undefined): string {
   return value === undefined ? key : `${key}\t${value}`;

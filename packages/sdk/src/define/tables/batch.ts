@@ -5,7 +5,8 @@ import { Quota, SHORT_ANSWER_CHARS } from '../limits/quota.js';
 import { Prefix } from '../storage/keyspace.js';
 import { WriteSet } from '../storage/write-set.js';
 import { MAX_VALUE_BYTES } from '../values.js';
-import { readCatalog, type Catalog } from './catalog.js';
+import { alterCatalog, hasDerived, noteMaintained, type Catalog, type DerivedIndex } from './catalog.js';
+import { firstPending } from './derived-entries.js';
 import type { TableMachine } from './machine.js';
 import type { CallGroup, CommitRecord } from './record.js';
 import type { Runtime } from './runtime.js';
@@ -112,20 +113,28 @@ export class Batch {
 
   /** `change` gets a copy of the catalog. */
   alter(change: (catalog: Catalog) => void): void {
-    const catalog = readCatalog(this.writes);
-    change(catalog);
-    this.catalog = catalog;
-    this.writes.put(Prefix.catalog, JSON.stringify(catalog));
+    this.catalog = alterCatalog(this.writes, change);
   }
 
   record(): CommitRecord {
     const { groups, answers, events, writes } = this;
+    if (hasDerived(this.catalog) && groups.length + writes.bytes > 0) this.noteDerived();
     if (writes.growth !== 0) writes.put(Prefix.usedBytes, `${this.usedBytes + writes.growth}`);
     return { groups, answers, events, writes: writes.lines() };
   }
 
+  /** Tells the other nodes that the derived indexes are maintained, and which of them have pending rows. */
+  private noteDerived(): void {
+    const { writes } = this;
+    const all = ({ tables }: Catalog): DerivedIndex[] => tables.flatMap(({ derived = [] }) => derived);
+    const hasPending = (index: DerivedIndex): boolean => firstPending(writes, index) !== undefined;
+    noteMaintained(writes);
+    if (all(this.catalog).some((index) => hasPending(index) !== (index.hasPending === true)))
+      this.alter((catalog) => all(catalog).forEach((index) => (index.hasPending = hasPending(index))));
+  }
+
   /** @throws LimitError if the transaction exceeds a limit */
-  private accept({ writes, events, hasBriefKey }: Transaction, answer: string): void {
+  private accept({ writes, events, hasBriefKey, catalog }: Transaction, answer: string): void {
     let eventBytes = 0;
     for (const [name, line] of events) eventBytes += Buffer.byteLength(JSON.stringify(name) + line) + 2;
     if (writes.bytes + eventBytes + Buffer.byteLength(answer) > MAX_TRANSACTION_BYTES)
@@ -136,6 +145,7 @@ export class Batch {
     if (answer.length > SHORT_ANSWER_CHARS) this.quota.admitAnswer(writes, answer);
     if (writes.bytes > 0) this.quota.admit(this.writes, writes, hasBriefKey);
     this.writes.absorb(writes);
+    this.catalog = catalog;
     for (const event of events) this.events.push(event);
     this.otherBytes += eventBytes;
   }

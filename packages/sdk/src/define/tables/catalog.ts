@@ -1,6 +1,12 @@
 import { encodePart } from '../storage/keys.js';
 import { Prefix, type Keyspace } from '../storage/keyspace.js';
-import type { IndexSchema } from './schema.js';
+import type { WriteSet } from '../storage/write-set.js';
+import { storedIn, type IndexSchema, type TableSchema } from './schema.js';
+
+/** The revision up to which the derived indexes are maintained. Records of an earlier release leave it behind. */
+const MAINTAINED_KEY = `${Prefix.catalog}r`;
+/** The stored shape of a table that is being cleared. An earlier release would take its rows for valid, and refuses this shape. */
+const CLEARING_SHAPE = 1_000_000;
 
 /** A pass over all rows of a table. */
 export interface Backfill {
@@ -17,14 +23,47 @@ export interface CatalogIndex extends IndexSchema {
   backfill?: Backfill;
 }
 
+/** An index on fields that a migration changes. It is computed through `up`, until no row has an earlier shape than `since`. */
+export interface DerivedIndex extends CatalogIndex {
+  readonly since: number;
+  readonly derivation: string;
+  /** For the keys of `derived-entries.ts`. */
+  readonly auxiliaryId: number;
+  /** True: code that cannot compute its entries has written rows. */
+  hasPending?: boolean;
+}
+
+/** See `clearing.ts`. */
+export interface Clearing {
+  /** The rows that the table has after it are kept like the entries of an index with this id. */
+  readonly stagingId: number;
+  /** The encoded key from which they have yet to be copied. Absent: the old rows are being deleted. */
+  readonly copyCursor?: string;
+}
+
+/** The pass of `migrate` over the rows of the tables that it would change. */
+export interface MigrationCheck {
+  readonly ring: string;
+  readonly shapes: readonly (readonly [table: string, shape: number])[];
+  readonly began: number;
+  ended?: number;
+  checkedTables: number;
+  cursor: string;
+  growthBytes: number;
+  readonly faults: string[];
+}
+
 export interface CatalogTable {
+  /** `storedAs` of its schema. */
   readonly name: string;
   /** Rows are written in this shape, and none has an earlier one than `oldestShape`. */
   shape: number;
   oldestShape: number;
   indexes: CatalogIndex[];
+  derived?: DerivedIndex[];
   /** Present while a migration runs. */
   backfill?: Backfill;
+  clearing?: Clearing | undefined;
 }
 
 /** The replicated description of the tables. With it, nodes with different code keep the same rules. */
@@ -33,11 +72,87 @@ export interface Catalog {
   nextIndexId: number;
   /** The ids of indexes whose entries have yet to be deleted. */
   readonly dropped: number[];
+  /** True: a member knows neither derived indexes nor clearing. */
+  hasEarlierRelease?: true | undefined;
+  check?: MigrationCheck;
 }
 
+type StoredTable = CatalogTable & { shapeAfterClearing?: number };
+
+/** Without the derived indexes, if an earlier release has written past them. */
 export function readCatalog(keyspace: Keyspace): Catalog {
-  const text = keyspace.get(Prefix.catalog);
-  return text === undefined ? { tables: [], nextIndexId: 0, dropped: [] } : (JSON.parse(text) as Catalog);
+  const catalog = parseCatalog(keyspace.get(Prefix.catalog));
+  if (isOutdated(catalog, keyspace)) for (const table of catalog.tables) dropDerived(catalog, table);
+  return catalog;
+}
+
+export function parseCatalog(text: string | undefined): Catalog {
+  if (text === undefined) return { tables: [], nextIndexId: 0, dropped: [] };
+  const catalog = JSON.parse(text) as Catalog;
+  for (const table of catalog.tables as StoredTable[]) {
+    table.shape = table.shapeAfterClearing ?? table.shape;
+    delete table.shapeAfterClearing;
+  }
+  return catalog;
+}
+
+/** Stores and returns a changed copy of the catalog. */
+export function alterCatalog(writes: WriteSet, change: (catalog: Catalog) => void): Catalog {
+  const catalog = readCatalog(writes);
+  change(catalog);
+  const tables = catalog.tables.map((table): StoredTable =>
+    table.clearing ? { ...table, shape: CLEARING_SHAPE, shapeAfterClearing: table.shape } : table,
+  );
+  writes.put(Prefix.catalog, JSON.stringify({ ...catalog, tables }));
+  if (hasDerived(catalog)) noteMaintained(writes);
+  else if (writes.get(MAINTAINED_KEY) !== undefined) writes.put(MAINTAINED_KEY, undefined);
+  return catalog;
+}
+
+export function hasDerived({ tables }: Catalog): boolean {
+  return tables.some(({ derived }) => derived !== undefined && derived.length > 0);
+}
+
+/** Says that the record of these writes maintains the derived indexes. */
+export function noteMaintained(writes: WriteSet): void {
+  writes.put(MAINTAINED_KEY, `${revisionOf(writes) + 1}`);
+}
+
+/** True: a record has not maintained its derived indexes. */
+export function isOutdated(catalog: Catalog, keyspace: Keyspace): boolean {
+  return hasDerived(catalog) && revisionOf(keyspace) > Number(keyspace.get(MAINTAINED_KEY));
+}
+
+/** @param only the id of one. Default: all of the table. */
+export function dropDerived({ dropped }: Catalog, table: CatalogTable, only?: number): void {
+  if (table.derived === undefined) return;
+  const gone = table.derived.filter(({ id }) => id === (only ?? id));
+  dropped.push(...gone.flatMap(({ id, auxiliaryId }) => [auxiliaryId, id]));
+  table.derived = table.derived.filter((index) => !gone.includes(index));
+}
+
+/** The schema of a table for which there is no code: its rows stay in the shapes in which they are stored. */
+export function schemaOf({ name, shape, indexes }: CatalogTable): TableSchema {
+  const declared = indexes.map((index) => ({ ...index, since: 0, derivation: '' }));
+  return { name, storedAs: name, shape, migrations: [], indexes: declared };
+}
+
+/** This code's tables, and those that only the catalog has. */
+export function allSchemas(declared: readonly TableSchema[], { tables }: Catalog): TableSchema[] {
+  return [...tables.filter(({ name }) => storedIn(declared, name) === undefined).map(schemaOf), ...declared];
+}
+
+export function rowCountOf(keyspace: Keyspace, table: string): number {
+  return Number(keyspace.get(Prefix.rowCount + table) ?? 0);
+}
+
+/** What the keys of a table's valid rows begin with. */
+export function validRowPrefix({ name, clearing }: Pick<CatalogTable, 'name' | 'clearing'>): string {
+  return clearing === undefined ? rowPrefix(name) : indexPrefix(clearing.stagingId);
+}
+
+function revisionOf(keyspace: Keyspace): number {
+  return (JSON.parse(keyspace.get(Prefix.head) ?? '{"revision":0}') as { revision: number }).revision;
 }
 
 export function named<T extends { readonly name: string }>(

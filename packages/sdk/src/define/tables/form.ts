@@ -11,17 +11,21 @@ import type { Quarantine } from '../isolation/quarantine.js';
 import { Trials } from '../isolation/trials.js';
 import { timeLimitOf, type Ports } from '../ports.js';
 import type { Query } from '../queries.js';
+import { Inspections } from '../repair/inspections.js';
+import { Repairs } from '../repair/repairs.js';
 import type { Replica } from '../replica.js';
 import { reply } from '../replies.js';
 import { Prefix } from '../storage/keyspace.js';
 import type { Version } from '../version.js';
 import { TABLES_VERSION, type CallBatch, type QueryOutcome, type Step } from '../wire.js';
 import { WorkReport } from '../work/work-report.js';
-import { named } from './catalog.js';
+import { allSchemas } from './catalog.js';
 import { evaluate } from './evaluate.js';
 import { Executor } from './executor.js';
 import { decodeRecord } from './record.js';
 import { Runtime } from './runtime.js';
+import { storedIn } from './schema.js';
+import { SchemaReport } from './schema-report.js';
 import { SizeGauges } from './size-gauges.js';
 
 /** A command is a transaction on its caller's node, and the members apply its effects. */
@@ -30,7 +34,10 @@ export class TablesForm implements Form {
   readonly runtime: Runtime;
   readonly loopback: Loopback;
   readonly runner: ActionRunner;
+  readonly inspections: Inspections;
+  private readonly repairs: Repairs;
   private readonly gauges: SizeGauges;
+  private readonly schemaReport: SchemaReport;
   private readonly work: WorkReport;
   private readonly trials: Trials;
   private readonly executor: Executor;
@@ -63,13 +70,16 @@ export class TablesForm implements Form {
       settings: this.runtime.settings,
       report: () => void (report.running || report.start(0)),
     });
-    this.gauges = new SizeGauges(engine.name, ports, replica);
+    this.gauges = new SizeGauges(engine.name, ports, replica, this.runtime.schemas);
+    this.schemaReport = new SchemaReport(engine.name, ports, replica, this.runtime.schemas);
     this.work = new WorkReport(engine.name, ports, () => replica.tables.store, replica.peers);
     this.trials = new Trials(this.runtime, quarantine, ports, {
       keyspace: () => replica.tables.store,
       now: () => sender.now(),
       decided: () => void (report.running || report.start(0)),
     });
+    this.repairs = this.runtime.repairs = new Repairs(this.runtime, ports, replica.peers, this.trials);
+    this.inspections = new Inspections(this.runtime, replica, ports.Cluster);
     const dependencies = {
       trials: this.trials,
       runner: this.runner,
@@ -92,14 +102,14 @@ export class TablesForm implements Form {
 
   get contents(): object {
     const { tables } = this.replica;
-    const names = new Set([...this.runtime.schemas, ...tables.catalog.tables].map(({ name }) => name));
-    return Object.fromEntries(Array.from(names, (name) => [name, tables.dump(name)]));
+    const all = allSchemas(this.runtime.schemas, tables.catalog);
+    return Object.fromEntries(all.map(({ name, storedAs }) => [name, tables.dump(storedAs)]));
   }
 
   /** @throws CoterieError COTERIE_E_STATE_UNUSABLE if the tables were migrated beyond this code */
   private checkShapes(): void {
     for (const { name, shape } of this.replica.tables.catalog.tables)
-      if (shape > (named(this.runtime.schemas, name)?.shape ?? shape))
+      if (shape > (storedIn(this.runtime.schemas, name)?.shape ?? shape))
         throw unusable(`its table ${name} has had migration ${shape}, which the code of this node lacks`);
   }
 
@@ -115,6 +125,7 @@ export class TablesForm implements Form {
   /** Soon shows the operator how the tables are. */
   private report(): void {
     this.gauges.changed();
+    this.schemaReport.changed();
     this.work.changed();
   }
 
@@ -122,6 +133,7 @@ export class TablesForm implements Form {
     this.runner.stop();
     this.gauges.stop();
     this.loopback.close();
+    this.schemaReport.stop();
     this.work.stop();
     this.trials.stop();
     this.quarantine.stop();
@@ -138,6 +150,8 @@ export class TablesForm implements Form {
 
   drop(client: Client): void {
     this.executor.calls.drop(client);
+    this.repairs.disconnected(client);
+    this.inspections.disconnected(client);
   }
 
   evaluate(queries: readonly Query[]): QueryOutcome[] {
@@ -160,6 +174,7 @@ export class TablesForm implements Form {
     const replies = kind === 'commit' && record !== undefined ? tables.commit(step, record) : undefined;
     const whenSafe = this.executor.delivered(kind, session.node, replies !== undefined);
     if (replies === undefined) return undefined;
+    if (session.node === this.ports.Cluster.nodeId) this.repairs.committed(replies);
     // Members of an earlier release do not know this node's memory.
     this.replica.share.check();
     const answer = (safe: boolean): void => {

@@ -7,7 +7,7 @@ import { Prefix, writeLine } from '../storage/keyspace.js';
 import { PagedStore } from '../storage/paged-store.js';
 import { WINDOW, type Step, type StepOf } from '../wire.js';
 import { CallerRows } from './caller-rows.js';
-import { readCatalog, rowPrefix, type Catalog } from './catalog.js';
+import { isOutdated, named, readCatalog, validRowPrefix, type Catalog } from './catalog.js';
 import type { CommitRecord } from './record.js';
 import { storedRow } from './rows.js';
 import { beginShift, isShifting } from './shift-progress.js';
@@ -63,7 +63,8 @@ export class TableMachine {
   get catalog(): Catalog {
     const { cache, store } = this;
     const text = store.get(Prefix.catalog);
-    if (cache.catalog === undefined || cache.catalog[0] !== text) cache.catalog = [text, readCatalog(store)];
+    if (cache.catalog === undefined || cache.catalog[0] !== text || isOutdated(cache.catalog[1], store))
+      cache.catalog = [text, readCatalog(store)];
     return cache.catalog[1];
   }
 
@@ -74,7 +75,7 @@ export class TableMachine {
 
   /** The rows of a table in the shapes in which they are stored. */
   dump(table: string): Map<unknown, unknown> {
-    const prefix = rowPrefix(table);
+    const prefix = validRowPrefix(named(this.catalog.tables, table) ?? { name: table });
     return new Map(
       Array.from(this.store.scan(prefix), ([key, row]) => [
         decodeKey(key.slice(prefix.length)),

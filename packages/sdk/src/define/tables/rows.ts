@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import { describe } from '../invocation.js';
 import { isOutOfRoom } from '../limit-error.js';
+import { decodeKey } from '../storage/keys.js';
 import { parseValue, writeValue } from '../values.js';
 import type { TableSchema } from './schema.js';
 
@@ -10,6 +12,15 @@ export class TemporaryError extends Error {}
 
 export function isTemporary(error: unknown): boolean {
   return error instanceof TemporaryError || isOutOfRoom(error);
+}
+
+/** Names the row with this encoded key in what `work` throws. */
+export function inRow(key: string, work: () => void): void {
+  try {
+    work();
+  } catch (cause) {
+    throw new Error(`row ${JSON.stringify(decodeKey(key))}: ${describe(cause).message}`, { cause });
+  }
 }
 
 export function shapeOf(stored: string): number {
@@ -24,8 +35,12 @@ export function storedRow(stored: string): unknown {
 
 /** The row in a later shape, by default that of this code. @throws what a migration throws */
 export function decodeRow(schema: TableSchema, stored: string, shape = schema.shape): unknown {
-  let row = storedRow(stored);
-  for (let at = shapeOf(stored); at < shape; at++) {
+  return upgradeRow(schema, storedRow(stored), shapeOf(stored), shape);
+}
+
+/** @throws what a migration throws */
+export function upgradeRow(schema: TableSchema, row: unknown, from: number, to = schema.shape): unknown {
+  for (let at = from; at < to; at++) {
     const { up, keeps = [] } = schema.migrations[at]!;
     const kept = (): unknown[] => keeps.map((field) => (row as Record<string, unknown> | null)?.[field]);
     const before = kept();

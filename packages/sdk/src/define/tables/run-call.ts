@@ -1,7 +1,9 @@
+import { attempt } from '../../attempt.js';
 import { failed, invalid, nameOf, resolve } from '../invocation.js';
 import { enforce, type Trials } from '../isolation/trials.js';
 import type { Peers } from '../peers.js';
-import { decodeCommand, isSuccess } from '../wire.js';
+import { readValue } from '../values.js';
+import { REPAIR, decodeCommand, isSuccess, type Repair } from '../wire.js';
 import { operate } from '../work/operator-commands.js';
 import type { Batch } from './batch.js';
 import type { RunCall } from './call-queue.js';
@@ -36,10 +38,15 @@ export function runCall(batch: Batch, call: ClientCall, peers: Peers, trials: Tr
       call.fromAction ? 'command of an action' : 'command',
       'lossless',
     );
-    if (typeof invocation === 'string')
-      return operate(transaction, line, (work) => peers.noneRuns(work)) ?? invocation;
-    name = invocation.name;
-    return runtime.answer(invocation);
+    if (typeof invocation !== 'string') {
+      name = invocation.name;
+      return runtime.answer(invocation);
+    }
+    const [builtIn, argument] = [attempt(() => readValue(line))].flat() as unknown[];
+    if (builtIn !== REPAIR)
+      return operate(transaction, builtIn, argument, (work) => peers.noneRuns(work)) ?? invocation;
+    name = REPAIR;
+    return runtime.repairs!.run(batch, transaction, call, argument as Repair);
   };
   const result = batch.transact(`call ${call.caller} ${call.number}`, call.caller, (transaction) =>
     keyed === undefined ? run(transaction) : remember(transaction, keyed, run(transaction)),

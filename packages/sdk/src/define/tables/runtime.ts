@@ -3,6 +3,7 @@ import { claimingStrayErrors } from '../../stray-errors.js';
 import type { SettingValues } from '../definition.js';
 import { effectsContext, invoke, type Invocation, type HandlerEnvironment } from '../invocation.js';
 import { DEFAULT_MAX_BYTES, type QuotaSource } from '../limits/quota.js';
+import type { Repairs } from '../repair/repairs.js';
 import { writeValue } from '../values.js';
 import type { Version } from '../version.js';
 import { success } from '../wire.js';
@@ -25,6 +26,8 @@ export class Runtime {
     this.environment.threw('a promise or callback that a handler has left behind', error, false);
   /** The one on which the context works. */
   transaction: Transaction | undefined;
+  /** Undefined in a process that only tries handlers. */
+  repairs: Repairs | undefined;
 
   constructor(
     readonly version: Version,

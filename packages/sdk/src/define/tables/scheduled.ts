@@ -12,7 +12,7 @@ import type { Version } from '../version.js';
 import { dueOn, explain, recordFailure, recordObstacle } from '../work/failures.js';
 import { isTerminal } from '../work/terminal-error.js';
 import type { Aborted, Batch } from './batch.js';
-import { nextCronJob, startCronJobs } from './cron-jobs.js';
+import { CronJobs } from './cron-jobs.js';
 import { expireFirst, nextExpiry } from './idempotency.js';
 import { isTemporary } from './rows.js';
 import { TimeLimitError } from './terminable.js';
@@ -31,6 +31,7 @@ export class Scheduled {
   /** By the name of a command: when its pause has begun, by the monotonic clock and in the engine's time. */
   private readonly paused = new Map<string, { readonly at: number; readonly now: number }>();
   private suspects = { dueBy: -Infinity, left: 0 };
+  private readonly cronJobs: CronJobs;
 
   constructor(
     private readonly version: Version,
@@ -38,7 +39,9 @@ export class Scheduled {
     private readonly node: NodeId,
     private readonly clock: Clock,
     private readonly trials: Trials,
-  ) {}
+  ) {
+    this.cronJobs = new CronJobs(version, peers);
+  }
 
   /** A node was lost by this time, perhaps to one of the first timers that were due then. */
   suspectDue(now: number): void {
@@ -48,12 +51,12 @@ export class Scheduled {
   due(keyspace: Keyspace): number {
     const gone = Number(this.firstGone(keyspace)?.[1] ?? Infinity);
     const timer = this.nextTimer(keyspace)?.due ?? Infinity;
-    return Math.min(gone, timer, nextExpiry(keyspace), nextCronJob(this.version, keyspace));
+    return Math.min(gone, timer, nextExpiry(keyspace), this.cronJobs.due(keyspace));
   }
 
   run(batch: Batch): void {
     while (batch.hasRoom && this.runGone(batch));
-    startCronJobs(batch);
+    this.cronJobs.start(batch);
     const later = nextTimerId(batch.writes);
     while (batch.hasRoom && this.runTimer(batch, later));
     while (batch.hasRoom && nextExpiry(batch.writes) <= batch.now) expireFirst(batch.writes);

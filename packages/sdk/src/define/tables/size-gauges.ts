@@ -4,6 +4,7 @@ import { fullProblem } from '../limits/full-problem.js';
 import type { Ports } from '../ports.js';
 import type { Replica } from '../replica.js';
 import { Prefix } from '../storage/keyspace.js';
+import { storedIn, type TableSchema } from './schema.js';
 
 const REFRESH_MS = 500;
 
@@ -15,6 +16,7 @@ export class SizeGauges {
     private readonly engine: string,
     private readonly ports: Ports,
     private readonly replica: Replica,
+    private readonly schemas: readonly TableSchema[],
   ) {
     this.timer = ports.Timers.timer(() => this.refresh());
   }
@@ -36,7 +38,8 @@ export class SizeGauges {
     const show = (name: string, value: number | string = 0): void => {
       ports.Counters.counter(name).value = Math.max(0, Number(value));
     };
-    for (const { name } of catalog.tables) show(`table.${name}.rows`, store.get(Prefix.rowCount + name));
+    for (const { name } of catalog.tables)
+      show(`table.${storedIn(this.schemas, name)?.name ?? name}.rows`, store.get(Prefix.rowCount + name));
     show('data.failing_actions', store.get(Prefix.failureCount));
     show('data.bytes', bytes);
     show('data.limit_bytes', limitBytes);

@@ -5,15 +5,31 @@ export type RowKey = KeyPart | readonly KeyPart[];
 /** A key, or the first parts of a tuple. */
 export type KeyBound<K> = K extends readonly unknown[] ? Readonly<Partial<K>> : K;
 
-export interface KeyRange<K> {
-  readonly gt?: KeyBound<K> | undefined;
-  readonly gte?: KeyBound<K> | undefined;
-  readonly lt?: KeyBound<K> | undefined;
-  readonly lte?: KeyBound<K> | undefined;
+/** A bound that is null or undefined is no bound. */
+export interface KeyBounds<K> {
+  readonly gt?: KeyBound<K> | null | undefined;
+  readonly gte?: KeyBound<K> | null | undefined;
+  readonly lt?: KeyBound<K> | null | undefined;
+  readonly lte?: KeyBound<K> | null | undefined;
   /** The beginning of a string, or the first parts of a tuple. */
-  readonly prefix?: KeyBound<K> | undefined;
+  readonly prefix?: KeyBound<K> | null | undefined;
+}
+
+export interface KeyRange<K> extends KeyBounds<K> {
   readonly reverse?: boolean | undefined;
   readonly limit?: number | undefined;
+}
+
+/** `limit` is 50 by default. */
+export interface PageRange<K> extends KeyRange<K> {
+  /** `next` of the page before. A client that sends anything else gets `COTERIE_E_CALL_INVALID`. */
+  readonly after?: string | null | undefined;
+}
+
+export interface TablePage<K, Row> {
+  readonly items: [K, Row][];
+  /** An opaque cursor. Null: this is the last page. */
+  readonly next: string | null;
 }
 
 /** A field of the rows, or several for a compound index. A row in which one is null or undefined is not in the index. */
@@ -26,6 +42,10 @@ export interface TableIndex<Row, K, Value> {
   /** The keys and rows with this value. */
   all(value: Value): IterableIterator<[K, Row]>;
   range(range?: KeyRange<Value>): IterableIterator<[K, Row]>;
+  /** Unlike a bound, its cursor also continues between rows with equal values. */
+  page(range?: PageRange<Value>): TablePage<K, Row>;
+  /** It visits the entries in the range, but reads no row. */
+  count(bounds?: KeyBounds<Value>): number;
 }
 
 /** A table in a query: a `ReadonlyMap` in the order of its keys. */
@@ -36,6 +56,10 @@ export interface ReadonlyEngineTable<Row, K = string> extends Iterable<[K, Row]>
   keys(range?: KeyRange<K>): IterableIterator<K>;
   values(range?: KeyRange<K>): IterableIterator<Row>;
   entries(range?: KeyRange<K>): IterableIterator<[K, Row]>;
+  /** Successive pages have each row once, whatever is written between them. */
+  page(range?: PageRange<K>): TablePage<K, Row>;
+  /** With bounds, it visits the keys in the range. */
+  count(bounds?: KeyBounds<K>): number;
   forEach(visit: (row: Row, key: K) => void): void;
   /** The index on these fields, which the table must declare. */
   by<F extends keyof Row & string>(field: F): TableIndex<Row, K, NonNullable<Row[F]>>;
@@ -48,6 +72,7 @@ export interface ReadonlyEngineTable<Row, K = string> extends Iterable<[K, Row]>
 export interface EngineTable<Row, K = string> extends ReadonlyEngineTable<Row, K> {
   set(key: K, row: Row): this;
   delete(key: K): boolean;
+  /** After a large table is cleared, calls that use it wait until its rows are deleted. */
   clear(): void;
 }
 
@@ -57,7 +82,7 @@ export interface RowMigration {
   readonly up: (row: never) => unknown;
   /** The inverse, for writes until `migrate` is called. A write fails if `up` would not restore its row. */
   readonly down: (row: never) => unknown;
-  /** The indexed fields that are equal in both shapes. Indexes on others can be read only after the migration. */
+  /** The indexed fields that are equal in both shapes. Indexes on others are built anew, and take more room until the migration. */
   readonly keeps?: readonly string[];
 }
 
@@ -67,6 +92,8 @@ export interface EngineTableOptions<Row> {
   readonly unique?: readonly IndexFields<Row>[];
   /** All changes of shape so far, the oldest first. Only append to it. */
   readonly migrations?: readonly RowMigration[];
+  /** For a table that was renamed: its first name, under which its rows stay. */
+  readonly storedAs?: string;
 }
 
 declare const holds: unique symbol;

@@ -39,7 +39,7 @@ export function continueShift(batch: Batch): void {
 
 function retryBackfills(batch: Batch): void {
   batch.alter(({ tables }) => {
-    for (const { backfill } of tables.flatMap((table) => [table, ...table.indexes]))
+    for (const { backfill } of tables.flatMap((table) => [table, ...table.indexes, ...(table.derived ?? [])]))
       if (backfill?.retryAt !== undefined) backfill.retryAt = batch.now;
   });
 }

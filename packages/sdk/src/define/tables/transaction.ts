@@ -1,7 +1,10 @@
 import type { Effects, Emitted } from '../invocation.js';
+import { LimitError } from '../limit-error.js';
 import type { Keyspace } from '../storage/keyspace.js';
 import { WriteSet } from '../storage/write-set.js';
-import { named, type Catalog } from './catalog.js';
+import { MAX_VALUE_BYTES } from '../values.js';
+import { alterCatalog, named, type Catalog } from './catalog.js';
+import { beginClearing } from './clearing.js';
 import { OpenTable } from './open-table.js';
 import { TemporaryError } from './rows.js';
 import type { IndexSchema, TableSchema } from './schema.js';
@@ -19,7 +22,7 @@ export class Transaction implements Effects {
   /** @param caller undefined for a query */
   constructor(
     base: Keyspace,
-    private readonly catalog: Catalog,
+    public catalog: Catalog,
     readonly now: number,
     readonly caller: string | undefined,
   ) {
@@ -28,14 +31,20 @@ export class Transaction implements Effects {
 
   open(schema: TableSchema): OpenTable {
     for (const table of this.tables) if (table.schema === schema) return table;
-    const { name, shape } = schema;
+    const { storedAs: name, shape } = schema;
     // A query can come before the first command, which enters the table into the catalog.
     const catalog = named(this.catalog.tables, name) ?? { name, shape, oldestShape: shape, indexes: [] };
+    if (catalog.clearing !== undefined) this.block(`the table ${schema.name} is being cleared`);
     if (catalog.shape > shape)
-      throw new TemporaryError(`the code of this node lacks migration ${catalog.shape} of ${name}`);
+      throw new TemporaryError(`the code of this node lacks migration ${catalog.shape} of ${schema.name}`);
     const table = new OpenTable(schema, catalog, this.writes, this.caller === undefined);
     this.tables.push(table);
     return table;
+  }
+
+  /** `change` gets a copy of the catalog. */
+  alter(change: (catalog: Catalog) => void): void {
+    this.catalog = alterCatalog(this.writes, change);
   }
 
   waitFor({ name }: TableSchema, { fields }: IndexSchema): never {
@@ -53,6 +62,11 @@ export class Transaction implements Effects {
       table.close();
       const index = table.incompleteIndex;
       if (index !== undefined) this.waitFor(table.schema, index);
+      if (!table.isCleared) continue;
+      // With their index entries, which the later records write.
+      if (table.writes.bytes > MAX_VALUE_BYTES)
+        throw new LimitError('TOO_LARGE', `its changes have more than ${MAX_VALUE_BYTES} bytes`);
+      this.alter((catalog) => beginClearing(catalog, this.writes, table));
     }
   }
 }

@@ -26,9 +26,22 @@ export interface CodeSummary {
   /** The bytes up to which the engines of the node may grow. Absent: it is of an earlier release, or has no limit. */
   readonly capacity?: number | undefined;
   /** Absent: it has `state`. */
-  readonly tables?:
-    | readonly { readonly name: string; readonly shape: number; readonly indexes: readonly string[] }[]
-    | undefined;
+  readonly tables?: readonly TableSummary[] | undefined;
+  /** The expressions of its cron jobs. Absent: it is of an earlier release. */
+  readonly cron?: Readonly<Record<string, string>>;
+  /** Absent: it is of an earlier release. */
+  readonly durable?: boolean;
+}
+
+export interface TableSummary {
+  /** Its name in the store. */
+  readonly name: string;
+  readonly shape: number;
+  /** Their signatures. */
+  readonly indexes: readonly string[];
+  /** For each index, as in `DeclaredIndex`. Absent: the node runs an earlier release. */
+  readonly since?: readonly number[];
+  readonly derivations?: readonly string[];
 }
 
 export interface ClockSummary {

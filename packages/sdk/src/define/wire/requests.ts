@@ -16,6 +16,7 @@ export const RequestId = {
   clock: 7,
   resetClock: 8,
   sizes: 9,
+  inspect: 10,
   describe: 0x64657363,
 } as const;
 

@@ -1,11 +1,10 @@
-import { attempt } from '../../attempt.js';
 import { cancelTimer, dropAction, retryAction, type ActionFailure } from '../actions/action-rows.js';
 import { invalid } from '../invocation.js';
 import { decodeKey, encodePart } from '../storage/keys.js';
 import { Prefix, prefixEnd, successor } from '../storage/keyspace.js';
 import type { Transaction } from '../tables/transaction.js';
 import { firstTimerOf, timerWith } from '../timer-queue.js';
-import { readValue, writeValue } from '../values.js';
+import { writeValue } from '../values.js';
 import { DROP_ACTION, RETRY_ACTION, success } from '../wire.js';
 
 /** One call handles so many rows, or writes so many bytes. A retry rewrites the arguments of its work. */
@@ -26,15 +25,15 @@ export interface WorkSlice {
 }
 
 /**
- * Retries or drops the work with one number, or a slice of a selection. Undefined: the line is none of these commands.
+ * Retries or drops the work with one number, or a slice of a selection. Undefined: it is another command.
  * @param isStranded true for a name for which no member has code. Such work can be dropped by its number or its name
  */
 export function operate(
   transaction: Transaction,
-  line: string,
+  command: unknown,
+  which: unknown,
   isStranded: (name: string) => boolean,
 ): string | undefined {
-  const [command, which] = [attempt(() => readValue(line))].flat() as unknown[];
   if (command !== RETRY_ACTION && command !== DROP_ACTION) return undefined;
   const { writes, now } = transaction;
   const act = (timer: number): boolean => {

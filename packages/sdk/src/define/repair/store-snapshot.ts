@@ -1,0 +1,45 @@
+import { EntryKind } from '../storage/entry.js';
+import { prefixEnd } from '../storage/keyspace.js';
+
+const CHUNK_CHARS = 64 * 1024;
+
+/** The entries of a store at one moment, as far as they can have keys with a prefix. It copies nothing: entries are immutable. */
+export class StoreSnapshot {
+  /** In reverse order, so that what has been read is released. */
+  private readonly parts: Record<'log' | 'pages', string[]>;
+
+  constructor(entries: readonly string[], prefix: string) {
+    const pages = entries.filter((entry) => entry.charCodeAt(0) === EntryKind.page);
+    const end = prefixEnd(prefix);
+    const first = pages.findLastIndex((page) => lowOf(page) <= prefix);
+    this.parts = {
+      log: entries.slice(pages.length).reverse(),
+      pages: pages.slice(first, pages.findLastIndex((page) => lowOf(page) < end) + 1).reverse(),
+    };
+  }
+
+  /** The next whole lines of a part. Empty: it has ended. */
+  read(part: 'log' | 'pages'): string {
+    const texts = this.parts[part];
+    let lines = '';
+    while (texts.length > 0) {
+      const text = texts.pop()!;
+      const room = CHUNK_CHARS - lines.length;
+      if (text.length < room) {
+        lines += `${text}\n`;
+        continue;
+      }
+      // A long line has a chunk of its own.
+      const cut =
+        text.lastIndexOf('\n', room) + 1 || (lines === '' ? text.indexOf('\n') + 1 || text.length : 0);
+      if (cut < text.length) texts.push(text.slice(cut));
+      return lines + text.slice(0, cut);
+    }
+    return lines;
+  }
+}
+
+/** The least key of a page's range. */
+function lowOf(page: string): string {
+  return page.slice(page.indexOf(' ') + 1, page.indexOf('\n'));
+}

@@ -1,0 +1,68 @@
+import { readValue, writeValue } from '../values.js';
+import { Slots, named, slots } from './layout.js';
+
+/* What an administrator's tools ask of a node. */
+
+/** The command that every engine with tables has. Its argument is a {@link Repair}. */
+export const REPAIR = '$repair';
+
+/** Without a shape, the row has that of the node's code. */
+export type LoadedRow = readonly [key: unknown, row: unknown, shape?: number];
+
+export interface Load {
+  readonly table: string;
+  readonly rows: readonly LoadedRow[];
+  /** False: a row that exists stays as it is. */
+  readonly replace: boolean;
+}
+
+export type Repair =
+  | {
+      readonly kind: 'set';
+      readonly table: string;
+      readonly key: unknown;
+      readonly row: unknown;
+      readonly create: boolean;
+    }
+  | { readonly kind: 'delete'; readonly table: string; readonly key: unknown }
+  | ({ readonly kind: 'load' } & Load)
+  | { readonly kind: 'drop'; readonly table: string }
+  | { readonly kind: 'run'; readonly command: string; readonly args: readonly unknown[] };
+
+export type Inspection =
+  | { readonly kind: 'schema' }
+  | { readonly kind: 'get'; readonly table: string; readonly key: unknown }
+  | {
+      readonly kind: 'find';
+      readonly table: string;
+      readonly where: Readonly<Record<string, unknown>>;
+      readonly after: string | undefined;
+      readonly limit: number | undefined;
+    }
+  | ({ readonly kind: 'try' } & Load)
+  | { readonly kind: 'snapshot'; readonly table: string }
+  /** The next lines of the connection's snapshot. None: that part has ended. */
+  | { readonly kind: 'read'; readonly part: 'log' | 'pages' };
+
+export interface InspectRequest {
+  /** The same in each attempt. */
+  readonly number: number;
+  readonly inspection: Inspection;
+}
+export const InspectRequest = named<Slots, InspectRequest>(
+  Slots,
+  ({ number, inspection }) => slots(number, 0, writeValue(inspection)),
+  ({ first, text }) => ({ number: first, inspection: readValue(text) as Inspection }),
+);
+
+export interface InspectResponse {
+  /** As the answer of a call. */
+  readonly answer: string;
+  /** What a value may have no room for: rows, or lines of the store. */
+  readonly lines: string;
+}
+export const InspectResponse = named<Slots, InspectResponse>(
+  Slots,
+  ({ answer, lines }) => slots(0, 0, `${answer}\n${lines}`),
+  ({ text }) => ({ answer: text.slice(0, text.indexOf('\n')), lines: text.slice(text.indexOf('\n') + 1) }),
+);
