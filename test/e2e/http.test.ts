@@ -217,6 +217,12 @@ describeWith(
         page.setDefaultTimeout(PATIENCE_MS);
         await page.goto(`${/http\S+/.exec(dashboard.lines(/http/)[0]!)![0]}#data`);
         await page.getByRole('rowheader', { name: '<img src=x' }).waitFor();
+        await page.getByLabel('Value').fill('tea');
+        await page.getByRole('button', { name: 'Find' }).click();
+        await page.getByRole('rowheader', { name: '<img src=x' }).waitFor({ state: 'detached' });
+        assert.deepEqual(await page.locator('#data-table').getByRole('rowheader').allTextContents(), [
+          "'tea'",
+        ]);
         await page.getByLabel('Show').selectOption('failing');
         await page.getByText('the payment service has answered 500').nth(1).waitFor();
         if (process.env['SCREENSHOT']) await page.screenshot({ path: process.env['SCREENSHOT'] });

@@ -6,16 +6,24 @@ import type { EngineData } from './update.js';
 export class DataView {
   private readonly engine = byId<HTMLSelectElement>('data-engine');
   private readonly view = byId<HTMLSelectElement>('data-view');
+  private readonly by = byId<HTMLSelectElement>('data-by');
+  private readonly value = byId<HTMLInputElement>('data-value');
   private readonly previous = byId<HTMLButtonElement>('data-previous');
   private readonly next = byId<HTMLButtonElement>('data-next');
   /** Those that lead to this page, and the one behind it. */
   private cursors: readonly string[] = [];
   private following = '';
+  /** What the pages are for, whatever has been typed since. */
+  private search = { by: '', value: '' };
   private reads = 0;
 
   constructor() {
-    this.engine.addEventListener('change', () => void this.read('', []));
-    this.view.addEventListener('change', () => void this.read(this.view.value, []));
+    this.engine.addEventListener('change', () => this.begin('', ''));
+    this.view.addEventListener('change', () => this.begin(this.view.value, ''));
+    byId('data-form').addEventListener('submit', (event) => {
+      event.preventDefault();
+      this.begin(this.view.value, this.value.value);
+    });
     this.previous.addEventListener('click', () => void this.read(this.view.value, this.cursors.slice(0, -1)));
     this.next.addEventListener(
       'click',
@@ -28,11 +36,17 @@ export class DataView {
     if (this.reads === 0) void this.read('', []);
   }
 
+  private begin(view: string, value: string): void {
+    this.value.value = value;
+    this.search = { by: this.by.value, value };
+    void this.read(view, []);
+  }
+
   private async read(view: string, cursors: readonly string[]): Promise<void> {
     const own = ++this.reads;
     try {
       const response = await fetch(
-        `data?${new URLSearchParams({ engine: this.engine.value, view, after: cursors.at(-1) ?? '' })}`,
+        `data?${new URLSearchParams({ engine: this.engine.value, view, ...this.search, after: cursors.at(-1) ?? '' })}`,
       );
       if (!response.ok) throw new Error(await response.text());
       const data = (await response.json()) as EngineData;
@@ -43,13 +57,22 @@ export class DataView {
   }
 
   private draw(
-    { engines, engine, views, view, columns, cells, next }: EngineData,
+    { engines, engine, views, view, fields, columns, cells, next }: EngineData,
     cursors: readonly string[],
   ): void {
     this.cursors = cursors;
     this.following = next ?? '';
     this.engine.replaceChildren(...engines.map((name) => new Option(name, name, false, name === engine)));
     this.view.replaceChildren(...views.map(({ id, title }) => new Option(title, id, false, id === view)));
+    const by = this.by.value;
+    this.by.replaceChildren(
+      new Option('Key', ''),
+      ...fields.map((field) => new Option(field, field, false, field === by)),
+    );
+    this.by.disabled =
+      this.value.disabled =
+      byId<HTMLButtonElement>('data-find').disabled =
+        !view.startsWith('table.');
     this.previous.disabled = cursors.length === 0;
     this.next.disabled = next === undefined;
     show(

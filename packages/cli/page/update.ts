@@ -136,6 +136,8 @@ export interface EngineData {
   readonly engine: string;
   readonly views: readonly { readonly id: string; readonly title: string }[];
   readonly view: string;
+  /** The indexed fields by which its rows can be found. */
+  readonly fields: readonly string[];
   readonly columns: readonly string[];
   readonly cells: readonly (readonly string[])[];
   /** The cursor of the next page. */

@@ -4,6 +4,7 @@ import { Help } from '@oclif/core';
 const TASKS: Readonly<Record<string, readonly string[]>> = {
   DEVELOP: ['generate', 'dev', 'exec', 'sim', 'check'],
   'USE ENGINES': ['call', 'inspect', 'action', 'lock', 'db', 'cpg', 'groups', 'sam'],
+  'REPAIR DATA': ['set-row', 'delete-row', 'drop-table', 'export', 'import'],
   'SET UP AND CHANGE A CLUSTER': [
     'cluster',
     'config',

@@ -1,12 +1,13 @@
-import { Args, DaemonCommand, printable } from '@coterie/cli-kit';
+import { Args, DaemonCommand, Flags, printable } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
-import { definedEngine, textOf, usage } from '../engines/defined-engine.js';
+import { administering, definedEngine, textOf, usage } from '../engines/defined-engine.js';
 
 export default class Call extends DaemonCommand {
   static override summary = 'Call a command or a query of an engine, and print the result';
   static override description =
     'For engines made by defineEngine. An argument that is valid JSON is taken as such, and any other as a string: write \'"7"\' for the string 7. An integer that a double would round is refused. With --json, a Map becomes a list of pairs, a Set a list, a bigint a string, and bytes base64.';
-  static override usage = 'call ENGINE METHOD [VALUES...] [--node ID | --run-dir FOLDER] [--json]';
+  static override usage =
+    'call ENGINE METHOD [VALUES...] [--internal] [--node ID | --run-dir FOLDER] [--json]';
   static override examples = ['<%= config.bin %> call limiter take client-7 100 60000'];
   static override enableJsonFlag = true;
   static override strict = false;
@@ -14,25 +15,42 @@ export default class Call extends DaemonCommand {
     engine: Args.string({ description: 'Name of the engine', required: true, ignoreStdin: true }),
     method: Args.string({ description: 'Name of a command or of a query', ignoreStdin: true }),
   };
+  static override flags = {
+    internal: Flags.boolean({ summary: 'Run an internal command, as an administrator. The node logs it' }),
+  };
 
   async run(): Promise<{ result: unknown }> {
     const { args, argv, flags } = await this.parse(Call);
     const runDir = this.runDir(flags);
     const { parsePlainJson, toPlainJson, use } = await import('@coterie/sdk/define');
     const engine = await definedEngine(args.engine, runDir);
-    const methods = [...engine.commands, ...engine.queries];
-    if (args.method === undefined || !methods.includes(args.method)) {
-      const what = args.method === undefined ? 'needs a method' : `has no method "${args.method}"`;
-      throw usage(`${args.engine} ${what}: it has ${methods.join(', ')}`);
-    }
-    const values = (argv as string[]).slice(2).map((word) => valueOf(word, parsePlainJson));
-    const arity = engine.arity[args.method] ?? 0;
-    if (values.length < arity) {
-      const hint = 'write undefined for one that is optional';
-      throw usage(`${args.engine} ${args.method} takes ${arity} arguments, not ${values.length}: ${hint}`);
-    }
+    const { method } = args;
+    const words = (argv as string[]).slice(2);
+    const valuesFor = (methods: readonly string[], arity: Readonly<Record<string, number>>): unknown[] => {
+      const kind = flags.internal ? 'internal command' : 'method';
+      if (method === undefined || !methods.includes(method)) {
+        const what =
+          method === undefined
+            ? `needs ${flags.internal ? 'an' : 'a'} ${kind}`
+            : `has no ${kind} "${method}"`;
+        throw usage(`${args.engine} ${what}: it has ${methods.join(', ') || 'none'}`);
+      }
+      if (words.length < (arity[method] ?? 0)) {
+        const hint = 'write undefined for one that is optional';
+        throw usage(
+          `${args.engine} ${method} takes ${arity[method]} arguments, not ${words.length}: ${hint}`,
+        );
+      }
+      return words.map((word) => valueOf(word, parsePlainJson));
+    };
     await using client = use(engine, { runDir });
-    const result: unknown = await client.call(args.method, ...values).catch((error: unknown) => {
+    const called = flags.internal
+      ? administering(args.engine, runDir, async (admin) => {
+          const { internal } = await admin.schema();
+          return admin.run(method!, ...valuesFor(Object.keys(internal), internal));
+        })
+      : client.call(method!, ...valuesFor([...engine.commands, ...engine.queries], engine.arity));
+    const result: unknown = await called.catch((error: unknown) => {
       // The message is the handler's, and may quote users' data.
       throw error instanceof CoterieError && !this.jsonEnabled()
         ? new CoterieError(error.code, printable(error.message))

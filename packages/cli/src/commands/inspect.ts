@@ -1,25 +1,43 @@
 import { Args, DaemonCommand, paint } from '@coterie/cli-kit';
 import type { EngineInspector, PageRequest } from '@coterie/sdk/define';
 import { Flags } from '@oclif/core';
-import { inspecting, usage } from '../engines/defined-engine.js';
-import { listFailing, listRows, listTimers, type Listing } from '../engines/listings.js';
+import { VALUES_HELP } from '../data/words.js';
+import { administering, inspecting, usage } from '../engines/defined-engine.js';
+import {
+  listFailing,
+  listFound,
+  listRows,
+  listTimers,
+  type Listing,
+  type Search,
+} from '../engines/listings.js';
 
 /** A longer cell does not widen its column. */
 const MAX_PADDING = 50;
 
 export default class Inspect extends DaemonCommand {
   static override summary = 'Show the tables, rows, timers and failing actions of an engine';
-  static override description =
-    'For engines with tables. It shows the copy of one node, also without quorum. With --json, values are as in "coterie call".';
-  static override examples = ['shop', 'shop orders --limit 10', 'shop --failing'].map(
-    (words) => `<%= config.bin %> inspect ${words}`,
-  );
+  static override description = `For engines with tables. It shows the copy of one node, also without quorum. A listing has the rows as they are stored, and a search has them in the shape of the node's code. ${VALUES_HELP} With --json, values are as in "coterie call".`;
+  static override examples = [
+    'shop',
+    'shop orders --limit 10',
+    'shop orders --key 17',
+    'shop orders --where item=tea',
+    'shop --failing',
+  ].map((words) => `<%= config.bin %> inspect ${words}`);
   static override enableJsonFlag = true;
   static override args = {
     engine: Args.string({ description: 'Name of the engine', required: true, ignoreStdin: true }),
     table: Args.string({ description: 'List the rows of this table', ignoreStdin: true }),
   };
   static override flags = {
+    key: Flags.string({ summary: 'Find the row with this key', exclusive: ['where'] }),
+    where: Flags.string({
+      summary: 'Find rows by the first fields of an index',
+      helpValue: 'FIELD=VALUE',
+      multiple: true,
+      multipleNonGreedy: true,
+    }),
     timers: Flags.boolean({ summary: 'List the scheduled commands and actions', exclusive: ['failing'] }),
     failing: Flags.boolean({ summary: 'List the actions whose last attempt has failed' }),
     limit: Flags.integer({ summary: 'Items on a page', default: 50, min: 1, max: 1000 }),
@@ -32,11 +50,20 @@ export default class Inspect extends DaemonCommand {
     if (table !== undefined && (flags.timers || flags.failing))
       throw usage('name a table, or --timers, or --failing');
     const page: PageRequest = { after: flags.after, limit: flags.limit };
-    const found = await inspecting(engine, this.exitIfHung(this.runDir(flags)), async (inspector) => {
-      if (table !== undefined) return this.list(await listRows(inspector, table, page));
-      if (flags.timers) return this.list(await listTimers(inspector, page));
-      return flags.failing ? this.list(await listFailing(inspector, page)) : this.overview(engine, inspector);
-    });
+    const search = searchOf(flags.key, flags.where);
+    if (search !== undefined && table === undefined) throw usage('name the table to search');
+    const runDir = this.exitIfHung(this.runDir(flags));
+    const found = await (search === undefined
+      ? inspecting(engine, runDir, async (inspector) => {
+          if (table !== undefined) return this.list(await listRows(inspector, table, page));
+          if (flags.timers) return this.list(await listTimers(inspector, page));
+          return flags.failing
+            ? this.list(await listFailing(inspector, page))
+            : this.overview(engine, inspector);
+        })
+      : administering(engine, runDir, async (admin) =>
+          this.list(await listFound(admin, table!, search, page)),
+        ));
     const { toPlainJson } = await import('@coterie/sdk/define');
     return JSON.parse(toPlainJson(found));
   }
@@ -76,4 +103,16 @@ export default class Inspect extends DaemonCommand {
     if (next !== undefined) this.log(paint.quiet(`There are more: add --after ${next}`));
     return { items, next };
   }
+}
+
+function searchOf(key: string | undefined, conditions: readonly string[] | undefined): Search | undefined {
+  if (conditions === undefined) return key === undefined ? undefined : { key };
+  const where = new Map<string, string>();
+  for (const condition of conditions) {
+    const [, field, word] = /^([^=]+)=(.*)$/s.exec(condition) ?? [];
+    if (field === undefined || where.has(field))
+      throw usage(`--where takes FIELD=VALUE, once for each field, not "${condition}"`);
+    where.set(field, word!);
+  }
+  return { where };
 }

@@ -1,17 +1,22 @@
 import { inspect } from 'node:util';
-import { printable } from '@coterie/cli-kit';
+import { Args, printable } from '@coterie/cli-kit';
 import { readKeys } from '@coterie/engine-confdb/internal';
 import { CoterieError, CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
-import type { EngineDescription, EngineInspector } from '@coterie/sdk/define';
+import type { EngineAdmin, EngineDescription, EngineInspector } from '@coterie/sdk/define';
 
 const SERVICE_KEY = /^runtime\.services\.([^.]+)\.service_id$/;
+
+export const TABLE_ARGS = {
+  engine: Args.string({ description: 'Name of the engine', required: true, ignoreStdin: true }),
+  table: Args.string({ description: 'Name of the table', required: true, ignoreStdin: true }),
+};
 
 const REFUSALS: Readonly<Record<number, string>> = {
   [CsError.ACCESS]: 'this user may only read, which allows queries but not a look at the rows',
   [CsError.NOT_SUPPORTED]: 'its data is a "state", and not in tables',
   [CsError.INVALID_PARAM]: 'it runs with an earlier release of Coterie',
-  [CsError.TRY_AGAIN]: 'this node is still loading its data',
+  [CsError.TRY_AGAIN]: 'this node is still loading its data, or building an index',
 };
 
 /** @throws CoterieError COTERIE_E_USAGE if the daemon has no such engine from `defineEngine` */
@@ -33,15 +38,33 @@ export async function inspecting<T>(
 ): Promise<T> {
   const { EngineInspector } = await import('@coterie/sdk/define');
   await using inspector = await EngineInspector.connect(await definedEngine(name, runDir), { runDir });
-  return await look(inspector).catch((error: unknown) => {
+  return await look(inspector).catch(explained(name));
+}
+
+/** As {@link inspecting}. */
+export async function administering<T>(
+  name: string,
+  runDir: string,
+  work: (admin: EngineAdmin) => Promise<T>,
+): Promise<T> {
+  const { EngineAdmin } = await import('@coterie/sdk/define');
+  await using admin = await EngineAdmin.connect(await definedEngine(name, runDir), { runDir });
+  return await work(admin).catch(explained(name));
+}
+
+function explained(name: string): (error: unknown) => never {
+  return (error) => {
     const reason =
       error instanceof ServiceError
         ? REFUSALS[error.csError]
         : error instanceof RangeError
           ? error.message
           : undefined;
-    throw reason === undefined ? error : usage(`${name}: ${reason}`);
-  });
+    if (reason !== undefined) throw usage(`${name}: ${reason}`);
+    // The message may quote users' data.
+    const isOfEngine = error instanceof CoterieError && error.code.startsWith('COTERIE_E_CALL_');
+    throw isOfEngine ? new CoterieError(error.code, printable(error.message)) : error;
+  };
 }
 
 /** A whole value, which cannot control a terminal. */

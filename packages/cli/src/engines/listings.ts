@@ -1,5 +1,13 @@
 import { printable } from '@coterie/cli-kit';
-import type { EngineInspector, InspectedPage, InspectedTimer, PageRequest } from '@coterie/sdk/define';
+import type {
+  EngineAdmin,
+  EngineInspector,
+  InspectedPage,
+  InspectedTimer,
+  PageRequest,
+  TableRow,
+} from '@coterie/sdk/define';
+import { valueOfWord } from '../data/words.js';
 import { textOf, usage } from './defined-engine.js';
 
 /** A page of an engine's data, and the same as text for the terminal and the dashboard. */
@@ -16,7 +24,36 @@ export async function listRows(
   const names = (await inspector.overview()).tables.map(({ name }) => name);
   if (!names.includes(table))
     throw usage(`there is no table "${table}"${names.length > 0 ? `, only ${names.join(', ')}` : ''}`);
-  const page = await inspector.rows(table, request);
+  return rowListing(await inspector.rows(table, request));
+}
+
+/** The words of a key, or of indexed fields by their names. */
+export type Search = { readonly key: string } | { readonly where: ReadonlyMap<string, string> };
+
+/** Words are read as JSON first. If that finds nothing, they may be strings, such as a postal code. */
+export async function listFound(
+  admin: EngineAdmin,
+  table: string,
+  search: Search,
+  request: PageRequest,
+): Promise<Listing> {
+  const find = async (read: (word: string) => unknown): Promise<InspectedPage<TableRow>> => {
+    if ('key' in search) return { items: [(await admin.get(table, await read(search.key))) ?? []].flat() };
+    const where = await Promise.all(
+      Array.from(search.where, async ([field, word]) => [field, await read(word)] as const),
+    );
+    return admin.find(table, Object.fromEntries(where), request);
+  };
+  // No key is null, and none is a number that would be rounded.
+  const page = await find(async (word) =>
+    /^-?\d{16,}$/.test(word) && !Number.isSafeInteger(Number(word))
+      ? word
+      : ((await valueOfWord(word)) ?? word),
+  );
+  return rowListing(page.items.length > 0 ? page : await find((word) => word));
+}
+
+function rowListing(page: InspectedPage<TableRow>): Listing {
   return {
     ...page,
     columns: ['Key', 'Row'],

@@ -1,0 +1,30 @@
+import { Args, DaemonCommand, Flags } from '@coterie/cli-kit';
+import { toTypedJson } from '../data/typed-json.js';
+import { VALUES_HELP, noSuchRow, valueOfWord } from '../data/words.js';
+import { TABLE_ARGS, administering, usage } from '../engines/defined-engine.js';
+
+export default class SetRow extends DaemonCommand {
+  static override summary = 'Replace a row of a table, in a transaction';
+  static override description = `Give the whole row, in the shape of the node's code. ${VALUES_HELP}`;
+  static override examples = [`<%= config.bin %> set-row shop users 17 '{"email":"ada@example.org"}'`];
+  static override args = {
+    ...TABLE_ARGS,
+    key: Args.string({ description: 'Key of the row', required: true, ignoreStdin: true }),
+    row: Args.string({ description: 'The new row', required: true, ignoreStdin: true }),
+  };
+  static override flags = {
+    create: Flags.boolean({ summary: 'Add the row if the table has none with this key', default: false }),
+  };
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(SetRow);
+    const { engine, table } = args;
+    const [key, row] = [await valueOfWord(args.key), await valueOfWord(args.row)];
+    await administering(engine, this.runDir(flags), async (admin) => {
+      const before = await admin.get(table, key);
+      if (!(await admin.set(table, key, row, { create: flags.create })))
+        throw usage(`${noSuchRow(table, args.key, key)}: --create adds it`);
+      this.log(before === undefined ? 'Added.' : `Replaced. It was: ${toTypedJson(before.row)}`);
+    });
+  }
+}

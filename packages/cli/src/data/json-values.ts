@@ -1,0 +1,143 @@
+/* Splits a file into JSON values without holding it in memory: JSON Lines, values over several lines, or the items of one array. */
+
+/** Above any row, even with its types and its indentation. */
+const MAX_VALUE_CHARS = 16 * 1024 * 1024;
+/** Enough to tell the encoding. */
+const MARK_BYTES = 4;
+
+/** The text of a JSON object, which may yet be invalid. */
+export interface JsonText {
+  /** Where it begins, from 1. */
+  readonly line: number;
+  readonly text: string;
+}
+
+/** A fault of a file. */
+export class LineError extends Error {
+  constructor(
+    readonly line: number,
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
+/** Reads UTF-8, and UTF-16 as Windows writes it. @throws LineError */
+export async function* jsonTexts(chunks: AsyncIterable<Buffer>): AsyncGenerator<JsonText, void> {
+  const splitter = new Splitter();
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
+  const decode = (bytes: Buffer, stream: boolean): string => {
+    decoder ??= new TextDecoder(encodingOf(bytes), { fatal: true });
+    try {
+      return decoder.decode(bytes, { stream });
+    } catch {
+      // The chunk may begin with the rest of a character.
+      const [valid] = new TextDecoder(decoder.encoding)
+        .decode(bytes)
+        .replace(/^\ufffd{1,3}/, '')
+        .split('\ufffd');
+      throw new LineError(
+        splitter.line + valid!.split('\n').length - 1,
+        `it is not ${decoder.encoding.toUpperCase()}: save the file as UTF-8`,
+      );
+    }
+  };
+  let head = Buffer.alloc(0);
+  for await (const chunk of chunks) {
+    if (decoder !== undefined) yield* splitter.split(decode(chunk, true));
+    else if ((head = Buffer.concat([head, chunk])).length >= MARK_BYTES)
+      yield* splitter.split(decode(head, true));
+  }
+  yield* splitter.split(decode(decoder === undefined ? head : Buffer.alloc(0), false));
+  splitter.end();
+}
+
+function encodingOf([first, second, third, fourth]: Buffer): string {
+  if (first === 0x1f && second === 0x8b) throw new LineError(1, 'it is compressed: pipe it through gunzip');
+  if ((first === 0 && second === 0) || (third === 0 && fourth === 0))
+    throw new LineError(1, 'it is neither UTF-8 nor UTF-16');
+  if (first === 0xfe || first === 0) return 'utf-16be';
+  return first === 0xff || second === 0 ? 'utf-16le' : 'utf-8';
+}
+
+class Splitter {
+  line = 1;
+  /** What may come next outside an object. */
+  private expected: 'start' | 'object' | 'item' | 'comma' | 'nothing' = 'start';
+  private depth = 0;
+  private isInString = false;
+  private isEscaped = false;
+  private firstLine = 0;
+  /** The last character of the object that is no white space. */
+  private last = '';
+  private afterReturn = false;
+  /** What earlier chunks have of the present object. */
+  private begun = '';
+
+  *split(chunk: string): Generator<JsonText, void> {
+    let start = 0;
+    for (let at = 0; at < chunk.length; at++) {
+      const char = chunk[at]!;
+      if (this.isInString) this.inString(char);
+      else if (char === ' ' || char === '\t') continue;
+      else if (char === '\n' || char === '\r') {
+        if (char === '\r' || !this.afterReturn) this.line++;
+      } else if (this.depth === 0) {
+        this.between(char);
+        start = at;
+      } else if (this.closes(char)) {
+        yield { line: this.firstLine, text: this.begun + chunk.slice(start, at + 1) };
+        this.begun = '';
+      }
+      this.afterReturn = char === '\r';
+    }
+    if (this.depth > 0) this.begun += chunk.slice(start);
+    if (this.begun.length > MAX_VALUE_CHARS)
+      throw new LineError(this.firstLine, `it has more than ${MAX_VALUE_CHARS} characters`);
+  }
+
+  end(): void {
+    if (this.depth > 0) throw new LineError(this.firstLine, 'the file ends before this object does');
+    if (this.isInArray) throw new LineError(this.line, 'the file ends before its array does');
+  }
+
+  private get isInArray(): boolean {
+    return this.expected === 'item' || this.expected === 'comma';
+  }
+
+  private inString(char: string): void {
+    if (char === '\n') throw new LineError(this.line, 'a string lacks its closing quote');
+    this.isInString = this.isEscaped || char !== '"';
+    this.isEscaped = !this.isEscaped && char === '\\';
+  }
+
+  /** True: the character ends the object. */
+  private closes(char: string): boolean {
+    // Without this, one missing brace would swallow all further lines.
+    if (char === '{' && !':,['.includes(this.last))
+      throw new LineError(this.firstLine, 'it is no JSON: a brace or a comma is missing');
+    this.last = char;
+    if (char === '"') this.isInString = true;
+    else if (char === '{') this.depth++;
+    else if (char === '}') this.depth--;
+    return this.depth === 0;
+  }
+
+  private between(char: string): void {
+    const { expected } = this;
+    // Files that were joined have a byte order mark each, and DOS ends a file with Ctrl-Z.
+    if (char === '\ufeff' || char === '\x1a') return;
+    if (char === '{' && expected !== 'comma' && expected !== 'nothing') {
+      this.expected = expected === 'start' || expected === 'object' ? 'object' : 'comma';
+      [this.depth, this.firstLine, this.last] = [1, this.line, char];
+    } else if (char === '[' && expected === 'start') this.expected = 'item';
+    else if (char === ',' && expected === 'comma') this.expected = 'item';
+    else if (char === ']' && this.isInArray) this.expected = 'nothing';
+    else {
+      const wanted =
+        { comma: 'a comma', nothing: 'the end of the file' }[expected as string] ??
+        'an object with "key" and "row"';
+      throw new LineError(this.line, `it has ${JSON.stringify(char)} in place of ${wanted}`);
+    }
+  }
+}

@@ -1,0 +1,90 @@
+import { CoterieError } from '@coterie/sdk';
+import type { EngineAdmin, LoadCounts } from '@coterie/sdk/define';
+import { LineError } from './json-values.js';
+import type { NumberedRow } from './row-batches.js';
+import { SeenValues } from './seen-values.js';
+
+/** So many transactions are underway, so that the node need not wait for the file or the disks. */
+const WINDOW = 4;
+/** Fewer rows at a time may pass these. An argument beyond the limits has a cause, and never reaches the node. */
+const SIZE_LIMITS = ['COTERIE_E_CALL_TIME_LIMIT', 'COTERIE_E_CALL_TOO_LARGE'];
+const OUT_OF_ROOM = ['COTERIE_E_CALL_FULL', 'COTERIE_E_CALL_MEMORY'];
+
+export interface ImportOptions {
+  readonly replace: boolean;
+  readonly dryRun: boolean;
+}
+
+/** Writes rows to a table, or finds out what that would do. */
+export class TableImport {
+  /** What is done so far. */
+  readonly counts: LoadCounts = { added: 0, replaced: 0, unchanged: 0, kept: 0 };
+  /** In a dry run: by how much the data would grow. */
+  growthBytes = 0;
+  /** The node tries each batch alone, so a dry run compares the batches here. */
+  private readonly uniqueValues = new SeenValues();
+
+  constructor(
+    private readonly admin: EngineAdmin,
+    private readonly table: string,
+    private readonly options: ImportOptions,
+  ) {}
+
+  get rows(): number {
+    const { added, replaced, unchanged, kept } = this.counts;
+    return added + replaced + unchanged + kept;
+  }
+
+  /** @throws LineError for the first line at fault, once nothing is underway */
+  async run(batches: AsyncIterable<readonly NumberedRow[]>, progressed: () => void): Promise<void> {
+    const underway: Promise<void>[] = [];
+    const errors: unknown[] = [];
+    const note = (error: unknown): void => void errors.push(error);
+    try {
+      for await (const batch of batches) {
+        if (errors.length > 0) break;
+        underway.push(this.send(batch).then(progressed, note));
+        if (underway.length >= (this.options.dryRun ? 1 : WINDOW)) await underway.shift();
+      }
+    } catch (error) {
+      note(error);
+    }
+    await Promise.all(underway);
+    const lineOf = (error: unknown): number => (error instanceof LineError ? error.line : 0);
+    if (errors.length > 0) throw errors.sort((a, b) => lineOf(a) - lineOf(b))[0];
+  }
+
+  private async send(rows: readonly NumberedRow[]): Promise<void> {
+    try {
+      const counts = await (this.options.dryRun
+        ? this.attempt(rows)
+        : this.admin.load(this.table, rows, this.options));
+      for (const name of ['added', 'replaced', 'unchanged', 'kept'] as const)
+        this.counts[name] += counts[name];
+    } catch (error) {
+      const { at, code = '', cause, message } = error as CoterieError & { at?: number };
+      if (at !== undefined) throw new LineError(rows[at]!.line, message);
+      if (OUT_OF_ROOM.includes(code))
+        throw new CoterieError(code as CoterieError['code'], `from line ${rows[0]!.line} on: ${message}`);
+      if (!(error instanceof RangeError || cause instanceof RangeError || SIZE_LIMITS.includes(code)))
+        throw error;
+      if (rows.length === 1)
+        throw new LineError(rows[0]!.line, cause instanceof RangeError ? cause.message : message);
+      await this.send(rows.slice(0, rows.length >> 1));
+      await this.send(rows.slice(rows.length >> 1));
+    }
+  }
+
+  private async attempt(rows: readonly NumberedRow[]): Promise<LoadCounts> {
+    const trial = await this.admin.tryLoad(this.table, rows, this.options);
+    this.growthBytes += trial.growthBytes;
+    rows.forEach(({ line }, at) => {
+      for (const [fields, values] of trial.uniqueValues[at]!) {
+        const earlier = this.uniqueValues.add(`${fields}\n${values}`, line);
+        if (earlier !== undefined)
+          throw new LineError(line, `it has the same ${fields} as line ${earlier}, which must be unique`);
+      }
+    });
+    return trial;
+  }
+}

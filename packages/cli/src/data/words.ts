@@ -1,0 +1,27 @@
+import { usage } from '../engines/defined-engine.js';
+import { withTypes } from './typed-json.js';
+
+export const VALUES_HELP =
+  'A word that is valid JSON is taken as such, and any other as a string: write \'"7"\' for the string 7, and \'{"$":"Date","v":"2030-01-31T12:00Z"}\' for a Date, as in "coterie export".';
+
+/** A key, a row or a field that a user has typed. @throws CoterieError COTERIE_E_USAGE */
+export async function valueOfWord(word: string): Promise<unknown> {
+  const { parsePlainJson } = await import('@coterie/sdk/define');
+  try {
+    return withTypes(parsePlainJson(word));
+  } catch (error) {
+    const { message } = error as Error;
+    if (!(error instanceof SyntaxError)) throw usage(message);
+    // A row with a missing quote must not be stored as a string.
+    if (/^\s*[[{]/.test(word))
+      throw usage(`${word.slice(0, 80)} is no JSON (${message}): put a string in double quotes`);
+    return word;
+  }
+}
+
+/** The message for a key that a table lacks. */
+export function noSuchRow(table: string, word: string, key: unknown): string {
+  const hint =
+    typeof key === 'number' || typeof key === 'boolean' ? ` (for the string, write '"${word}"')` : '';
+  return `${table} has no row ${word}${hint}`;
+}

@@ -1,0 +1,114 @@
+import assert from 'node:assert/strict';
+import { gzipSync } from 'node:zlib';
+import { LineError } from '../dist/data/json-values.js';
+import { rowBatches, type NumberedRow } from '../dist/data/row-batches.js';
+import { SeenValues } from '../dist/data/seen-values.js';
+import { toTypedJson } from '../dist/data/typed-json.js';
+
+async function read(file: string | Buffer, chunkBytes = 65_536): Promise<NumberedRow[]> {
+  const bytes = Buffer.from(file);
+  async function* chunks(): AsyncGenerator<Buffer, void> {
+    for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
+  }
+  const rows: NumberedRow[] = [];
+  for await (const batch of rowBatches(chunks())) rows.push(...batch);
+  return rows;
+}
+
+const ROWS = [
+  { key: 'é😀', row: { text: 'a "quote", a } and a \\', list: [{}, { a: [] }] } },
+  { key: [2, true], row: null },
+];
+const [ONE, TWO] = ROWS.map((row) => JSON.stringify(row)) as [string, string];
+
+describe('a file of rows', () => {
+  it('keeps all types', async () => {
+    const row = {
+      numbers: [NaN, -Infinity, -0, 2 ** 53 + 2, 1e300, 0.1, -(2n ** 70n)],
+      others: [
+        undefined,
+        new Date(5),
+        new Date(8.64e15),
+        Uint8Array.of(1),
+        Buffer.from('b'),
+        '\ud800\x9b\u202e',
+      ],
+      collections: [new Map([[new Date(1), new Set([{ $: 'Date', v: undefined }])]])],
+    };
+    const line = toTypedJson({ key: [new Date(0), Infinity], row, shape: 2 });
+    assert.match(line, /^[ -~]+$/);
+    assert.deepEqual(await read(line), [{ line: 1, key: [new Date(0), Infinity], row, shape: 2 }]);
+  });
+
+  const utf16 = Buffer.from(`\ufeff${ONE}\r\n${TWO}\r\n`, 'utf16le');
+  for (const [form, file] of Object.entries({
+    'a byte order mark, CRLF and empty lines': `\ufeff\r\n${ONE}\r\n \t\r\n${TWO}`,
+    'carriage returns': `${ONE}\r${TWO}\r`,
+    'one array': JSON.stringify(ROWS),
+    'an indented array': JSON.stringify(ROWS, undefined, 2),
+    'indented objects': ROWS.map((row) => JSON.stringify(row, undefined, '\t')).join('\n'),
+    'UTF-16': utf16,
+    'big-endian UTF-16': Buffer.from(utf16).swap16(),
+  }))
+    it(`may have ${form}`, async () => {
+      for (const chunkBytes of [1, 7, 65_536])
+        assert.deepEqual(
+          (await read(file, chunkBytes)).map(({ key, row }) => ({ key, row })),
+          ROWS,
+        );
+    });
+
+  it('may have times as other programs write them', async () => {
+    for (const v of [
+      '2030-01-31T12:00Z',
+      '2030-01-31 13:00:00.000+0100',
+      '2030-01-31T11:00-01:00',
+      '1896091200000',
+    ])
+      assert.deepEqual(
+        (await read(JSON.stringify({ key: 1, row: { $: 'Date', v } })))[0]!.row,
+        new Date(Date.UTC(2030, 0, 31, 12)),
+        v,
+      );
+  });
+
+  it('may be empty', async () => {
+    for (const file of ['', '\ufeff\n', '[]']) assert.deepEqual(await read(file), []);
+  });
+
+  it('has its faults named with their lines', async () => {
+    const third = (text: string): string => `${ONE}\r\n\r\n${text}\r\n${TWO}`;
+    const faults: readonly (readonly [string | Buffer, number, RegExp])[] = [
+      [third('{"key":1,"row":{}'), 3, /a brace or a comma is missing/],
+      [third('{"key":"1,"row":1}'), 3, /closing quote/],
+      [third('{key:1}'), 3, /no JSON/],
+      [third('{"id":1,"name":"Ada"}'), 3, /has the field "id"/],
+      [third('{"key":1}'), 3, /lacks a field/],
+      [third('{"key":1,"row":1,"shape":"1"}'), 3, /"shape"/],
+      [third('{"key":12345678901234567890,"row":1}'), 3, /would be rounded/],
+      [third('{"key":1,"row":{"__proto__":{}}}'), 3, /__proto__/],
+      [third(`{"key":1,"row":${'['.repeat(5000)}${']'.repeat(5000)}}`), 3, /levels deep/],
+      ...['2030-02-30', '2030-01-01T10:00', 'today'].map(
+        (v) => [third(`{"key":1,"row":{"$":"Date","v":"${v}"}}`), 3, /no typed value/] as const,
+      ),
+      [third(ONE), 3, /is also on line 1/],
+      ['key,row\n1,2', 1, /"k" in place of an object/],
+      [`[\n${ONE},\n${TWO}`, 3, /before its array does/],
+      [`${ONE}\n${TWO.slice(0, -1)}`, 2, /before this object does/],
+      [Buffer.from(`${TWO}\n{"key":"é","row":1}`, 'latin1'), 2, /not UTF-8/],
+      [gzipSync(ONE), 1, /gunzip/],
+    ];
+    for (const [file, line, message] of faults)
+      await assert.rejects(read(file), (error: LineError) => {
+        assert.ok(error instanceof LineError && error.line === line, `${error.line}: ${String(error)}`);
+        assert.match(error.message, message);
+        return true;
+      });
+  });
+
+  it('has its keys remembered, however many they are', () => {
+    const seen = new SeenValues();
+    for (let line = 1; line <= 50_000; line++) assert.equal(seen.add(`${line}`, line), undefined);
+    for (const line of [1, 777, 50_000]) assert.equal(seen.add(`${line}`, 0), line);
+  });
+});

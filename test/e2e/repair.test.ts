@@ -1,0 +1,223 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { EngineAdmin, type Watchable } from '@coterie/sdk/define';
+import { describeWith, program, until } from '@coterie/test-support';
+import { Deployment, NAME, NODES, PATIENCE_MS, TOKEN } from '../containment/deployment.js';
+import { project } from '../interop/nodes.js';
+
+const MIGRATION = `migrations: [{
+  up: ({ mail, ...rest }) => ({ ...rest, email: mail }),
+  down: ({ email, ...rest }) => ({ ...rest, mail: email }),
+}]`;
+
+const sourceOf = (users: string, field: string, options = '', others = ''): string => `
+import { defineEngine, table } from '@coterie/sdk/define';
+export const plugin = defineEngine({
+  name: '${NAME}',
+  durable: true,
+  tables: { ${users}: table({ unique: ['${field}'], indexes: [['team', 'joined']], ${options} }), ${others} },
+  internal: { move: ({ ${users}: users }, id, team) => (users.get(id).team = team) },
+  commands: {
+    add({ ${users}: users, now }, from, count) {
+      for (let id = from; id < from + count; id++)
+        users.set(id, { ${field}: id + '@example.org', team: 'desk', joined: new Date(now), visits: 2n ** 64n });
+    },
+    remove({ ${users}: users }, gte, lt) {
+      for (const id of users.keys({ gte, lt })) users.delete(id);
+    },
+  },
+  queries: {
+    hundred: ({ ${users}: users }, gte) => [...users.entries({ gte, limit: 100 })],
+    idsOf: ({ ${users}: users }, address) => Array.from(users.by('${field}').all(address), ([id]) => id),
+    team: ({ ${users}: users }, team, after) => users.by('team', 'joined').page({ prefix: [team], after, limit: 16 }),
+    from: ({ ${users}: users }, after) => [...users.keys({ gt: after, limit: 2 })],
+  },
+});`;
+const FIRST = sourceOf('users', 'mail', '', 'notes: table()');
+const SECOND = sourceOf('people', 'email', `storedAs: 'users', ${MIGRATION}`);
+
+/** Runs a line of bash in the deployment's folder, and returns what it prints. */
+function shell(deployment: Deployment, line: string): Promise<string> {
+  const coterie = `coterie() { "$NODE" "$CLI" "$@"; }; set -o pipefail; ${line}`;
+  const CLI = join(project, 'packages/cli/bin/coterie.js');
+  const env = { ...process.env, NODE: process.execPath, CLI, COTERIE_RUN_DIR: deployment.runDir(1) };
+  return new Promise((resolve) =>
+    execFile('bash', ['-c', coterie], { cwd: deployment.folder, env }, (error, out, err) =>
+      resolve(`${error ? 'failed: ' : ''}${out}${err}`),
+    ),
+  );
+}
+
+describeWith([program('setpriv')], 'the data of a running service', function () {
+  this.timeout(5 * PATIENCE_MS);
+
+  it('is paged over HTTP, found, repaired, exported and imported', () =>
+    Deployment.of('daemon', FIRST, async (deployment) => {
+      const client = deployment.client(2);
+      const says = async (line: string, pattern: RegExp): Promise<void> =>
+        assert.match(await shell(deployment, line), pattern);
+      const post = (query: string, ...args: unknown[]): Promise<Response> =>
+        fetch(`${deployment.url(3)}/${NAME}/${query}`, {
+          method: 'POST',
+          body: JSON.stringify(args),
+          headers: { authorization: `Bearer ${TOKEN}` },
+        });
+      await client.call('add', 0, 100);
+      const ids: number[] = [];
+      let after: string | null = null;
+      do {
+        const page = (await (await post('team', 'desk', after)).json()) as {
+          items: [number][];
+          next: string | null;
+        };
+        ids.push(...page.items.map(([id]) => id));
+        after = page.next;
+      } while (after !== null);
+      assert.deepEqual(ids, [...Array(100).keys()]);
+      assert.deepEqual(
+        [await (await post('from', null)).json(), (await post('team', 'desk', 'x')).status],
+        [[0, 1], 400],
+      );
+
+      await says('coterie inspect app users --key 7', /^7 +{ mail: '7@example.org'/m);
+      await says('coterie inspect app users --where team=desk --limit 2', /^1 .*\nThere are more/m);
+      await says(
+        'coterie inspect app users --where visits=1',
+        /^failed: .*no index of users begins with visits/,
+      );
+      const watch = (Reflect.get(client, 'idsOf') as Watchable).watch('ada@example.org');
+      assert.deepEqual((await watch.next()).value, []);
+      await says(
+        `coterie set-row app users 7 '{"mail":"ada@example.org"}'`,
+        /^Replaced. It was: {"mail":"7@/,
+      );
+      assert.deepEqual((await watch.next()).value, [7]);
+      await says(`coterie set-row app users 8 '{"mail":"ada@example.org"}'`, /^failed: .*must be unique/);
+      await says(`coterie set-row app users 8 '{mail:1}'`, /^failed: .*is no JSON/);
+      await says(`coterie set-row app users 500 '{}'`, /^failed: .*no row 500 .*--create/);
+      await says('coterie delete-row app users 7', /^Deleted/);
+      assert.deepEqual((await watch.next()).value, []);
+      await says('coterie call app move 8 sales', /^failed: .*has no method "move"/);
+      await says('coterie call app move 8 sales --internal', /^sales\n$/);
+      await says('coterie drop-table app users', /^failed: .*these do or are absent: 1, 2, 3/s);
+
+      const before = await client.call('hundred');
+      await says('coterie export app users users.jsonl', /^Exported 99 rows/);
+      await says('coterie export app users users.jsonl', /^failed: .*exists already/);
+      await says('coterie export app nothing out.jsonl', /^failed: .*no table "nothing"/);
+      assert.ok(!existsSync(join(deployment.folder, 'out.jsonl')));
+      await client.call('remove', 0, 50);
+      await client.call('add', 50, 1);
+      await says(
+        'coterie import app users users.jsonl --dry-run',
+        /^Would add 49 rows. Equal already: 49.\n.*kept: 1\./,
+      );
+      await says(
+        'gzip < users.jsonl | gunzip | coterie import app users --replace',
+        /^Added 49 rows, and replaced 1\./,
+      );
+      assert.deepEqual(await client.call('hundred'), before);
+
+      // The duplicate is in another transaction than its original.
+      const lines = Array.from({ length: 1200 }, (_, at) =>
+        JSON.stringify({ key: 1000 + at, row: { mail: `${at % 1100}` } }),
+      );
+      writeFileSync(join(deployment.folder, 'new.jsonl'), lines.join('\r\n'));
+      await says(
+        'coterie import app users new.jsonl --dry-run',
+        /^failed: .*new.jsonl, line 1101: .*same mail as line 1,/,
+      );
+      await says(
+        'coterie import app users new.jsonl',
+        /^failed: .*line 1101: .*must be unique. 1000 rows written/,
+      );
+      await says('head -1100 new.jsonl | coterie import app users', /^Added 100 rows. Equal already: 1000\./);
+      await says('coterie import app users .', /^failed: .*cannot read \.: /);
+      await says(
+        'coterie export app users | head -1',
+        /^{"key":0,"row":{"mail":"0@example.org",.*"shape":0}\n/,
+      );
+      for (const what of [
+        'set the row 7 of users',
+        'deleted the row 7',
+        'run the internal command move',
+        'imported 50 rows',
+      ])
+        assert.ok(deployment.log(1).includes(`an administrator has ${what}`), what);
+      await deployment.status(1, /All is well\./);
+    }));
+
+  it('has a table and a unique field renamed under traffic, and gets deleted rows back from an earlier backup', () =>
+    Deployment.of('member', FIRST, async (deployment) => {
+      const says = async (line: string, pattern: RegExp): Promise<void> =>
+        assert.match(await shell(deployment, line), pattern);
+      for (let from = 0; from < 5000; from += 100) await deployment.client(1).call('add', from, 100);
+      await says('coterie set-row app notes a b --create && coterie backup monday.backup', /^Added/);
+      let [nextId, isBusy] = [5000, true];
+      const traffic = Promise.all(
+        NODES.map(async (node) => {
+          for (
+            const client = deployment.client(node);
+            isBusy;
+            await new Promise((go) => setTimeout(go, 20))
+          ) {
+            const id = nextId++;
+            await client.call('add', id, 1);
+            assert.deepEqual(await client.call('idsOf', `${id}@example.org`), [id]);
+            assert.deepEqual(await client.call('idsOf', '4999@example.org'), [4999]);
+          }
+        }),
+      );
+      traffic.catch(() => undefined);
+      for (const node of NODES) {
+        await deployment.stop(node);
+        deployment.start(node, { source: SECOND });
+        await deployment.client(node).call('idsOf', '');
+        const mark = nextId;
+        await until(() => nextId > mark + 30, 'further calls', PATIENCE_MS);
+      }
+      await says(
+        'coterie inspect app people --where email=7@example.org',
+        /^7 +{.* email: '7@example.org' }/m,
+      );
+      await says(`coterie set-row app people 8 '{"email":"7@example.org"}'`, /^failed: .*must be unique/);
+      await until(
+        async () => (await shell(deployment, 'coterie call app migrate')) === 'done\n',
+        'the migration',
+        PATIENCE_MS,
+      );
+      await deployment.status(2, /no member declares: notes \(1\)/);
+      await says('coterie drop-table app notes', /Dropped\./);
+
+      const client = deployment.client(2);
+      const oldRows = (): Promise<unknown> =>
+        Promise.all(Array.from({ length: 12 }, (_, at) => client.call('hundred', 900 + 100 * at)));
+      const before = await oldRows();
+      for (let from = 1000; from < 2000; from += 100) await client.call('remove', from, from + 100);
+      await says(
+        'coterie export app people --backup monday.backup',
+        /^failed: .*no table "people", only users, notes/,
+      );
+      await says(
+        'coterie export app users --backup <(head -c -1 monday.backup)',
+        /^failed: COTERIE_E_USAGE: .*checksum is wrong/,
+      );
+      await says(
+        'coterie export app users --backup monday.backup | coterie import app people',
+        /^Added 1000 rows. Equal already: 4000\./,
+      );
+      assert.deepEqual([await oldRows(), await client.call('idsOf', '1500@example.org')], [before, [1500]]);
+
+      await using admin = await EngineAdmin.connect({ name: NAME }, { runDir: deployment.runDir(3) });
+      const { batches, size } = await admin.snapshot('people');
+      await client.call('remove', 3000, 3100);
+      let rows = 0;
+      for await (const batch of batches) rows += batch.length;
+      assert.ok(rows === size && size > 5000, `${rows} of ${size}`);
+      isBusy = false;
+      await traffic;
+      assert.doesNotMatch(deployment.log(1), / threw/);
+    }));
+});
