@@ -39,7 +39,7 @@ interface Context {
 export const up = ({ euros, ...rest }: OldItem): Item => ({ ...rest, cents: Math.round(euros * 100) });
 const down = ({ cents, ...rest }: Item): OldItem => ({ ...rest, euros: cents / 100 });
 
-/** The second version migrates the rows, and has one more index. */
+/** The second version migrates the rows, and has one more index. Until then, two of its indexes are derived. */
 export function depotOf(version: Version, durable: boolean, observer: Observer) {
   const read = (row: Item): Item => (version === 1 ? up(row as never) : row);
   const written = (item: Item): Item => (version === 1 ? (down(item) as never) : item);
@@ -127,7 +127,7 @@ export function depotOf(version: Version, durable: boolean, observer: Observer) 
       items: table<Item, number>({
         unique: ['tag'],
         indexes: version === 1 ? ['owner'] : ['owner', 'rank'],
-        migrations: version === 1 ? [] : [{ up, down, keeps: ['tag', 'owner', 'rank'] }],
+        migrations: version === 1 ? [] : [{ up, down, keeps: ['owner'] }],
       }),
       journal: table<Entry, number>(),
     },

@@ -80,10 +80,10 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   },
   {
     name: 'migration-skips-rows',
-    what: 'a migration leaves out the first row of each slice',
+    what: 'a migration leaves out some rows',
     file: `${define}/tables/backfills.js`,
     find: 'shapeOf(stored) < table.shape',
-    replace: 'writes.bytes > 0 && shapeOf(stored) < table.shape',
+    replace: 'stored.length % 2 === 0 && shapeOf(stored) < table.shape',
     rules: ['migration'],
   },
   {
