@@ -3,8 +3,11 @@ import type { NodeId } from '@coterie/sdk';
 import type { EngineDefinition } from '@coterie/sdk/define';
 import { SimulatedCluster } from '../simulation/cluster.js';
 import type { DefinitionSubject, Release } from './definition-subject.js';
+import { assertCompatible, assertNothingLeft, tablesOf } from './unsafe-changes.js';
 
 const REST_MS = 300;
+/** An engine has reported its problems by then. */
+const REPORT_MS = 1000;
 const MIGRATION_TIMEOUT_MS = 60_000;
 
 /**
@@ -13,6 +16,7 @@ const MIGRATION_TIMEOUT_MS = 60_000;
  */
 export async function rollsOutAndBack(subject: DefinitionSubject<EngineDefinition>): Promise<void> {
   const { definition, settings = {}, earlier = subject } = subject;
+  assertCompatible(earlier.definition, definition);
   const installed = new Map<NodeId, Release>();
   const releaseOf = (node: NodeId): Release => installed.get(node) ?? earlier;
   const cluster = new SimulatedCluster({
@@ -21,8 +25,10 @@ export async function rollsOutAndBack(subject: DefinitionSubject<EngineDefinitio
     config: Object.keys(settings).length === 0 ? {} : { [definition.name]: settings },
   });
   let changes = 0;
-  const states = (): unknown[] =>
-    cluster.nodes.map((node) => structuredClone(node.engine(releaseOf(node.id).definition.engine).state));
+  const statesOf = (release: Release): unknown[] =>
+    cluster.nodes
+      .filter(({ id }) => releaseOf(id) === release)
+      .map((node) => node.engine(release.definition.engine).state);
   const changeEverywhere = async (stage: string): Promise<void> => {
     await cluster.settled();
     for (const id of cluster.ids) {
@@ -31,14 +37,20 @@ export async function rollsOutAndBack(subject: DefinitionSubject<EngineDefinitio
         await release.change(cluster.use(release.definition, id) as never, ++changes);
       } catch (cause) {
         const code = release === subject ? 'this' : 'the earlier';
-        throw new Error(`${stage}, a change fails on node ${id} with ${code} code: ${String(cause)}`, {
+        const logged = cluster
+          .node(id)
+          .log.findLast((line) => line.includes(' threw: '))
+          ?.split('\n')[0];
+        const why = logged === undefined ? String(cause) : `${String(cause)}. Its log says: ${logged}`;
+        throw new Error(`${stage}, a change fails on node ${id} with ${code} code: ${why}`, {
           cause,
         });
       }
     }
     await cluster.run(REST_MS);
-    const [first, ...others] = states();
-    for (const other of others) assert.deepEqual(other, first, `${stage}, the nodes have different data`);
+    // The two releases may have other names for a table.
+    for (const [first, ...others] of [statesOf(earlier), statesOf(subject)])
+      for (const other of others) assert.deepEqual(other, first, `${stage}, the nodes have different data`);
   };
   const deploy = async (release: Release, stage: string): Promise<void> => {
     for (const id of cluster.ids) {
@@ -46,6 +58,8 @@ export async function rollsOutAndBack(subject: DefinitionSubject<EngineDefinitio
       else cluster.leave(id);
       assert.ok(await cluster.runUntil(() => cluster.alive(id) === undefined), `node ${id} does not leave`);
       installed.set(id, release);
+      // As its operator has to: code that is not durable refuses a folder with its data.
+      if (definition.durable && !release.definition.durable) cluster.disk(id).wipe();
       cluster.start(id);
       await changeEverywhere(stage);
     }
@@ -53,7 +67,10 @@ export async function rollsOutAndBack(subject: DefinitionSubject<EngineDefinitio
 
   cluster.start();
   await changeEverywhere('before the rollout');
+  const before = tablesOf(cluster.node(1), earlier.definition);
   await deploy(subject, 'in the rollout');
+  await cluster.run(REPORT_MS);
+  assertNothingLeft(cluster.node(1), definition, before);
   await deploy(earlier, 'in the rollback');
   await deploy(subject, 'in the second rollout');
   const client = cluster.use(definition);
