@@ -62,10 +62,10 @@ export class TableImport {
       for (const name of ['added', 'replaced', 'unchanged', 'kept'] as const)
         this.counts[name] += counts[name];
     } catch (error) {
-      const { at, code = '', cause, message } = error as CoterieError & { at?: number };
+      const { at, code, cause, message } = error as CoterieError & { at?: number };
       if (at !== undefined) throw new LineError(rows[at]!.line, message);
       if (OUT_OF_ROOM.includes(code))
-        throw new CoterieError(code as CoterieError['code'], `from line ${rows[0]!.line} on: ${message}`);
+        throw new CoterieError(code, `from line ${rows[0]!.line} on: ${message}`);
       if (!(error instanceof RangeError || cause instanceof RangeError || SIZE_LIMITS.includes(code)))
         throw error;
       if (rows.length === 1)

@@ -1,4 +1,4 @@
-import type { Failure } from './wire.js';
+import type { Failure } from './wire/answers.js';
 
 /** A call has run into a limit, which has an error code of its own: `COTERIE_E_CALL_` and the `kind`. */
 export class LimitError extends RangeError {

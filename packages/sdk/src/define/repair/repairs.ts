@@ -4,14 +4,12 @@ import type { Client } from '../../ports/clients.js';
 import { invalid, resolve } from '../invocation.js';
 import { enforce, type Trials } from '../isolation/trials.js';
 import { InvalidCallError } from '../limit-error.js';
-import type { Peers } from '../peers.js';
 import type { Ports } from '../ports.js';
+import type { Replica } from '../replica.js';
 import { encodeKey } from '../storage/keys.js';
 import { Prefix } from '../storage/keyspace.js';
-import type { Batch } from '../tables/batch.js';
 import { dropDerived, named, schemaOf } from '../tables/catalog.js';
 import type { Reply } from '../tables/machine.js';
-import type { ClientCall } from '../tables/run-call.js';
 import type { Runtime } from '../tables/runtime.js';
 import type { Transaction } from '../tables/transaction.js';
 import { writeValue } from '../values.js';
@@ -37,18 +35,18 @@ export class Repairs {
   constructor(
     private readonly runtime: Runtime,
     private readonly ports: Ports,
-    private readonly peers: Peers,
+    private readonly replica: Replica,
     private readonly trials: Trials,
   ) {}
 
   /** Returns the answer. */
-  run({ machine }: Batch, transaction: Transaction, call: ClientCall, repair: Repair): string {
-    const client = this.ports.Sessions.client(machine.callers.get(call.caller)!.session!);
+  run(transaction: Transaction, callNumber: number, repair: Repair): string {
+    const client = this.ports.Sessions.client(this.replica.tables.callers.get(transaction.caller!)!.session!);
     if (client === undefined || !isAdministrator(client)) return invalid(NO_ADMINISTRATOR);
-    const name = `${client.id} ${call.number}`;
+    const name = `${client.id} ${callNumber}`;
     this.notes.delete(name);
     const { answer, note } =
-      repair?.kind === 'run' ? this.runInternal(transaction, call, repair) : this.change(transaction, repair);
+      repair?.kind === 'run' ? this.runInternal(transaction, repair) : this.change(transaction, repair);
     if (note !== undefined) this.notes.set(name, { client, ...note });
     return answer;
   }
@@ -102,7 +100,7 @@ export class Repairs {
   /** The first call clears the table. The answer is true when a later one has removed it. */
   private drop(transaction: Transaction, name: string): Outcome {
     const { storedAs } = schemaNamed(this.runtime.schemas, transaction.catalog, name);
-    const lacking = this.peers.lacking(({ tables }) => named(tables, storedAs) === undefined);
+    const lacking = this.replica.peers.lacking(({ tables }) => named(tables, storedAs) === undefined);
     if (lacking.length > 0)
       throw new InvalidCallError(
         `a table is dropped only if no node declares it, and these do or are absent: ${lacking.join(', ')}`,
@@ -128,16 +126,12 @@ export class Repairs {
     return { answer: success(writeValue(true)), note: { what: `has dropped the table ${storedAs}` } };
   }
 
-  private runInternal(
-    transaction: Transaction,
-    { caller }: ClientCall,
-    { command, args }: Repair & { kind: 'run' },
-  ): Outcome {
+  private runInternal(transaction: Transaction, { command, args }: Repair & { kind: 'run' }): Outcome {
     const { runtime } = this;
     if (runtime.version.commands.get(command)?.internal !== true || !Array.isArray(args))
       throw new InvalidCallError('the code of this node has no such internal command');
     const line = writeValue([command, ...(args as unknown[])]);
-    enforce(this.trials.verdict({ kind: 'command', line, caller }), transaction);
+    enforce(this.trials.verdict({ kind: 'command', line, caller: transaction.caller! }), transaction);
     const invocation = resolve(line, runtime.version, 'timer', 'none');
     const answer = typeof invocation === 'string' ? invocation : runtime.answer(invocation);
     return { answer, note: { what: `has run the internal command ${command}` } };

@@ -1,21 +1,12 @@
-import { firstWith, pairsWith, prefixEnd, successor } from '../storage/keyspace.js';
-import type { WriteSet } from '../storage/write-set.js';
+import { firstWith, prefixEnd, successor } from '../storage/keyspace.js';
 import type { Batch } from './batch.js';
-import { indexPrefix, named, schemaOf, type Catalog, type CatalogTable } from './catalog.js';
+import { indexPrefix, named, schemaOf, type CatalogTable } from './catalog.js';
 import { OpenTable } from './open-table.js';
 
 /*
  * A table may have more rows than one record can delete. The transaction that clears it only marks it in the catalog, and stages the
  * rows that it writes afterwards. Later records delete the old rows and copy the staged ones, while calls that use the table wait.
  */
-
-/** Marks a table as cleared, with the rows that `cleared` has now. */
-export function beginClearing(catalog: Catalog, writes: WriteSet, cleared: OpenTable): void {
-  const stagingId = catalog.nextIndexId++;
-  named(catalog.tables, cleared.catalog.name)!.clearing = { stagingId };
-  for (const [key, stored] of pairsWith(cleared.writes, cleared.prefix))
-    writes.set(indexPrefix(stagingId) + key.slice(cleared.prefix.length), stored, null);
-}
 
 /** It runs no code of the author's and passes no limit, so nothing can keep the table from becoming usable again. */
 export function continueClearing(batch: Batch, table: CatalogTable): void {

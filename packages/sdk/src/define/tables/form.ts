@@ -78,7 +78,7 @@ export class TablesForm implements Form {
       now: () => sender.now(),
       decided: () => void (report.running || report.start(0)),
     });
-    this.repairs = this.runtime.repairs = new Repairs(this.runtime, ports, replica.peers, this.trials);
+    this.repairs = this.runtime.repairs = new Repairs(this.runtime, ports, replica, this.trials);
     this.inspections = new Inspections(this.runtime, replica, ports.Cluster);
     const dependencies = {
       trials: this.trials,

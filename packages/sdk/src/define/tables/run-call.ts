@@ -46,7 +46,7 @@ export function runCall(batch: Batch, call: ClientCall, peers: Peers, trials: Tr
     if (builtIn !== REPAIR)
       return operate(transaction, builtIn, argument, (work) => peers.noneRuns(work)) ?? invocation;
     name = REPAIR;
-    return runtime.repairs!.run(batch, transaction, call, argument as Repair);
+    return runtime.repairs!.run(transaction, call.number, argument as Repair);
   };
   const result = batch.transact(`call ${call.caller} ${call.number}`, call.caller, (transaction) =>
     keyed === undefined ? run(transaction) : remember(transaction, keyed, run(transaction)),

@@ -3,10 +3,9 @@ import { claimingStrayErrors } from '../../stray-errors.js';
 import type { SettingValues } from '../definition.js';
 import { effectsContext, invoke, type Invocation, type HandlerEnvironment } from '../invocation.js';
 import { DEFAULT_MAX_BYTES, type QuotaSource } from '../limits/quota.js';
-import type { Repairs } from '../repair/repairs.js';
 import { writeValue } from '../values.js';
 import type { Version } from '../version.js';
-import { success } from '../wire.js';
+import { success, type Repair } from '../wire.js';
 import type { TableSchema } from './schema.js';
 import { TableView } from './table-view.js';
 import type { Transaction } from './transaction.js';
@@ -27,7 +26,7 @@ export class Runtime {
   /** The one on which the context works. */
   transaction: Transaction | undefined;
   /** Undefined in a process that only tries handlers. */
-  repairs: Repairs | undefined;
+  repairs: { run(transaction: Transaction, callNumber: number, repair: Repair): string } | undefined;
 
   constructor(
     readonly version: Version,

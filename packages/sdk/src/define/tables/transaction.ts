@@ -1,10 +1,9 @@
 import type { Effects, Emitted } from '../invocation.js';
 import { LimitError } from '../limit-error.js';
-import type { Keyspace } from '../storage/keyspace.js';
+import { pairsWith, type Keyspace } from '../storage/keyspace.js';
 import { WriteSet } from '../storage/write-set.js';
 import { MAX_VALUE_BYTES } from '../values.js';
-import { alterCatalog, named, type Catalog } from './catalog.js';
-import { beginClearing } from './clearing.js';
+import { alterCatalog, indexPrefix, named, type Catalog } from './catalog.js';
 import { OpenTable } from './open-table.js';
 import { TemporaryError } from './rows.js';
 import type { IndexSchema, TableSchema } from './schema.js';
@@ -62,11 +61,20 @@ export class Transaction implements Effects {
       table.close();
       const index = table.incompleteIndex;
       if (index !== undefined) this.waitFor(table.schema, index);
-      if (!table.isCleared) continue;
-      // With their index entries, which the later records write.
-      if (table.writes.bytes > MAX_VALUE_BYTES)
-        throw new LimitError('TOO_LARGE', `its changes have more than ${MAX_VALUE_BYTES} bytes`);
-      this.alter((catalog) => beginClearing(catalog, this.writes, table));
+      if (table.isCleared) this.stage(table);
     }
+  }
+
+  /** Leaves a cleared table to `clearing.ts`, with the rows that it has now. */
+  private stage({ writes, prefix, catalog: { name } }: OpenTable): void {
+    // With their index entries, which the later records write.
+    if (writes.bytes > MAX_VALUE_BYTES)
+      throw new LimitError('TOO_LARGE', `its changes have more than ${MAX_VALUE_BYTES} bytes`);
+    this.alter((catalog) => {
+      const stagingId = catalog.nextIndexId++;
+      named(catalog.tables, name)!.clearing = { stagingId };
+      for (const [key, stored] of pairsWith(writes, prefix))
+        this.writes.set(indexPrefix(stagingId) + key.slice(prefix.length), stored, null);
+    });
   }
 }
