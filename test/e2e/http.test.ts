@@ -217,7 +217,7 @@ describeWith(
         page.setDefaultTimeout(PATIENCE_MS);
         await page.goto(`${/http\S+/.exec(dashboard.lines(/http/)[0]!)![0]}#data`);
         await page.getByRole('rowheader', { name: '<img src=x' }).waitFor();
-        await page.getByLabel('Value').fill('tea');
+        await page.getByRole('searchbox', { name: 'Value' }).fill('tea');
         await page.getByRole('button', { name: 'Find' }).click();
         await page.getByRole('rowheader', { name: '<img src=x' }).waitFor({ state: 'detached' });
         assert.deepEqual(await page.locator('#data-table').getByRole('rowheader').allTextContents(), [
