@@ -41,16 +41,26 @@ function counters(cluster: Cluster): Record<string, number> {
 }
 
 /** The increase of each counter during `work`, divided by `units`. */
-async function spent(cluster: Cluster, units: number, work: () => Promise<unknown>): Promise<Record<string, number>> {
+async function spent(
+  cluster: Cluster,
+  units: number,
+  work: () => Promise<unknown>,
+): Promise<Record<string, number>> {
   const before = counters(cluster);
   await work();
   return Object.fromEntries(
-    Object.entries(counters(cluster)).map(([name, count]) => [name, Number(((count - before[name]!) / units).toPrecision(3))]),
+    Object.entries(counters(cluster)).map(([name, count]) => [
+      name,
+      Number(((count - before[name]!) / units).toPrecision(3)),
+    ]),
   );
 }
 
 function write(cluster: Cluster, node: number): Promise<unknown> {
-  return cluster.writers[node - 1]!.put(`key-${Math.floor(1000 * Math.random())}`, Buffer.from(`${Math.random()}`.padEnd(256)));
+  return cluster.writers[node - 1]!.put(
+    `key-${Math.floor(1000 * Math.random())}`,
+    Buffer.from(`${Math.random()}`.padEnd(256)),
+  );
 }
 
 async function paced(cluster: Cluster): Promise<void> {
@@ -63,7 +73,9 @@ async function paced(cluster: Cluster): Promise<void> {
 
 execFileSync('ip', ['link', 'set', 'lo', 'up']);
 const table: Record<string, Record<string, number>> = {};
-for (const [name, product] of Object.entries(await httpProducts()).filter(([each]) => each.includes(values.only))) {
+for (const [name, product] of Object.entries(await httpProducts()).filter(([each]) =>
+  each.includes(values.only),
+)) {
   await using cluster = new Cluster(product, values.folder);
   await cluster.start();
   await Promise.all(

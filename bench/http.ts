@@ -43,7 +43,10 @@ async function measure(cluster: Cluster, kind: 'put' | 'get' = 'put'): Promise<R
     for (; performance.now() < start + 1000 * Number(values.seconds); writes++) {
       // A row that does not change would not be replicated.
       VALUE.write(`${Math.random()}`);
-      await (cluster.writers[at % NODES.length] as HttpWriter)[kind](`key-${Math.floor(Math.random() * KEYS)}`, VALUE);
+      await (cluster.writers[at % NODES.length] as HttpWriter)[kind](
+        `key-${Math.floor(Math.random() * KEYS)}`,
+        VALUE,
+      );
     }
   });
   return [(1000 * writes) / (performance.now() - start), (1000 * (cluster.processorTime - before)) / writes];
@@ -79,7 +82,9 @@ const cases: readonly Case[] = [
   ['etcd, writes', () => measure(etcd), []],
   ['Coterie, linearizable reads', () => measure(own, 'get'), []],
   ['etcd, linearizable reads', () => measure(etcd, 'get'), []],
-  ...(values.watchers === '0' ? [] : [[`Coterie, writes with ${values.watchers} watchers`, () => withWatchers(own), []] as Case]),
+  ...(values.watchers === '0'
+    ? []
+    : [[`Coterie, writes with ${values.watchers} watchers`, () => withWatchers(own), []] as Case]),
 ];
 for (let round = 0; round < Number(values.rounds); round++)
   for (const [, run, rounds] of cases) rounds.push(await run());

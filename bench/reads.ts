@@ -80,23 +80,37 @@ const ROWS: Readonly<Record<string, Row>> = {
   'read one row, µs': (reader) => latency(() => reader.read(anyName())),
   'the same beside one writer, µs': async (reader, store) => {
     const [writer] = await store.writers(1);
-    return beside(() => transfer(writer!), () => latency(() => reader.read(anyName())));
+    return beside(
+      () => transfer(writer!),
+      () => latency(() => reader.read(anyName())),
+    );
   },
   'a range of 50 rows, µs': (reader) => reader.range && latency(() => reader.range!(anyName())),
   'the sum of all rows, µs': (reader) => reader.sum && latency(() => reader.sum!()),
-  'transfers a second, 1 caller': (_, store, column) => (hasOwnWrites(column) ? store.writers(1).then(rate) : undefined),
+  'transfers a second, 1 caller': (_, store, column) =>
+    hasOwnWrites(column) ? store.writers(1).then(rate) : undefined,
   'transfers a second, 1 caller beside repeated sums': (reader, store, column) =>
-    reader.sum === undefined || column === 'inline' ? undefined : beside(() => reader.sum!(), () => store.writers(1).then(rate)),
+    reader.sum === undefined || column === 'inline'
+      ? undefined
+      : beside(
+          () => reader.sum!(),
+          () => store.writers(1).then(rate),
+        ),
   'a transfer, 1 caller, µs': (_, store, column) =>
     hasOwnWrites(column) ? store.writers(1).then(([writer]) => latency(() => transfer(writer!))) : undefined,
-  [`transfers a second, ${CALLERS} callers`]: (_, store, column) => (hasOwnWrites(column) ? store.writers(CALLERS).then(rate) : undefined),
+  [`transfers a second, ${CALLERS} callers`]: (_, store, column) =>
+    hasOwnWrites(column) ? store.writers(CALLERS).then(rate) : undefined,
 };
 
 await using coterie = await startCoterie(values.folder, accounts);
 await using redis = await startRedis(values.folder, accounts);
 await using postgres = await startPostgres(values.folder, accounts);
-const columns = [coterie, redis, postgres].flatMap((store) => Object.entries(store.readers).map(([name, reader]) => ({ name, reader, store })));
-console.log(`${cpus().length} x ${cpus()[0]!.model}, Node ${process.version}; medians of ${values.rounds} rounds`);
+const columns = [coterie, redis, postgres].flatMap((store) =>
+  Object.entries(store.readers).map(([name, reader]) => ({ name, reader, store })),
+);
+console.log(
+  `${cpus().length} x ${cpus()[0]!.model}, Node ${process.version}; medians of ${values.rounds} rounds`,
+);
 const table: Record<string, Record<string, number>> = {};
 for (const [title, row] of Object.entries(ROWS).filter(([each]) => each.includes(values.only))) {
   const figures = columns.map((): number[] => []);
@@ -106,8 +120,13 @@ for (const [title, row] of Object.entries(ROWS).filter(([each]) => each.includes
       if (figure !== undefined && round >= 0) figures[at]!.push(figure);
     }
   table[title] = Object.fromEntries(
-    columns.flatMap(({ name }, at) => (figures[at]!.length === 0 ? [] : [[name, Number(median(figures[at]!).toPrecision(3))]])),
+    columns.flatMap(({ name }, at) =>
+      figures[at]!.length === 0 ? [] : [[name, Number(median(figures[at]!).toPrecision(3))]],
+    ),
   );
 }
-console.table(table, columns.map(({ name }) => name));
+console.table(
+  table,
+  columns.map(({ name }) => name),
+);
 console.log(`load average ${loadavg()[0]!.toFixed(1)}`);

@@ -34,6 +34,10 @@ export const FIXED_PART = [
     path: 'test/containment/fatal-work.test.ts',
     titles: ['members costs one node if "remote" carries allocate'],
   },
+  {
+    path: 'test/containment/reads.test.ts',
+    titles: ['outside the ring', 'continue: program', 'without quorum'],
+  },
   { path: 'test/e2e/clocks.test.ts', titles: ['keeps timers and keys'] },
   { path: 'test/e2e/daemon.test.ts' },
   { path: 'test/e2e/durable.test.ts' },
@@ -41,6 +45,7 @@ export const FIXED_PART = [
   { path: 'test/e2e/http.test.ts' },
   { path: 'test/e2e/locks.test.ts' },
   { path: 'test/e2e/manual.test.ts' },
+  { path: 'test/e2e/repair.test.ts' },
   { path: 'test/e2e/version.test.ts' },
   { path: 'test/author/compositions.test.ts' },
   { path: 'test/author/containment-member.test.ts' },

@@ -47,9 +47,13 @@ export class Cluster {
 
   /** How often the present threads of the three nodes have gone to sleep. */
   get wakeUps(): number {
-    const threads = this.children.flatMap(({ pid }) => readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`));
+    const threads = this.children.flatMap(({ pid }) =>
+      readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`),
+    );
     const sleeps = (thread: string): number =>
-      existsSync(thread) ? Number(/^voluntary_ctxt_switches:\s*(\d+)/m.exec(readFileSync(`${thread}/status`, 'latin1'))![1]) : 0;
+      existsSync(thread)
+        ? Number(/^voluntary_ctxt_switches:\s*(\d+)/m.exec(readFileSync(`${thread}/status`, 'latin1'))![1])
+        : 0;
     return threads.reduce((sum, thread) => sum + sleeps(thread), 0);
   }
 

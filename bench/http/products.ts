@@ -8,7 +8,9 @@ import { AUTHORIZATION, HttpWriter } from './connections.js';
 export async function httpProducts(): Promise<Readonly<Record<'Coterie' | 'etcd', Product>>> {
   const ports = await freePorts(4 * NODES.length);
   const [ring, web] = [ports.splice(0, NODES.length), ports.splice(0, NODES.length)];
-  const members = Object.fromEntries(NODES.map((id) => [id, { ring0_addr: '127.0.0.1', ring0_port: ring[id - 1] }]));
+  const members = Object.fromEntries(
+    NODES.map((id) => [id, { ring0_addr: '127.0.0.1', ring0_port: ring[id - 1] }]),
+  );
   return {
     Coterie: {
       command: (node, folder) => [

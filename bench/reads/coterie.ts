@@ -33,7 +33,10 @@ export async function startCoterie(parent: string, accounts: number): Promise<St
       socket: sessionOf(sockets[1]!),
     },
     // A client's queries wait for its commands, so no writer shares one with a reader.
-    writers: async (count) => Array.from({ length: count }, (_, at) => sessionOf(count === 1 ? sockets[2]! : [writer, sockets[1]!, sockets[2]!][at % 3]!)),
+    writers: async (count) =>
+      Array.from({ length: count }, (_, at) =>
+        sessionOf(count === 1 ? sockets[2]! : [writer, sockets[1]!, sockets[2]!][at % 3]!),
+      ),
     async [Symbol.asyncDispose]() {
       await Promise.all([writer.close(), member.close()]);
       await others[Symbol.asyncDispose]();

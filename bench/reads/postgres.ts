@@ -21,17 +21,22 @@ function command(program: string, ...args: string[]): [string, ...string[]] {
 }
 
 function sessionOf(client: pg.Client): Session {
-  const prepared = (name: string, text: string, ...values: unknown[]): Promise<unknown> => client.query({ name, text, values });
+  const prepared = (name: string, text: string, ...values: unknown[]): Promise<unknown> =>
+    client.query({ name, text, values });
   const transfer = (from: string, to: string): Promise<unknown> =>
     prepared(
       'transfer',
       'UPDATE accounts SET balance = balance + CASE name WHEN $1 THEN -1 ELSE 1 END WHERE name IN ($1, $2) RETURNING balance',
       from,
       to,
-    ).catch((error: Error & { code?: string }) => (error.code === DEADLOCK ? transfer(from, to) : Promise.reject(error)));
+    ).catch((error: Error & { code?: string }) =>
+      error.code === DEADLOCK ? transfer(from, to) : Promise.reject(error),
+    );
   return {
-    read: (name) => prepared('read', 'SELECT balance, owner, currency, opened FROM accounts WHERE name = $1', name),
-    range: (from) => prepared('range', `SELECT * FROM accounts WHERE name >= $1 ORDER BY name LIMIT ${RANGE_ROWS}`, from),
+    read: (name) =>
+      prepared('read', 'SELECT balance, owner, currency, opened FROM accounts WHERE name = $1', name),
+    range: (from) =>
+      prepared('range', `SELECT * FROM accounts WHERE name >= $1 ORDER BY name LIMIT ${RANGE_ROWS}`, from),
     sum: () => prepared('sum', 'SELECT sum(balance) FROM accounts'),
     transfer,
   };
@@ -44,10 +49,13 @@ export async function startPostgres(parent: string, accounts: number): Promise<S
   const ports = await freePorts(NODES.length);
   const children: ChildProcess[] = [];
   const clients: pg.Client[] = [];
-  const run = (...[program, ...args]: [string, ...string[]]): void => void execFileSync(program, args, { cwd: folder, stdio: 'pipe' });
+  const run = (...[program, ...args]: [string, ...string[]]): void =>
+    void execFileSync(program, args, { cwd: folder, stdio: 'pipe' });
   const start = (at: number): void => {
     const options = ['-D', join(folder, `${at}`), '-p', `${ports[at]}`, '-h', '127.0.0.1', '-k', folder];
-    children.push(launch(command('postgres', ...options, '-c', 'synchronous_standby_names=ANY 1 (*)'), { cwd: folder }));
+    children.push(
+      launch(command('postgres', ...options, '-c', 'synchronous_standby_names=ANY 1 (*)'), { cwd: folder }),
+    );
   };
   const connect = async (): Promise<pg.Client> => {
     const client = new pg.Client({ host: '127.0.0.1', port: ports[0], user: 'bench', database: 'postgres' });
@@ -59,13 +67,35 @@ export async function startPostgres(parent: string, accounts: number): Promise<S
   start(0);
   await until(() => connect().then(Boolean, () => false), 'PostgreSQL', START_TIMEOUT_MS);
   for (const at of [1, 2]) {
-    run(...command('pg_basebackup', '-D', `${at}`, '-R', '-c', 'fast', '-h', '127.0.0.1', '-p', `${ports[0]}`, '-U', 'bench'));
+    run(
+      ...command(
+        'pg_basebackup',
+        '-D',
+        `${at}`,
+        '-R',
+        '-c',
+        'fast',
+        '-h',
+        '127.0.0.1',
+        '-p',
+        `${ports[0]}`,
+        '-U',
+        'bench',
+      ),
+    );
     start(at);
   }
   const first = clients[0]!;
-  await first.query('CREATE TABLE accounts (name text PRIMARY KEY, balance int, owner text, currency text, opened bigint)');
-  const rows = Array.from({ length: accounts }, (_, number) => ({ name: nameOf(number), ...accountOf(number) }));
-  await first.query('INSERT INTO accounts SELECT * FROM json_populate_recordset(null::accounts, $1)', [JSON.stringify(rows)]);
+  await first.query(
+    'CREATE TABLE accounts (name text PRIMARY KEY, balance int, owner text, currency text, opened bigint)',
+  );
+  const rows = Array.from({ length: accounts }, (_, number) => ({
+    name: nameOf(number),
+    ...accountOf(number),
+  }));
+  await first.query('INSERT INTO accounts SELECT * FROM json_populate_recordset(null::accounts, $1)', [
+    JSON.stringify(rows),
+  ]);
   await first.query('VACUUM ANALYZE accounts');
   const writers: Session[] = [];
   return {

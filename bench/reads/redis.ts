@@ -21,7 +21,17 @@ export async function startRedis(parent: string, accounts: number): Promise<Stor
   const children = ports.map((port, at) => {
     mkdirSync(join(folder, `${at}`));
     return launch([
-      ...['redis-server', '--bind', '127.0.0.1', '--port', `${port}`, '--dir', join(folder, `${at}`), '--save', ''],
+      ...[
+        'redis-server',
+        '--bind',
+        '127.0.0.1',
+        '--port',
+        `${port}`,
+        '--dir',
+        join(folder, `${at}`),
+        '--save',
+        '',
+      ],
       ...['--appendonly', 'yes', '--appendfsync', 'always', '--repl-diskless-sync-delay', '0'],
       ...(at === 0 ? [] : ['--replicaof', '127.0.0.1', `${ports[0]}`]),
     ] as [string, ...string[]]);
@@ -32,7 +42,11 @@ export async function startRedis(parent: string, accounts: number): Promise<Stor
     return connections.at(-1)!;
   };
   const first = connect();
-  await until(async () => (await first.info('replication')).match(/state=online/g)?.length === 2, 'the replicas of Redis', START_TIMEOUT_MS);
+  await until(
+    async () => (await first.info('replication')).match(/state=online/g)?.length === 2,
+    'the replicas of Redis',
+    START_TIMEOUT_MS,
+  );
   for (let from = 0; from < accounts; from += 1000) {
     const numbers = Array.from({ length: Math.min(1000, accounts - from) }, (_, at) => from + at);
     await first.mset(new Map(numbers.map((number) => [nameOf(number), JSON.stringify(accountOf(number))])));

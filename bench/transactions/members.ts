@@ -71,7 +71,10 @@ export class Members {
       node,
       spawn(process.execPath, args, {
         stdio: ['pipe', 'ignore', 'inherit'],
-        env: { ...process.env, ...(release !== undefined && { BANK_RELEASE: `${release}`, BANK_TURNS: '1' }) },
+        env: {
+          ...process.env,
+          ...(release !== undefined && { BANK_RELEASE: `${release}`, BANK_TURNS: '1' }),
+        },
       }),
     );
   }

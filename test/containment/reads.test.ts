@@ -33,12 +33,18 @@ describe('the queries of members with real threads', function () {
     members.set(node, member);
   }
 
-  const own = (node: number): Ledger => members.get(node)!.use(ledger).withOptions({ timeout: 3 * PATIENCE_MS });
+  const own = (node: number): Ledger =>
+    members
+      .get(node)!
+      .use(ledger)
+      .withOptions({ timeout: 3 * PATIENCE_MS });
   const inline = (node: number): Ledger => own(node).withOptions({ inline: true });
 
   /** A client as in another process, whose queries go through the ring's thread. */
   function socket(node: number): Ledger {
-    sockets.push(use(ledger, { runDir: path(folder, `run${node}`), wait: PATIENCE_MS }, { timeout: 3 * PATIENCE_MS }));
+    sockets.push(
+      use(ledger, { runDir: path(folder, `run${node}`), wait: PATIENCE_MS }, { timeout: 3 * PATIENCE_MS }),
+    );
     return sockets.at(-1)!;
   }
 
@@ -81,7 +87,11 @@ describe('the queries of members with real threads', function () {
       await until(() => log.some((line) => line.includes(`line ${at} of a query`)), 'the line', PATIENCE_MS);
     }
     await assert.rejects(inline(1).hasBug(), { code: 'COTERIE_E_CALL_FAILED', message: /balance/ });
-    await until(() => log.some((line) => /query hasBug threw: TypeError[^]*ledger\.[jt]s/.test(line)), 'the stack', PATIENCE_MS);
+    await until(
+      () => log.some((line) => /query hasBug threw: TypeError[^]*ledger\.[jt]s/.test(line)),
+      'the stack',
+      PATIENCE_MS,
+    );
   });
 
   for (const [way, clientOf] of Object.entries({ program: own, socket })) {
@@ -89,7 +99,11 @@ describe('the queries of members with real threads', function () {
       const [client, writer] = [clientOf(1), socket(1)];
       const limit = { code: 'COTERIE_E_CALL_TIME_LIMIT', message: /after 1000 ms \(handlerTimeout\)/ };
       let writes = 0;
-      const neighbours = Promise.all([client.transfers(), assert.rejects(client.endless(), limit), client.transfers()]);
+      const neighbours = Promise.all([
+        client.transfers(),
+        assert.rejects(client.endless(), limit),
+        client.transfers(),
+      ]);
       await during(neighbours, async () => (await transfer(writer), writes++));
       assert.ok(writes > 3, `${writes} writes`);
       await assert.rejects(client.hangs(), limit);
@@ -140,7 +154,9 @@ describe('the queries of members with real threads', function () {
   it('keep their version while they are blocked for a minute, and hold up no writer', async () => {
     const writers = [socket(1), socket(2), socket(3)];
     const blocked = Promise.all([own(1).blocked(BLOCKED_MS), socket(2).blocked(BLOCKED_MS)]);
-    const bursts = writers.map((writer) => () => Promise.all(Array.from({ length: 30 }, () => transfer(writer))));
+    const bursts = writers.map(
+      (writer) => () => Promise.all(Array.from({ length: 30 }, () => transfer(writer))),
+    );
     for (const [before, after] of await during(blocked, ...bursts)) {
       assert.deepEqual([after, after.sum, after.missing], [before, 0, 0]);
       assert.ok((await own(1).transfers()) > after.transfers + ACCOUNTS);
@@ -150,7 +166,11 @@ describe('the queries of members with real threads', function () {
   it('wait without quorum, also in the thread of the program', async () => {
     await inline(1).transfers();
     await Promise.all([2, 3].map((node) => members.get(node)!.close()));
-    await until(async () => /no quorum/.test((await members.get(1)!.health()).reason ?? ''), 'the loss of quorum', PATIENCE_MS);
+    await until(
+      async () => /no quorum/.test((await members.get(1)!.health()).reason ?? ''),
+      'the loss of quorum',
+      PATIENCE_MS,
+    );
     for (const client of [inline(1), own(1)])
       await assert.rejects(client.withOptions({ timeout: 300 }).transfers(), /no answer.*no quorum/);
     const waiting = inline(1).audit();

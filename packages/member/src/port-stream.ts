@@ -90,7 +90,8 @@ export class PortStream extends Duplex implements StreamSocket {
       this.written = undefined;
       written?.();
     } else if (note === 'end') this.push(null);
-    else if (note !== 'confirm') this.isFull = !this.push(Buffer.from(note.buffer, note.byteOffset, note.length));
+    else if (note !== 'confirm')
+      this.isFull = !this.push(Buffer.from(note.buffer, note.byteOffset, note.length));
     else if (this.isFull) this.owed = true;
     else this.port.postMessage('taken' satisfies Note);
   }

@@ -38,7 +38,8 @@ class SystemTimer implements Timer {
     const now = this.clock.now();
     this.deadline = now + milliseconds;
     this.running = true;
-    if (this.timeout !== undefined && this.wake <= this.deadline && now - this.armedAt < REPLACE_AFTER_MS) return;
+    if (this.timeout !== undefined && this.wake <= this.deadline && now - this.armedAt < REPLACE_AFTER_MS)
+      return;
     clearTimeout(this.timeout);
     this.arm(now);
   }

@@ -87,7 +87,10 @@ describe('the store of tables', () => {
         assert.equal(lead, 0);
         if (round % 20 > 0) continue;
         assert.deepEqual(copy.entries().map(String), store.entries().map(String));
-        assert.deepEqual(disk, new Map(Array.from(store.keyed(), ([name, entry]) => [name, entry.toString()])));
+        assert.deepEqual(
+          disk,
+          new Map(Array.from(store.keyed(), ([name, entry]) => [name, entry.toString()])),
+        );
         copy = new PagedStore();
         for (const name of [...disk.keys()].sort()) copy.load(new StoredText(disk.get(name)!));
         assert.deepEqual(new Map(copy.scan('k')), model);

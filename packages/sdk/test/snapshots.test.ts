@@ -37,7 +37,9 @@ describe('the allocator of an arena', () => {
         while (allocator.usedBytes > 200_000) free(below(blocks.length));
         const size = below(largest);
         const address = allocator.allocate(size);
-        const bytes = arena.chunkOf(address).bytes.subarray(contentOffset(address), contentOffset(address) + size);
+        const bytes = arena
+          .chunkOf(address)
+          .bytes.subarray(contentOffset(address), contentOffset(address) + size);
         blocks.push({ address, bytes: bytes.fill(step), mark: step });
       }
     while (blocks.length > 0) free(0);
@@ -63,7 +65,8 @@ describe('a snapshot of a store', () => {
           return writeLine(name, value);
         });
         store.apply(writes);
-        if (below(8) === 0) held.push({ hold: store.hold(), pairs: [...model].sort(([a], [b]) => (a < b ? -1 : 1)) });
+        if (below(8) === 0)
+          held.push({ hold: store.hold(), pairs: [...model].sort(([a], [b]) => (a < b ? -1 : 1)) });
         if (held.length < 6) continue;
         const { hold, pairs } = held.splice(below(held.length), 1)[0]!;
         const snapshot = new Snapshot(store.versions.arena, hold.root);
@@ -72,7 +75,10 @@ describe('a snapshot of a store', () => {
         assert.deepEqual(drained(snapshot.cursor('', 'l')), pairs);
         assert.deepEqual(drained(snapshot.cursor(from, to)), within);
         assert.deepEqual(drained(snapshot.cursor(from, to, true)), within.toReversed());
-        assert.deepEqual([snapshot.seek(from, to), snapshot.seek(from, to, true)], [within[0], within.at(-1)]);
+        assert.deepEqual(
+          [snapshot.seek(from, to), snapshot.seek(from, to, true)],
+          [within[0], within.at(-1)],
+        );
         for (const [name, value] of within.slice(0, 50)) assert.equal(snapshot.get(name), value);
         store.versions.release(hold);
       }
@@ -114,7 +120,11 @@ describe('the entries of a store', () => {
 });
 
 describe('a live query that runs in another thread', () => {
-  for (const [write, runs] of [['b\t2', 2], ['b', 2], ['c\t2', 1]] as const)
+  for (const [write, runs] of [
+    ['b\t2', 2],
+    ['b', 2],
+    ['c\t2', 1],
+  ] as const)
     it(`runs ${runs} times if ${JSON.stringify(write)} becomes safe while it reads from a to c`, () => {
       const due = new Set<() => void>();
       const timer = (expire: () => void): object => ({ start: () => due.add(expire) });

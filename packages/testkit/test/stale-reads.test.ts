@@ -45,12 +45,20 @@ describe('a query beside a write that is not safe yet', () => {
 describe('the queryTimeout of a definition', () => {
   it('limits its query in a simulated cluster too', async () => {
     const c = await started([notes]);
-    await assert.rejects(c.use(notes).endless(), { code: 'COTERIE_E_CALL_TIME_LIMIT', message: /after 20 ms/ });
+    await assert.rejects(c.use(notes).endless(), {
+      code: 'COTERIE_E_CALL_TIME_LIMIT',
+      message: /after 20 ms/,
+    });
   });
 
   it('is refused for a command, as a bare number, and beyond ten minutes', () => {
     const spec = { name: 'wrong', tables: {}, commands: { put: () => 0 }, queries: { get: () => 0 } };
-    const cases = [[{ put: 1000 }, /no query/], [5000, /by name/], [{ get: 1e6 }, /600,000/]] as const;
-    for (const [queryTimeout, message] of cases) assert.throws(() => defineEngine({ ...spec, queryTimeout } as never), message);
+    const cases = [
+      [{ put: 1000 }, /no query/],
+      [5000, /by name/],
+      [{ get: 1e6 }, /600,000/],
+    ] as const;
+    for (const [queryTimeout, message] of cases)
+      assert.throws(() => defineEngine({ ...spec, queryTimeout } as never), message);
   });
 });

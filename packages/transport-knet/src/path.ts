@@ -149,7 +149,8 @@ export class Path implements Candidate {
     if (!this.up) return next;
     if (now >= this.loss.due) this.pingForLoss(now);
     const { size } = mtu;
-    const probing = pinging && (this.isBusy || this.loss.recent || now - this.verifiedAt >= IDLE_PROBE_INTERVAL_MS);
+    const probing =
+      pinging && (this.isBusy || this.loss.recent || now - this.verifiedAt >= IDLE_PROBE_INTERVAL_MS);
     if (probing || this.mtuDoubted) this.verifyMtu(now);
     if (pinging && this.loss.recent) mtu.probeLarger();
     const { mtu: configured, mtuInterval } = owner.settings();

@@ -38,7 +38,10 @@ export const ledger = defineEngine({
     /** Rows grow, shrink, come and go, so pages split and merge. */
     transfer({ accounts, counts }, from: number, to: number) {
       const transfers = (counts.get('transfers') ?? 0) + 1;
-      for (const [id, amount] of [[from, -1], [to, 1]] as const) {
+      for (const [id, amount] of [
+        [from, -1],
+        [to, 1],
+      ] as const) {
         const balance = (accounts.get(id)?.balance ?? 0) + amount;
         if (balance === 0) accounts.delete(id);
         else accounts.set(id, { balance, note: 'é'.repeat(transfers % 700) });

@@ -162,8 +162,12 @@ export class Caller {
   /** The shortcut for an inline query that has nothing to wait for. Whatever fails here takes the way of all calls. */
   private resultOf(name: string, args: readonly unknown[], { linearizable, signal }: CallOptions): unknown {
     const { reads } = this.host;
-    if (reads === undefined || this.commands.size > 0 || this.isClosed || !this.queryNames.has(name)) return NO_VALUE;
-    const line = linearizable === true || signal?.aborted === true ? undefined : attempt(() => writeValue([name, ...args]));
+    if (reads === undefined || this.commands.size > 0 || this.isClosed || !this.queryNames.has(name))
+      return NO_VALUE;
+    const line =
+      linearizable === true || signal?.aborted === true
+        ? undefined
+        : attempt(() => writeValue([name, ...args]));
     return line === undefined ? NO_VALUE : reads.resultOf(line);
   }
 

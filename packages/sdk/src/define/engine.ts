@@ -32,6 +32,7 @@ import {
   Attach,
   CallBatch,
   EventId,
+  InspectRequest,
   JsonResponse,
   Leave,
   Listen,
@@ -141,7 +142,10 @@ export class DefinedEngine implements Engine {
     this.watches = new Watches(ports, {
       isCurrent: () => this.isCurrent,
       ask: (line, linearizable, watcher) =>
-        this.queries.add({ line, linearizable, watcher, answer: (outcome) => watcher.answer(outcome) }, replica.usesTables),
+        this.queries.add(
+          { line, linearizable, watcher, answer: (outcome) => watcher.answer(outcome) },
+          replica.usesTables,
+        ),
     });
     ports.Sessions.onEnd((ended, only) => this.ended(ended, only));
     ports.Cluster.onQuorum((quorate) => {
@@ -238,7 +242,8 @@ export class DefinedEngine implements Engine {
 
   @Request(RequestId.query, QueryRequest, { oneWay: true, readOnly: true })
   query({ query, call: line, linearizable }: QueryRequest, client: Client): void {
-    const answer: Query['answer'] = (outcome) => void client.dispatch(EventId.result, QueryResult, { query, outcome });
+    const answer: Query['answer'] = (outcome) =>
+      void client.dispatch(EventId.result, QueryResult, { query, outcome });
     this.queries.add({ line, linearizable, watcher: undefined, answer }, this.replica.usesTables);
   }
 
@@ -259,6 +264,14 @@ export class DefinedEngine implements Engine {
     if (!this.replica.complete) client.respond(RequestId.scan, CsError.TRY_AGAIN);
     else if (!this.replica.usesTables) client.respond(RequestId.scan, CsError.NOT_SUPPORTED);
     else client.respond(RequestId.scan, CsError.OK, ScanPage, scan(this.replica.tables.store, request));
+  }
+
+  /** Not `readOnly` either. */
+  @Request(RequestId.inspect, InspectRequest)
+  inspect(request: InspectRequest, client: Client): void {
+    if (!this.replica.complete) client.respond(RequestId.inspect, CsError.TRY_AGAIN);
+    else if (!this.replica.usesTables) client.respond(RequestId.inspect, CsError.NOT_SUPPORTED);
+    else this.tablesForm!.inspections.answer(request, client);
   }
 
   @Request(RequestId.sizes, empty)
@@ -322,7 +335,8 @@ export class DefinedEngine implements Engine {
       this.proposal = applied === undefined ? { text: step.json } : undefined;
     if (applied === undefined) return client && refuseStep(client, step);
     const stability: StepStability = (this.stability = { safe: undefined, waiting: undefined });
-    const isVisible = applied.significant === true || step.kind === 'settings';
+    const isVisible =
+      applied.significant === true || applied.writes !== undefined || step.kind === 'settings';
     // The queries of tables read the last safe version, and those of a state the latest one.
     const publish = this.replica.usesTables ? this.replica.safe.applied() : undefined;
     if (isVisible && publish === undefined) this.watches.changed();

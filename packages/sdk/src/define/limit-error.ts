@@ -1,4 +1,4 @@
-import type { Failure } from './wire.js';
+import type { Failure } from './wire/answers.js';
 
 /** A call has run into a limit, which has an error code of its own: `COTERIE_E_CALL_` and the `kind`. */
 export class LimitError extends RangeError {
@@ -13,6 +13,9 @@ export class LimitError extends RangeError {
     return this.#kind;
   }
 }
+
+/** A caller's argument, such as a cursor, is invalid. That is no bug of the handler, and gives `COTERIE_E_CALL_INVALID`. */
+export class InvalidCallError extends Error {}
 
 /** True: the engine is full. That is no fault of the handler, and it passes. */
 export function isOutOfRoom(error: unknown): boolean {

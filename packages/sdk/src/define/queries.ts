@@ -53,7 +53,12 @@ export class Queries {
     const chars = line.length + QUERY_OVERHEAD_CHARS;
     if (this.chars + chars > MAX_QUEUED_CHARS) return answer(UNAVAILABLE);
     this.chars += chars;
-    const query: Query = { line, linearizable, watcher, answer: (outcome) => ((this.chars -= chars), answer(outcome)) };
+    const query: Query = {
+      line,
+      linearizable,
+      watcher,
+      answer: (outcome) => ((this.chars -= chars), answer(outcome)),
+    };
     if (linearizable) {
       this.unfenced.push(query);
       return this.fence();

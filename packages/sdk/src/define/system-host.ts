@@ -34,7 +34,10 @@ export class SystemHost implements ClientHost {
   /** The one handle that keeps the program running. */
   private keepAlive: NodeJS.Timeout | undefined;
 
-  constructor(readonly connect: ClientHost['connect'], readonly reads?: LocalReads) {}
+  constructor(
+    readonly connect: ClientHost['connect'],
+    readonly reads?: LocalReads,
+  ) {}
 
   now(): number {
     return performance.now();

@@ -25,7 +25,8 @@ export function use<D extends EngineDescription>(
   options?: UseOptions,
 ): EngineClient<D> {
   const version = versionsOf(engine)?.at(-1);
-  const reads = version?.tables && daemon.open && programReads(version, engine.service, daemon.open, systemTimers);
+  const reads =
+    version?.tables && daemon.open && programReads(version, engine.service, daemon.open, systemTimers);
   return clientOn(engine, new SystemHost(connector(engine.service, daemon), reads), options);
 }
 

@@ -192,7 +192,10 @@ export function versionOf(
     demand(isWithin(most, 1, Infinity), `"maxAttempts" of ${key} must be a whole number from 1`);
   }
   const queryTimeouts = new Map(Object.entries(spec.queryTimeout ?? {}));
-  demand(typeof (spec.queryTimeout ?? {}) === 'object', '"queryTimeout" has the milliseconds of queries by name');
+  demand(
+    typeof (spec.queryTimeout ?? {}) === 'object',
+    '"queryTimeout" has the milliseconds of queries by name',
+  );
   for (const [key, limitMs] of queryTimeouts) {
     demand(Object.hasOwn(queries, key), `"queryTimeout" names ${key}, which is no query`);
     demand(isWithin(limitMs, 10, MAX_QUERY_TIMEOUT_MS), `"queryTimeout" of ${key} is 10 to 600,000 ms`);

@@ -55,10 +55,7 @@ export class Quota {
   readonly keys: Limit;
   private readonly callerBytes: number;
 
-  constructor(
-    store: PagedStore,
-    source: QuotaSource,
-  ) {
+  constructor(store: PagedStore, source: QuotaSource) {
     const usage = (this.usage = usageOf(store));
     const capacity = source.capacity();
     this.data = { usedBytes: usage.data, bytes: source.maxBytes };
@@ -110,7 +107,12 @@ export class Quota {
     const pending = earlier.dataGrowth + growth;
     if (growth > 0 && !isExempt && data.usedBytes + pending > data.bytes * reserve)
       throw new LimitError('FULL', `the tables would have more than ${data.bytes} bytes (maxBytes)`);
-    if (memory !== undefined && growth > 0 && !isExempt && memory.usedBytes + pending > memory.bytes * reserve)
+    if (
+      memory !== undefined &&
+      growth > 0 &&
+      !isExempt &&
+      memory.usedBytes + pending > memory.bytes * reserve
+    )
       throw new LimitError(
         'MEMORY',
         `the tables would take more than the ${inMib(memory.bytes)} for which node ${memory.node} has memory`,
@@ -126,8 +128,7 @@ export class Quota {
 
   /** @throws LimitError unless the members have room for a long answer. A command may always return what it deletes. */
   admitAnswer(writes: WriteSet, answer: string): void {
-    if (this.usage.callers < this.callerBytes || answer.length <= -2 * writes.dataGrowth)
-      return;
+    if (this.usage.callers < this.callerBytes || answer.length <= -2 * writes.dataGrowth) return;
     throw new LimitError(
       'MEMORY',
       `the answers that are kept for callers have used up their ${inMib(this.callerBytes)}: close idle clients, or return less`,

@@ -41,7 +41,8 @@ export class Control {
 
   /** For the node, after it has published another root. */
   isRead(root: number): boolean {
-    for (let reader = Reader.inline; reader < WORDS; reader++) if (Atomics.load(this.words, reader) === root) return true;
+    for (let reader = Reader.inline; reader < WORDS; reader++)
+      if (Atomics.load(this.words, reader) === root) return true;
     return false;
   }
 
@@ -62,6 +63,8 @@ export class Control {
   /** The engine's time. Undefined: the lease has expired. */
   now(): number | undefined {
     const uptime = uptimeMs();
-    return uptime < this.times[EXPIRES]! ? Math.floor(this.times[TIME_BASE]! + SLOWEST_RATE * uptime) : undefined;
+    return uptime < this.times[EXPIRES]!
+      ? Math.floor(this.times[TIME_BASE]! + SLOWEST_RATE * uptime)
+      : undefined;
   }
 }

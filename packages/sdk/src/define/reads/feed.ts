@@ -35,7 +35,9 @@ class Publication {
     const { versions } = this.store;
     if (hold !== undefined && !holds.includes(hold)) holds.push(versions.share(hold));
     control.publish(root, now, LEASE_MS);
-    this.holds = holds.filter((each) => each === hold || control.isRead(each.root) || (versions.release(each), false));
+    this.holds = holds.filter(
+      (each) => each === hold || control.isRead(each.root) || (versions.release(each), false),
+    );
   }
 
   /** True: the program can read nothing of it any more. */
@@ -110,10 +112,17 @@ export class Feed {
       this.retire(program);
       const { control } = (program.publication = new Publication(store));
       const { source } = this.source.version;
-      tell({ kind: 'store', layout: LAYOUT, control: control.memory, source, hasThreads: this.source.hasThreads() });
+      tell({
+        kind: 'store',
+        layout: LAYOUT,
+        control: control.memory,
+        source,
+        hasThreads: this.source.hasThreads(),
+      });
     }
     const { publication } = program;
-    if (publication.chunks < arena.chunks.length) tell({ kind: 'chunks', chunks: arena.memoryFrom(publication.chunks) });
+    if (publication.chunks < arena.chunks.length)
+      tell({ kind: 'chunks', chunks: arena.memoryFrom(publication.chunks) });
     publication.chunks = arena.chunks.length;
     return publication;
   }

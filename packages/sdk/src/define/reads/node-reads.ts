@@ -8,7 +8,16 @@ import { isDebuggerAttached } from '../tables/debugger.js';
 import { readValue, writeValue } from '../values.js';
 import { handlerLimitMs, type Version } from '../version.js';
 import { SUSPECT, success } from '../wire.js';
-import { answered, failedQuery, queryName, type Evaluation, type HeldView, type Job, type Lane, type Report } from './job.js';
+import {
+  answered,
+  failedQuery,
+  queryName,
+  type Evaluation,
+  type HeldView,
+  type Job,
+  type Lane,
+  type Report,
+} from './job.js';
 import { QueryThread, type ThreadOwner } from './query-thread.js';
 import { RingLane } from './ring-lane.js';
 import type { SafeVersion } from './safe-version.js';
@@ -123,7 +132,9 @@ export class NodeReads {
     }
     const verdict = trials.verdict({ kind: 'query', line, caller: '' });
     if (verdict === 'run') return undefined;
-    return verdict === 'wait' ? { outcome: { kind: 'waitsForIndex' } } : failedQuery(line, verdict, this.report);
+    return verdict === 'wait'
+      ? { outcome: { kind: 'waitsForIndex' } }
+      : failedQuery(line, verdict, this.report);
   }
 
   private noteSuspect(line: string): boolean {

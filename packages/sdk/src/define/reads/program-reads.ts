@@ -54,7 +54,8 @@ export class ProgramReads implements LocalReads {
       return void (this.waiting?.push(() => this.run(line, isInline, done)) ?? done(undefined));
     }
     const name = queryName(line);
-    const finish = ({ outcome }: Evaluation): void => done(outcome?.kind === 'unavailable' ? undefined : outcome);
+    const finish = ({ outcome }: Evaluation): void =>
+      done(outcome?.kind === 'unavailable' ? undefined : outcome);
     if (this.bound.has(name) || !version.queries.has(name)) return done(undefined);
     const job: Job = {
       line,
@@ -104,7 +105,11 @@ export class ProgramReads implements LocalReads {
     } catch {
       // The node's own answers to the queries say what is wrong.
     }
-    if (connection !== undefined && !this.isClosed && subscription.node?.source.version === this.version.number)
+    if (
+      connection !== undefined &&
+      !this.isClosed &&
+      subscription.node?.source.version === this.version.number
+    )
       this.attach(subscription, connection);
     else {
       subscription.close();
@@ -155,7 +160,10 @@ const shared = new WeakMap<Open, Map<Version, { readonly reads: ProgramReads; cl
 /** All clients of one engine on one member share a subscription and its threads. Each has to close what it gets. */
 export function programReads(version: Version, service: number, open: Open, timers: Timers): LocalReads {
   const ofMember = shared.get(open) ?? new Map<Version, { readonly reads: ProgramReads; clients: number }>();
-  const entry = ofMember.get(version) ?? { reads: new ProgramReads(version, service, { open }, timers), clients: 0 };
+  const entry = ofMember.get(version) ?? {
+    reads: new ProgramReads(version, service, { open }, timers),
+    clients: 0,
+  };
   shared.set(open, ofMember.set(version, entry));
   entry.clients++;
   const { reads } = entry;

@@ -10,7 +10,14 @@ import { Arena } from '../storage/arena.js';
 import { SLICE_MS, type Evaluation } from './job.js';
 import { QueryRunner } from './query-runner.js';
 import { remoteEnvironment } from './remote-environment.js';
-import { FINISHED, RUNNING, THREAD_ID, type Order, type ThreadData, type ThreadNote } from './thread-protocol.js';
+import {
+  FINISHED,
+  RUNNING,
+  THREAD_ID,
+  type Order,
+  type ThreadData,
+  type ThreadNote,
+} from './thread-protocol.js';
 
 const { source, progress, nice } = workerData as ThreadData;
 const tell = (note: ThreadNote): void => parentPort!.postMessage(note);

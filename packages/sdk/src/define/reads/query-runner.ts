@@ -5,7 +5,7 @@ import { MAX_INTERVALS_OF_A_WATCH, ReadSet, cover } from '../live/read-set.js';
 import { STAMP } from '../storage/directory.js';
 import { Prefix, type Keyspace } from '../storage/keyspace.js';
 import { Snapshot } from '../storage/snapshot.js';
-import { readCatalog, type Catalog } from '../tables/catalog.js';
+import { hasDerived, readCatalog, type Catalog } from '../tables/catalog.js';
 import { Runtime } from '../tables/runtime.js';
 import { RealTimeLimit } from '../tables/time-limit.js';
 import { Transaction } from '../tables/transaction.js';
@@ -44,9 +44,11 @@ export class QueryRunner {
     if (!isFirst && root !== 0 && this.snapshot.arena === arena && this.stamp === stamp) return;
     const snapshot = new Snapshot(arena, root);
     const text = snapshot.get(Prefix.catalog);
-    if (isFirst || text !== this.catalogText) this.catalog = readCatalog(snapshot);
+    if (isFirst || text !== this.catalogText || hasDerived(this.catalog))
+      this.catalog = readCatalog(snapshot);
     this.catalogText = text;
     this.settings = section;
+    if (!isFirst) this.end();
     this.snapshot = snapshot;
     this.stamp = stamp;
   }
@@ -66,11 +68,13 @@ export class QueryRunner {
         runtime.environment.threw(`query ${queryName(line)}`, error, true);
       answer = failed(error, true);
     }
-    runtime.transaction = undefined;
+    this.end();
     if (this.needsNode) return { outcome: undefined };
     if (transaction.blocked !== undefined) return { outcome: { kind: 'waitsForIndex' } };
     const outcome = { kind: 'answered', answer } as const;
-    return read === undefined ? { outcome } : { outcome, intervals: cover(read.intervals, MAX_INTERVALS_OF_A_WATCH) };
+    return read === undefined
+      ? { outcome }
+      : { outcome, intervals: cover(read.intervals, MAX_INTERVALS_OF_A_WATCH) };
   }
 
   /** For a caller in this thread, whose result needs no serialising: its rows have just been parsed. */
@@ -86,13 +90,19 @@ export class QueryRunner {
     } catch {
       return NO_VALUE;
     } finally {
-      runtime.transaction = undefined;
+      this.end();
     }
   }
 
   private begin(keyspace: Keyspace): Transaction {
     this.needsNode = false;
+    this.snapshot.isHeld = true;
     return (this.runtime.transaction = new Transaction(keyspace, this.catalog, this.now, undefined));
+  }
+
+  private end(): void {
+    this.runtime.transaction = undefined;
+    this.snapshot.isHeld = false;
   }
 
   private completed(present: object, { spec }: Version): object {

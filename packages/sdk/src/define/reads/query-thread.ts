@@ -5,7 +5,16 @@ import { LimitError } from '../limit-error.js';
 import type { Arena } from '../storage/arena.js';
 import { timeLimitExceeded } from '../tables/terminable.js';
 import type { EngineSource } from '../version.js';
-import { UNAVAILABLE, answered, failedQuery, type Evaluation, type HeldView, type Job, type Lane, type Report } from './job.js';
+import {
+  UNAVAILABLE,
+  answered,
+  failedQuery,
+  type Evaluation,
+  type HeldView,
+  type Job,
+  type Lane,
+  type Report,
+} from './job.js';
 import { NOT_BEGUN, RUNNING, type Order, type ThreadData, type ThreadNote } from './thread-protocol.js';
 import { ThreadWatchdog } from './thread-watchdog.js';
 
@@ -140,7 +149,8 @@ export class QueryThread implements Lane {
 
   /** Ends the thread, and fails the job that it was running. The others run again. */
   private fail(running: number, errorOf: (job: Job) => Error): void {
-    const isBlamed = this.underway !== undefined && (running > 0 || ++this.blamelessEnds >= MAX_BLAMELESS_ENDS);
+    const isBlamed =
+      this.underway !== undefined && (running > 0 || ++this.blamelessEnds >= MAX_BLAMELESS_ENDS);
     this.terminate();
     if (isBlamed) {
       const job = this.queue.splice(Math.max(0, running - 1), 1)[0]!;
@@ -178,7 +188,8 @@ function orderOf(jobs: readonly Job[], { arena, root, now, section }: HeldView, 
   if (watched.length > 0) order.watched = watched;
   if (section !== undefined) order.section = section;
   const first = thread.arena === arena ? thread.chunks : 0;
-  if (thread.arena !== arena || first < arena.chunks.length) order.memory = { first, chunks: arena.memoryFrom(first) };
+  if (thread.arena !== arena || first < arena.chunks.length)
+    order.memory = { first, chunks: arena.memoryFrom(first) };
   thread.arena = arena;
   thread.chunks = arena.chunks.length;
   return order;

@@ -10,7 +10,9 @@ export function remoteEnvironment(report: (report: Report) => void): HandlerEnvi
   return {
     injected: ({ spec }) =>
       Object.fromEntries(
-        Object.entries(spec.inject ?? {}).flatMap(([key, token]) => (token === Logger ? [[key, logger]] : [])),
+        Object.entries(spec.inject ?? {}).flatMap(([key, token]) =>
+          token === Logger ? [[key, logger]] : [],
+        ),
       ),
     randomId: () => '',
     threw: (where, error, answered) => report({ kind: 'threw', where, error: cloneable(error), answered }),

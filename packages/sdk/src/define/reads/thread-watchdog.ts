@@ -46,7 +46,8 @@ export class ThreadWatchdog {
     const { since } = this.seen;
     const limitMs = this.limitOf(job);
     const blockedMs = TICK_MS * this.seen.ticks++ - (usage[1] - since[1]);
-    if (usage[0] - since[0] >= limitMs * EXCEEDED_SHARE || blockedMs >= limitMs * MAX_BLOCKED_FACTOR) this.exceeded(job);
+    if (usage[0] - since[0] >= limitMs * EXCEEDED_SHARE || blockedMs >= limitMs * MAX_BLOCKED_FACTOR)
+      this.exceeded(job);
     else this.timer.start(TICK_MS);
   }
 }

@@ -22,7 +22,11 @@ export class Arena {
   readonly chunks: Chunk[] = [];
 
   add(memory: SharedArrayBuffer): void {
-    this.chunks.push({ bytes: Buffer.from(memory), words: new Int32Array(memory), view: new DataView(memory) });
+    this.chunks.push({
+      bytes: Buffer.from(memory),
+      words: new Int32Array(memory),
+      view: new DataView(memory),
+    });
   }
 
   /** The chunks from this number on, for the arena of another thread. */

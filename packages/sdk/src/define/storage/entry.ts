@@ -21,11 +21,16 @@ export type Entry = Buffer | StoredText;
 export const Entry: Codec<Entry> = {
   size: (entry) => (entry instanceof StoredText ? entry.bytes : entry.length),
   encode: (entry, into, offset) =>
-    entry instanceof StoredText ? entry.writeTo(bufferOf(into), offset) : offset + entry.copy(bufferOf(into), offset),
+    entry instanceof StoredText
+      ? entry.writeTo(bufferOf(into), offset)
+      : offset + entry.copy(bufferOf(into), offset),
   decode(from, offset, length) {
     const bytes = Buffer.from(from.buffer, from.byteOffset + offset, length);
     if (length === 0 || bytes[0]! > EntryKind.log) return { ok: false, reason: 'an unknown kind of entry' };
-    return { ok: true, value: bytes[0]! >= EntryKind.page ? new StoredText(bytes.toString()) : Buffer.from(bytes) };
+    return {
+      ok: true,
+      value: bytes[0]! >= EntryKind.page ? new StoredText(bytes.toString()) : Buffer.from(bytes),
+    };
   },
 };
 

@@ -15,7 +15,12 @@ export interface Cursor {
 }
 
 /** A cursor that sees the writes made between its steps. */
-export function seekingCursor(keyspace: Keyspace, from: string, to: string, reverse = false): Cursor {
+export function seekingCursor(
+  keyspace: Pick<Keyspace, 'seek'>,
+  from: string,
+  to: string,
+  reverse = false,
+): Cursor {
   return {
     next() {
       const pair = keyspace.seek(from, to, reverse);
@@ -66,6 +71,16 @@ export function prefixEnd(prefix: string): string {
 
 export function firstWith(keyspace: Keyspace, prefix: string): Pair | undefined {
   return keyspace.seek(prefix, prefixEnd(prefix));
+}
+
+/** Seeks anew for each pair, so the keyspace may change meanwhile. */
+export function* pairsWith(keyspace: Keyspace, prefix: string): Generator<Pair, void> {
+  for (
+    let pair = firstWith(keyspace, prefix);
+    pair !== undefined;
+    pair = keyspace.seek(successor(pair[0]), prefixEnd(prefix))
+  )
+    yield pair;
 }
 
 /** A write, as records and the log have it. Without a value it deletes the key. */

@@ -44,7 +44,9 @@ export class PageReader {
   /** The value in the text. */
   stored(key: SearchKey): string | undefined {
     const line = this.lineBound(key);
-    return this.isLineOf(line, key) ? valueAt(this.chunk.bytes, this.slot(line), this.slot(line + 1) - 1) : undefined;
+    return this.isLineOf(line, key)
+      ? valueAt(this.chunk.bytes, this.slot(line), this.slot(line + 1) - 1)
+      : undefined;
   }
 
   /** The index of the first write whose key is not below this one. */
@@ -75,7 +77,9 @@ export class PageReader {
       if (pair !== undefined) return pair;
       if (order === 0) line += step;
     }
-    return has(line, this.lines) ? pairAt(this.chunk.bytes, this.slot(line), this.slot(line + 1) - 1) : undefined;
+    return has(line, this.lines)
+      ? pairAt(this.chunk.bytes, this.slot(line), this.slot(line + 1) - 1)
+      : undefined;
   }
 
   /** The lines of the text with the delta applied, within these bounds. */

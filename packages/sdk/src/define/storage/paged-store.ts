@@ -99,14 +99,30 @@ export class PagedStore implements Keyspace {
 
   /** In the order of their keys. */
   entries(): StoredText[] {
-    return this.pages.map(({ entry }) => entry!).concat(Array.from(this.log.values(), ({ entry }) => entry));
+    return this.pages.map(({ entry }) => entry!).concat(this.logEntries());
+  }
+
+  logEntries(): StoredText[] {
+    return Array.from(this.log.values(), ({ entry }) => entry);
+  }
+
+  /** The pages that can have keys with this prefix. */
+  pagesWith(prefix: string): StoredText[] {
+    return this.pages
+      .slice(this.indexOf(prefix), this.indexOf(prefixEnd(prefix)) + 1)
+      .map(({ entry }) => entry!);
   }
 
   /** For the comparison between members: the totals, and some pages, which change with each write. */
   sample(): unknown[] {
     const { pages, lsn, pageChars, logChars } = this;
     const first = (lsn % Math.ceil(pages.length / SAMPLED_PAGES)) * SAMPLED_PAGES;
-    return [lsn, pageChars, logChars, ...pages.slice(first, first + SAMPLED_PAGES).map((page) => this.merged(page))];
+    return [
+      lsn,
+      pageChars,
+      logChars,
+      ...pages.slice(first, first + SAMPLED_PAGES).map((page) => this.merged(page)),
+    ];
   }
 
   *keyed(): Generator<readonly [key: string, entry: StoredText], void> {
@@ -169,12 +185,14 @@ export class PagedStore implements Keyspace {
       const account = accountOf(key);
       if (account !== 'data') {
         const old = page.openIn(reader).get(written);
-        this.tally.bytes[account] += (tab < 0 ? 0 : next - offset) - (old === undefined ? 0 : lineBytes(key, old));
+        this.tally.bytes[account] +=
+          (tab < 0 ? 0 : next - offset) - (old === undefined ? 0 : lineBytes(key, old));
       }
       page.write(reader, written, address, offset);
       const delta = page.delta!;
       if (delta.address !== before) this.directory.set(index, page.address, delta.address);
-      const obsolete = tab < 0 || page.chars > 2 * PAGE_CHARS ? page.openIn(reader).stored(written) : undefined;
+      const obsolete =
+        tab < 0 || page.chars > 2 * PAGE_CHARS ? page.openIn(reader).stored(written) : undefined;
       if (obsolete !== undefined) page.garbage += key.length + obsolete.length;
       if (delta.count > MAX_DELTA_KEYS || 2 * page.garbage > page.chars || line.length > PAGE_CHARS)
         overfull.push(page);
@@ -208,7 +226,10 @@ export class PagedStore implements Keyspace {
     const at = this.indexOf(page.low);
     const lines = this.merged(page);
     const before = this.pages[at - 1];
-    if (before !== undefined && (lines === '' || (lines.length < PAGE_CHARS / 4 && before.chars < PAGE_CHARS))) {
+    if (
+      before !== undefined &&
+      (lines === '' || (lines.length < PAGE_CHARS / 4 && before.chars < PAGE_CHARS))
+    ) {
       this.changed(pageKey(page), undefined);
       this.replace(at - 1, 2, this.split(before.low, this.merged(before) + lines));
     } else this.replace(at, 1, this.split(page.low, lines));

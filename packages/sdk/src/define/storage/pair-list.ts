@@ -50,7 +50,8 @@ export class PairList {
   private move(from: number, by: number): void {
     const { words } = this.versions.arena.chunkOf(this.address);
     const start = wordOffset(this.address) + HEADER_WORDS;
-    if (from < this.count) words.copyWithin(start + 2 * (from + by), start + 2 * from, start + 2 * this.count);
+    if (from < this.count)
+      words.copyWithin(start + 2 * (from + by), start + 2 * from, start + 2 * this.count);
     words[start - HEADER_WORDS + COUNT] = this.count += by;
   }
 

@@ -24,7 +24,10 @@ export class SearchKey {
     if (3 * key.length >= this.own.bytes.length) this.own = bufferOf(3 * key.length + 1);
     const { bytes, view } = this.own;
     let length = 0;
-    for (let code; length < key.length && (code = key.charCodeAt(length)) <= 0x7f && code !== TAB && code !== NEWLINE;)
+    for (
+      let code;
+      length < key.length && (code = key.charCodeAt(length)) <= 0x7f && code !== TAB && code !== NEWLINE;
+    )
       bytes[length++] = code;
     // No stored key has a tab or a newline, and a bound with one must not end there.
     if (length < key.length) length = bytes.write(key.replace(/[\t\n]/g, '\b'));
@@ -41,7 +44,11 @@ export class SearchKey {
   orderOf({ bytes, view }: Chunk, at: number): number {
     let own = this.at;
     // Keys have long common prefixes.
-    for (const last = own + this.length - 4; own <= last && view.getInt32(at, true) === this.view.getInt32(own, true); own += 4)
+    for (
+      const last = own + this.length - 4;
+      own <= last && view.getInt32(at, true) === this.view.getInt32(own, true);
+      own += 4
+    )
       at += 4;
     for (;;) {
       const x = rank(bytes[at++]!);

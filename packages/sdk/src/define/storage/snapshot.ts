@@ -9,6 +9,8 @@ const toKey = new SearchKey();
 
 /** One version of a store. Any thread may read it for as long as the ring's thread holds that version. */
 export class Snapshot implements Keyspace {
+  /** False: its version may be gone. A handler can keep an iterator beyond its end. */
+  isHeld = true;
   private readonly page: PageReader;
 
   /** @param root the address of its directory. 0: it is empty. */
@@ -53,6 +55,7 @@ export class Snapshot implements Keyspace {
 
   /** The place of the page for this key: the number of its leaf, and in the low byte its position there. */
   private find(key: SearchKey): number {
+    this.checkHeld();
     const leaf = this.search(this.root, key);
     return (leaf << 8) | this.search(this.leafAt(leaf), key);
   }
@@ -67,8 +70,7 @@ export class Snapshot implements Keyspace {
       const middle = (low + high + 1) >>> 1;
       const text = words[pairs + 2 * middle]!;
       const chunk = arena.chunkOf(text);
-      if (key.orderOf(chunk, chunk.words[wordOffset(text) + LOW]!) <= 0)
-        low = middle;
+      if (key.orderOf(chunk, chunk.words[wordOffset(text) + LOW]!) <= 0) low = middle;
       else high = middle - 1;
     }
     return low;
@@ -87,7 +89,12 @@ export class Snapshot implements Keyspace {
   }
 
   private leafAt(index: number): number {
+    this.checkHeld();
     return this.arena.word(this.root, HEADER_WORDS + 2 * index + 1);
+  }
+
+  private checkHeld(): void {
+    if (!this.isHeld) throw new TypeError('a table is read after its handler has returned');
   }
 
   private open(place: number): PageReader {

@@ -1,4 +1,12 @@
-import { Prefix, lowerBound, successor, writeLine, type Keyspace, type Pair } from './keyspace.js';
+import {
+  Prefix,
+  lowerBound,
+  successor,
+  writeLine,
+  type Cursor,
+  type Keyspace,
+  type Pair,
+} from './keyspace.js';
 import { accountOf, lineBytes } from './tally.js';
 
 /** Uncommitted writes on top of a keyspace, which must not change meanwhile. Reads see them. */
@@ -64,6 +72,11 @@ export class WriteSet implements Keyspace {
       if (value !== null) return [key, value];
       sorted.splice(at, 1);
     }
+  }
+
+  /** A cursor that misses later writes. Undefined: that would be no faster than seeking. */
+  baseCursor(from: string, to: string, reverse: boolean): Cursor | undefined {
+    return this.writes.size === 0 ? this.base.cursor?.(from, to, reverse) : undefined;
   }
 
   /** Takes over the writes of a set whose base this one is. */

@@ -5,7 +5,7 @@ import { effectsContext, invoke, type Invocation, type HandlerEnvironment } from
 import { DEFAULT_MAX_BYTES, type QuotaSource } from '../limits/quota.js';
 import { writeValue } from '../values.js';
 import { handlerLimitMs, type Version } from '../version.js';
-import { success } from '../wire.js';
+import { success, type Repair } from '../wire.js';
 import type { TableSchema } from './schema.js';
 import { TableView } from './table-view.js';
 import type { Transaction } from './transaction.js';
@@ -22,6 +22,8 @@ export class Runtime {
     this.environment.threw('a promise or callback that a handler has left behind', error, false);
   /** The one on which the context works. */
   transaction: Transaction | undefined;
+  /** Undefined in a process that only tries handlers. */
+  repairs: { run(transaction: Transaction, callNumber: number, repair: Repair): string } | undefined;
 
   constructor(
     readonly version: Version,
@@ -62,7 +64,9 @@ export class Runtime {
       },
     };
     // A spread would call the getters.
-    this.context = Object.freeze(Object.defineProperties(own, Object.getOwnPropertyDescriptors(environment.injected(version))));
+    this.context = Object.freeze(
+      Object.defineProperties(own, Object.getOwnPropertyDescriptors(environment.injected(version))),
+    );
   }
 
   /** Runs transactions under the time limit, which may call `work` again. False: the work was terminated. */

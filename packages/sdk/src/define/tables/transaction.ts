@@ -1,7 +1,9 @@
 import type { Effects, Emitted } from '../invocation.js';
-import { seekingCursor, type Cursor, type Keyspace } from '../storage/keyspace.js';
+import { LimitError } from '../limit-error.js';
+import { pairsWith, type Keyspace } from '../storage/keyspace.js';
 import { WriteSet } from '../storage/write-set.js';
-import { named, type Catalog } from './catalog.js';
+import { MAX_VALUE_BYTES } from '../values.js';
+import { alterCatalog, indexPrefix, named, type Catalog } from './catalog.js';
 import { OpenTable } from './open-table.js';
 import { TemporaryError } from './rows.js';
 import type { IndexSchema, TableSchema } from './schema.js';
@@ -18,8 +20,8 @@ export class Transaction implements Effects {
 
   /** @param caller undefined for a query */
   constructor(
-    private readonly base: Keyspace,
-    private readonly catalog: Catalog,
+    base: Keyspace,
+    public catalog: Catalog,
     readonly now: number,
     readonly caller: string | undefined,
   ) {
@@ -28,20 +30,20 @@ export class Transaction implements Effects {
 
   open(schema: TableSchema): OpenTable {
     for (const table of this.tables) if (table.schema === schema) return table;
-    const { name, shape } = schema;
+    const { storedAs: name, shape } = schema;
     // A query can come before the first command, which enters the table into the catalog.
     const catalog = named(this.catalog.tables, name) ?? { name, shape, oldestShape: shape, indexes: [] };
+    if (catalog.clearing !== undefined) this.block(`the table ${schema.name} is being cleared`);
     if (catalog.shape > shape)
-      throw new TemporaryError(`the code of this node lacks migration ${catalog.shape} of ${name}`);
+      throw new TemporaryError(`the code of this node lacks migration ${catalog.shape} of ${schema.name}`);
     const table = new OpenTable(schema, catalog, this.writes, this.caller === undefined);
     this.tables.push(table);
     return table;
   }
 
-  /** That of a command sees the writes between its steps. */
-  cursor(from: string, to: string, reverse: boolean): Cursor {
-    const fixed = this.caller === undefined ? this.base.cursor?.(from, to, reverse) : undefined;
-    return fixed ?? seekingCursor(this.writes, from, to, reverse);
+  /** `change` gets a copy of the catalog. */
+  alter(change: (catalog: Catalog) => void): void {
+    this.catalog = alterCatalog(this.writes, change);
   }
 
   waitFor({ name }: TableSchema, { fields }: IndexSchema): never {
@@ -59,6 +61,20 @@ export class Transaction implements Effects {
       table.close();
       const index = table.incompleteIndex;
       if (index !== undefined) this.waitFor(table.schema, index);
+      if (table.isCleared) this.stage(table);
     }
+  }
+
+  /** Leaves a cleared table to `clearing.ts`, with the rows that it has now. */
+  private stage({ writes, prefix, catalog: { name } }: OpenTable): void {
+    // With their index entries, which the later records write.
+    if (writes.bytes > MAX_VALUE_BYTES)
+      throw new LimitError('TOO_LARGE', `its changes have more than ${MAX_VALUE_BYTES} bytes`);
+    this.alter((catalog) => {
+      const stagingId = catalog.nextIndexId++;
+      named(catalog.tables, name)!.clearing = { stagingId };
+      for (const [key, stored] of pairsWith(writes, prefix))
+        this.writes.set(indexPrefix(stagingId) + key.slice(prefix.length), stored, null);
+    });
   }
 }

@@ -16,7 +16,8 @@ export const RequestId = {
   clock: 7,
   resetClock: 8,
   sizes: 9,
-  share: 32,
+  inspect: 10,
+  share: 11,
   describe: 0x64657363,
 } as const;
 

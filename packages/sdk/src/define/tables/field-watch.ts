@@ -1,0 +1,60 @@
+/** Stands for the fields of a row whose stored state is not known. */
+const UNKNOWN = Symbol('unknown');
+
+/**
+ * Finds the rows whose indexed fields a handler has changed in place. JavaScript tells nobody of an assignment, so each lookup has to
+ * compare all rows that the handler holds. This does that in flat arrays, at a few nanoseconds a row.
+ */
+export class FieldWatch<Row extends { readonly value: unknown }> {
+  private readonly rows: Row[] = [];
+  private readonly objects: Record<string, unknown>[] = [];
+  private readonly places = new Map<Row, number>();
+  /** For each field, its value in each row as that is stored. A Date can change in place, so its time stands in a box. */
+  private readonly columns: unknown[][];
+
+  constructor(
+    private readonly fields: readonly string[],
+    rows: Iterable<Row>,
+  ) {
+    this.columns = fields.map(() => []);
+    for (const row of rows) this.add(row, false);
+  }
+
+  /** @param isStored true: the handler has not changed it since it was read or written */
+  add(row: Row, isStored = true): void {
+    if (typeof row.value !== 'object' || row.value === null) return;
+    this.places.set(row, this.rows.push(row) - 1);
+    this.objects.push(row.value as Record<string, unknown>);
+    for (const column of this.columns) column.push(UNKNOWN);
+    if (isStored) this.note(row);
+  }
+
+  /** The row was stored as it is now. */
+  note(row: Row): void {
+    const at = this.places.get(row);
+    if (at === undefined) return;
+    this.fields.forEach((field, number) => {
+      const value = this.objects[at]![field];
+      this.columns[number]![at] = value instanceof Date ? [value.getTime()] : value;
+    });
+  }
+
+  /** @param store has to store the row */
+  forEachChanged(store: (row: Row) => unknown): void {
+    const { objects, rows } = this;
+    this.fields.forEach((field, number) => {
+      const column = this.columns[number]!;
+      for (let at = 0; at < objects.length; at++) {
+        const value = objects[at]![field];
+        const known = column[at];
+        if (
+          value === known ||
+          (Array.isArray(known) && value instanceof Date && value.getTime() === known[0])
+        )
+          continue;
+        store(rows[at]!);
+        this.note(rows[at]!);
+      }
+    });
+  }
+}
