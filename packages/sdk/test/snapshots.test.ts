@@ -113,6 +113,23 @@ describe('the entries of a store', () => {
     assert.deepEqual(entries.map(String), texts);
   });
 
+  it('need no second copy when a transfer brings them again, and are freed if it does not', () => {
+    const [store, other] = [new PagedStore(), new PagedStore()];
+    for (const each of [store, other])
+      each.apply(Array.from({ length: 500 }, (_, n) => writeLine(`k${n}`, 'old'.padEnd(400))));
+    const [own, hold, used] = [store.entries(), store.hold(), store.versions.usedBytes];
+    other.apply([writeLine('k7', 'new'.padEnd(5000))]);
+    const next = store.successor();
+    for (const text of other.entries().map(String))
+      next.load(own.find((entry) => String(entry) === text) ?? new StoredText(text));
+    assert.ok(next.versions.usedBytes < used + 20_000);
+    for (const each of [next, other]) each.apply([writeLine('k8', undefined)]);
+    assert.deepEqual([...next.scan('k')], [...other.scan('k')]);
+    assert.equal(new Snapshot(store.versions.arena, hold.root).get('k7'), 'old'.padEnd(400));
+    store.versions.release(hold);
+    assert.ok(Math.abs(next.versions.usedBytes - other.versions.usedBytes) < 1000);
+  });
+
   it('are refused if a reader could not find the end of a line, or a page for a key', () => {
     for (const text of ['\x031 \nk\tno end', '\x03\nk\tv\n', '\x041\nk\tv'])
       assert.throws(() => new PagedStore().load(new StoredText(text)), /malformed/);

@@ -72,7 +72,7 @@ export class Replica {
           if (this.hasRing) this.share.beginTransfer();
           this.complete = false;
           clock.stop();
-          this.adopt(new TableMachine());
+          this.adopt(new TableMachine(this.tables.store.successor()));
         },
         add: (entry) => this.load(entry),
         ...(this.latest.tables !== undefined && {
@@ -144,7 +144,7 @@ export class Replica {
 
   private loadTables(entry: StoredText): void {
     try {
-      this.share.loading(entry, () => this.tables.load(entry));
+      this.share.loading(() => this.tables.load(entry));
     } catch (error) {
       // The other engines need the memory.
       this.adopt(new TableMachine());

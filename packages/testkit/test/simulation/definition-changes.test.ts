@@ -215,13 +215,14 @@ const LINES: Readonly<Record<string, () => Promise<void>>> = {
     assert.throws(() => c.restart(1), /desk.*\ba\b/s);
   },
 
-  async '`inject`, `maxBytes`, `handlerTimeout`, `onFailure`'() {
+  async '`inject`, `maxBytes`, `handlerTimeout`, `queryTimeout`, `onFailure`'() {
     const gone = ({ log }: { log: Logger }): void => log.info('has a logger');
     const next = withMore({
       inject: { log: Logger },
       gone,
       maxBytes: 10,
       handlerTimeout: 1000,
+      queryTimeout: {},
       onFailure: 'leave',
     });
     const { c, install } = await withRow();

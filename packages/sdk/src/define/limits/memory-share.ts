@@ -1,14 +1,13 @@
 import { CoterieError } from '../../coterie-error.js';
 import type { MemoryUser, NodeMemory } from '../../ports/node-memory.js';
 import type { PagedStore } from '../storage/paged-store.js';
-import type { StoredText } from '../storage/stored-text.js';
 import { canHold, inMib } from './memory-model.js';
 import { usageOf } from './usage.js';
 
 /** Accounts for one engine in its node's memory, and stops it before a state that is too large ends the process. */
 export class MemoryShare implements MemoryUser {
-  /** The pages of the state that a transfer replaces. The replication keeps them until it is complete. */
-  private formerBytes: number | undefined;
+  /** True: the replication keeps the pages of the state that a transfer replaces. */
+  private isReceiving = false;
   /** The pages that have come from another member, and have yet to be stored. */
   private receivedBytes = 0;
   private checkedBytes = 0;
@@ -35,26 +34,26 @@ export class MemoryShare implements MemoryUser {
   }
 
   get heldBytes(): number {
-    return this.store().pageBytes + (this.formerBytes ?? 0);
+    const { pageBytes, inheritance } = this.store();
+    return pageBytes + (this.isReceiving ? inheritance.pageBytes : 0);
   }
 
   /** The present store is about to be replaced by that of another member. An interrupted transfer begins again. */
   beginTransfer(): void {
-    this.formerBytes ??= this.store().pageBytes;
+    this.isReceiving = true;
     this.receivedBytes = this.checkedBytes = 0;
   }
 
   endTransfer(): void {
-    this.formerBytes = undefined;
+    this.isReceiving = false;
     this.receivedBytes = 0;
   }
 
   /** Adds an entry to the store with `load`. @throws as {@link check} */
-  loading(entry: StoredText, load: () => void): void {
-    const before = this.store().pageBytes;
-    const isReceived = this.formerBytes !== undefined && !entry.isStored;
+  loading(load: () => void): void {
+    const before = this.heldBytes;
     load();
-    if (isReceived) this.receivedBytes += this.store().pageBytes - before;
+    if (this.isReceiving) this.receivedBytes += this.heldBytes - before;
     this.check();
   }
 

@@ -49,6 +49,10 @@ export class Directory {
     this.root.remove(at);
   }
 
+  retire(): void {
+    for (const list of [this.root, ...this.leaves]) list.retire();
+  }
+
   /** Completes the current version, and returns its root. */
   seal(): number {
     const { versions, root } = this;

@@ -3,7 +3,7 @@ import { EntryKind } from './entry.js';
 import { LINES, LOW, SLOTS, type PageReader } from './page-reader.js';
 import { PairList } from './pair-list.js';
 import type { SearchKey } from './search-key.js';
-import { StoredText } from './stored-text.js';
+import { StoredText, type Block } from './stored-text.js';
 import type { Versions } from './versions.js';
 
 const KIND = String.fromCharCode(EntryKind.page);
@@ -17,24 +17,30 @@ export class Page {
   /** The length of the text as a string, by which the format decides. */
   readonly chars: number;
   readonly address: number;
+  /** Undefined: it is retired. */
+  block: Block | undefined;
   /** Later writes: see `PageReader`. */
   delta: PairList | undefined;
   /** Characters of the text that the delta is known to have made obsolete. */
   garbage = 0;
-  private readonly born: number;
 
-  /** @param text what `entry` has */
+  /** @param text what `entry` has @param inherited its block, if it has one in this arena */
   constructor(
     private readonly versions: Versions,
-    public entry: StoredText | undefined,
+    entry: StoredText,
     text: string,
+    inherited?: Block,
   ) {
     const lowAt = text.indexOf(' ') + 1;
     this.low = detached(text.slice(lowAt, text.indexOf('\n')));
     this.lsn = parseInt(text.slice(1, 18), 10);
     this.chars = text.length;
-    this.born = versions.current;
-    this.address = store(versions, entry!, text, lowAt);
+    this.block = inherited ?? store(versions, entry, text, lowAt);
+    this.address = this.block.address;
+  }
+
+  get entry(): StoredText {
+    return this.block!.entry;
   }
 
   static of(versions: Versions, low: string, lsn: number, lines: string): Page {
@@ -56,20 +62,21 @@ export class Page {
 
   /** Other pages have replaced it. The log may refer to it for a while, but must not keep its memory. */
   retire(): void {
-    this.entry!.retire(this.versions, this.address, this.born);
+    StoredText.retire(this.versions, this.block!);
     this.delta?.retire();
-    this.entry = this.delta = undefined;
+    this.block = this.delta = undefined;
   }
 }
 
-/** Puts a text into a block, with its slots behind it. Returns the address. */
-function store(versions: Versions, entry: StoredText, text: string, lowAt: number): number {
+/** Puts a text into a block, with its slots behind it. */
+function store(versions: Versions, entry: StoredText, text: string, lowAt: number): Block {
   const { arena } = versions;
   // With one character for each byte.
   const bytes = entry.bytes === text.length ? text : Buffer.from(text).toString('latin1');
   const slots: number[] = [];
   for (let at = 0; (at = bytes.indexOf('\n', at) + 1) > 0;) slots.push(at);
-  const address = entry.store(versions, 4 * slots.length + 2);
+  const block = entry.store(versions, 4 * slots.length + 2);
+  const { address } = block;
   const start = contentOffset(address);
   const firstSlot = Math.ceil((start + entry.bytes) / 4);
   const { words } = arena.chunkOf(address);
@@ -77,7 +84,7 @@ function store(versions: Versions, entry: StoredText, text: string, lowAt: numbe
   arena.setWord(address, LINES, slots.length - 1);
   arena.setWord(address, LOW, start + lowAt);
   arena.setWord(address, SLOTS, firstSlot);
-  return address;
+  return block;
 }
 
 /** A copy of a slice, which does not keep its parent alive. */

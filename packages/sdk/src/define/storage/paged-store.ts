@@ -1,12 +1,13 @@
 import { contentOffset } from './arena.js';
 import { Directory } from './directory.js';
 import { EntryKind } from './entry.js';
+import { Inheritance } from './inheritance.js';
 import { lowerBound, prefixEnd, type Keyspace, type Pair } from './keyspace.js';
 import { PageReader } from './page-reader.js';
 import { Page } from './page.js';
 import { SearchKey } from './search-key.js';
 import { Snapshot } from './snapshot.js';
-import { StoredText } from './stored-text.js';
+import { StoredText, type Block } from './stored-text.js';
 import { Tally, accountOf, lineBytes } from './tally.js';
 import { Versions, type Hold } from './versions.js';
 
@@ -23,10 +24,7 @@ const LOG_KIND = String.fromCharCode(EntryKind.log);
 const PAGE_HEADER = /^.\d+ /;
 const written = new SearchKey();
 
-interface LogEntry {
-  readonly entry: StoredText;
-  readonly address: number;
-  readonly born: number;
+interface LogEntry extends Block {
   readonly chars: number;
   /** The pages whose delta begins with this entry. */
   readonly dirtied: Page[];
@@ -43,12 +41,11 @@ export class PagedStore implements Keyspace {
   /** Hears of each entry that is set or deleted. */
   changed: (key: string, entry: StoredText | undefined) => void = () => undefined;
   readonly tally = new Tally();
-  readonly versions = new Versions();
   /** The bytes of the texts of the pages. */
   pageBytes = 0;
-  private readonly directory = new Directory(this.versions);
-  private readonly reader = new PageReader(this.versions.arena);
-  private latest = new Snapshot(this.versions.arena, 0);
+  private readonly directory: Directory;
+  private readonly reader: PageReader;
+  private latest: Snapshot;
   private readonly pages: Page[] = [];
   /** The least key of each page. */
   private readonly lows: string[] = [];
@@ -61,8 +58,31 @@ export class PagedStore implements Keyspace {
   private pageChars = 0;
   private logChars = 0;
 
+  constructor(
+    readonly versions = new Versions(),
+    readonly inheritance = new Inheritance(versions),
+  ) {
+    this.directory = new Directory(versions);
+    this.reader = new PageReader(versions.arena);
+    this.latest = new Snapshot(versions.arena, 0);
+  }
+
   get isEmpty(): boolean {
     return this.pages.length === 0;
+  }
+
+  /** Ends this store, and returns an empty one in the same memory. The versions that are held stay readable. */
+  successor(): PagedStore {
+    const { versions, inheritance, pages } = this;
+    inheritance.add(
+      pages.map(({ block }) => block!),
+      this.log.values(),
+    );
+    for (const { delta } of pages) delta?.retire();
+    this.directory.retire();
+    this.latest.isHeld = false;
+    versions.current++;
+    return new PagedStore(versions, inheritance);
   }
 
   /** Keeps the present version readable, until `versions.release`. */
@@ -87,10 +107,11 @@ export class PagedStore implements Keyspace {
   /** @param writes from `writeLine` */
   apply(writes: readonly string[]): void {
     if (writes.length === 0) return;
+    this.inheritance.retireSome();
     if (this.isEmpty) this.replace(0, 0, [Page.of(this.versions, '', 0, '')]);
     const text = `${LOG_KIND}${this.lsn + 1}\n${writes.join('\n')}`;
     const entry = new StoredText(text);
-    const overfull = this.redo(entry, text);
+    const overfull = this.redo(entry.store(this.versions), text);
     this.changed(logKey(this.lsn), entry);
     for (const page of overfull) if (page.delta !== undefined) this.rewrite(page);
     this.checkpoint(Math.min(MAX_CHECKPOINT_STEPS, 8 + writes.length));
@@ -99,7 +120,7 @@ export class PagedStore implements Keyspace {
 
   /** In the order of their keys. */
   entries(): StoredText[] {
-    return this.pages.map(({ entry }) => entry!).concat(this.logEntries());
+    return this.pages.map(({ entry }) => entry).concat(this.logEntries());
   }
 
   logEntries(): StoredText[] {
@@ -110,7 +131,7 @@ export class PagedStore implements Keyspace {
   pagesWith(prefix: string): StoredText[] {
     return this.pages
       .slice(this.indexOf(prefix), this.indexOf(prefixEnd(prefix)) + 1)
-      .map(({ entry }) => entry!);
+      .map(({ entry }) => entry);
   }
 
   /** For the comparison between members: the totals, and some pages, which change with each write. */
@@ -126,7 +147,7 @@ export class PagedStore implements Keyspace {
   }
 
   *keyed(): Generator<readonly [key: string, entry: StoredText], void> {
-    for (const page of this.pages) yield [pageKey(page), page.entry!];
+    for (const page of this.pages) yield [pageKey(page), page.entry];
     for (const [lsn, { entry }] of this.log) yield [logKey(lsn), entry];
   }
 
@@ -137,9 +158,9 @@ export class PagedStore implements Keyspace {
     // Readers of shared memory rely on the ends of lines, and on a page for every key.
     if (isLog ? this.isEmpty : !text.endsWith('\n') || !PAGE_HEADER.test(text))
       throw new TypeError('an entry of the tables is malformed');
-    if (isLog) this.redo(entry, text);
+    if (isLog) this.redo(this.inheritance.take(entry) ?? entry.store(this.versions), text);
     else {
-      const page = new Page(this.versions, entry, text);
+      const page = new Page(this.versions, entry, text, this.inheritance.take(entry));
       this.insert(this.pages.length, [page]);
       this.tally.addLines(text, text.indexOf('\n') + 1);
       this.lsn = Math.max(this.lsn, page.lsn);
@@ -161,9 +182,8 @@ export class PagedStore implements Keyspace {
   }
 
   /** Adds a log entry to the deltas of the pages that lack it. Returns the pages that should be rewritten. */
-  private redo(entry: StoredText, text: string): Page[] {
+  private redo({ entry, address, born }: Block, text: string): Page[] {
     const { versions, reader } = this;
-    const address = entry.store(versions);
     const chunk = versions.arena.chunkOf(address);
     const isAscii = entry.bytes === text.length;
     const [head, ...lines] = text.split('\n') as [string, ...string[]];
@@ -197,7 +217,7 @@ export class PagedStore implements Keyspace {
       if (delta.count > MAX_DELTA_KEYS || 2 * page.garbage > page.chars || line.length > PAGE_CHARS)
         overfull.push(page);
     }
-    this.log.set(lsn, { entry, address, born: versions.current, chars: text.length, dirtied });
+    this.log.set(lsn, { entry, address, born, chars: text.length, dirtied });
     this.logChars += text.length + LOG_ENTRY_OVERHEAD_CHARS;
     this.lsn = Math.max(this.lsn, lsn);
     return overfull;
@@ -206,14 +226,13 @@ export class PagedStore implements Keyspace {
   /** The oldest log entry can go when all pages have its writes. */
   private checkpoint(steps: number): void {
     while (steps > 0 && this.logChars > maxLogChars(this.pageChars)) {
-      const [lsn, { entry, address, born, chars, dirtied }] = (this.oldest ??= (this.logCursor ??=
-        this.log.entries()).next().value!);
-      const page = dirtied.pop();
+      const [lsn, oldest] = (this.oldest ??= (this.logCursor ??= this.log.entries()).next().value!);
+      const page = oldest.dirtied.pop();
       if (page === undefined) {
         this.log.delete(lsn);
         this.oldest = undefined;
-        this.logChars -= chars + LOG_ENTRY_OVERHEAD_CHARS;
-        entry.retire(this.versions, address, born);
+        this.logChars -= oldest.chars + LOG_ENTRY_OVERHEAD_CHARS;
+        StoredText.retire(this.versions, oldest);
         this.changed(logKey(lsn), undefined);
       } else if (page.delta === undefined) continue;
       else this.rewrite(page);
@@ -282,7 +301,7 @@ export class PagedStore implements Keyspace {
 
   private count(page: Page, sign: 1 | -1): void {
     this.pageChars += sign * page.chars;
-    this.pageBytes += sign * page.entry!.bytes;
+    this.pageBytes += sign * page.entry.bytes;
   }
 }
 

@@ -26,7 +26,6 @@ interface Head {
 
 /** The replicated state machine of an engine with tables. All of it is in its store, and it runs none of the author's code. */
 export class TableMachine {
-  readonly store = new PagedStore();
   /** Parsed from the store when they are first needed. */
   private cache: {
     head?: Head;
@@ -34,6 +33,8 @@ export class TableMachine {
     catalog?: readonly [text: string | undefined, Catalog];
     settings?: SettingValues;
   } = {};
+
+  constructor(readonly store = new PagedStore()) {}
 
   get started(): boolean {
     return !this.store.isEmpty;
