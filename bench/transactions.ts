@@ -127,6 +127,7 @@ async function operations(cluster: Members): Promise<void> {
   const turns = () => Promise.all(clients.map((client) => client.longestTurn()));
   const timed = async (what: string, operation: () => Promise<unknown>): Promise<void> => {
     await turns();
+    cluster.takePeaks();
     const start = performance.now();
     await operation();
     const seconds = ((performance.now() - start) / 1000).toFixed(1);
@@ -134,7 +135,7 @@ async function operations(cluster: Members): Promise<void> {
       ({ cpuMs, wallMs }) => `${Math.round(cpuMs)} (${Math.round(wallMs)})`,
     );
     print(
-      `${what}: ${seconds} s; longest turn ${longest.join(', ')}; peak ${Math.round(cluster.peakMegabytes)} MB; load ${loadavg()[0]!.toFixed(1)}`,
+      `${what}: ${seconds} s; longest turn ${longest.join(', ')}; peak ${cluster.takePeaks().map(Math.round).join(', ')} MB; load ${loadavg()[0]!.toFixed(1)}`,
     );
   };
   const restart = async (node: number, code: number, wipe = false): Promise<void> => {
@@ -170,11 +171,14 @@ if (parts.includes('peers')) await besidePeers();
 if (parts.includes('size') || parts.includes('operations')) {
   await using cluster = await members();
   const large = await filled('tables', cluster, bank, Number(values.rows));
+  print(
+    `resident memory with ${values.rows} rows: ${cluster.megabytes('VmRSS').map(Math.round).join(', ')} MB, of which files: ${cluster.megabytes('RssFile').map(Math.round).join(', ')}`,
+  );
   if (parts.includes('size')) {
     await using small = await members();
     await compare([large, await filled('tables', small, bank, 1000)]);
     print(
-      `peak memory of a node: ${Math.round(cluster.peakMegabytes)} MB and ${Math.round(small.peakMegabytes)} MB`,
+      `peak memory of a node: ${Math.round(Math.max(...cluster.takePeaks()))} MB and ${Math.round(Math.max(...small.takePeaks()))} MB`,
     );
   }
   if (parts.includes('operations')) await operations(cluster);

@@ -1,6 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { JoinOptions } from '@coterie/member';
@@ -31,11 +31,18 @@ export class Members {
     return ticks.reduce((sum, each) => sum + 10 * Number(each), 0);
   }
 
-  /** The highest resident memory that one of the present processes has had. */
-  get peakMegabytes(): number {
-    return Math.max(
-      ...NODES.map((node) => Number(/VmHWM:\s*(\d+)/.exec(this.proc(node, 'status'))![1]) * 0.001024),
+  /** A field of each member's status in /proc. */
+  megabytes(field: string): number[] {
+    return NODES.map(
+      (node) => Number(new RegExp(`${field}:\\s*(\\d+)`).exec(this.proc(node, 'status'))![1]) * 0.001024,
     );
+  }
+
+  /** The highest resident memory of each member since the last call. */
+  takePeaks(): number[] {
+    const peaks = this.megabytes('VmHWM');
+    for (const { pid } of this.children.values()) writeFileSync(`/proc/${pid}/clear_refs`, '5');
+    return peaks;
   }
 
   runDir(node: number): string {

@@ -111,6 +111,13 @@ describe('the entries of a store', () => {
     const texts = entries.map(String);
     for (let round = 1; round < 10; round++) overwrite(round);
     assert.deepEqual(entries.map(String), texts);
+    const committed: StoredText[] = [];
+    store.changed = (_, entry) => void (entry && committed.push(entry));
+    overwrite(10);
+    committed[1]!.giveBack();
+    for (let round = 11; round < 20; round++) overwrite(round);
+    assert.match(String(committed[0]), /\t10é/);
+    assert.throws(() => String(committed[1]), /given back/);
   });
 
   it('need no second copy when a transfer brings them again, and are freed if it does not', () => {

@@ -4,27 +4,20 @@ import { FileCheck } from './file-check.js';
 import { FORMAT, SEAL_KEY, Seal, decode, encode, keyText } from './format.js';
 import { Corruption, reason } from './level-errors.js';
 import { DATA, bytesOf, freeBytes } from './level-files.js';
+import { Slabs } from './slabs.js';
 import type { Tally } from './tally.js';
 
 export type Change = readonly [key: Uint8Array, value: Uint8Array | undefined];
 
 /** What is copied to or from LevelDB in one turn of the event loop, and what a record costs besides its own bytes. */
-const SLICE_BYTES = 1024 * 1024;
-const RECORD_BYTES = 512;
+export const SLICE_BYTES = 1024 * 1024;
+export const RECORD_BYTES = 512;
 const SLICE_RECORDS = SLICE_BYTES / RECORD_BYTES;
 const COMPACTION_DELAY_MS = 5000;
 const TOLERATED_GARBAGE_BYTES = 1024 * 1024;
 const LAST_KEY = Buffer.alloc(16, 0xff);
 
 export const LOST = 'its files were deleted or replaced';
-
-export function* slicesOf(changes: readonly Change[]): Generator<Change[], void> {
-  for (let from = 0, to = 0; from < changes.length; from = to) {
-    for (let cost = 0; cost < SLICE_BYTES && to < changes.length; to++)
-      cost += RECORD_BYTES + (changes[to]![1]?.length ?? 0);
-    yield changes.slice(from, to);
-  }
-}
 
 /** An open LevelDB database with a seal. */
 export class Database {
@@ -76,13 +69,14 @@ export class Database {
   async records(tally: Tally, maxBytes: number): Promise<StoreRecord[]> {
     const iterator = this.level.iterator({ highWaterMarkBytes: SLICE_BYTES });
     const records: StoreRecord[] = [];
+    const slabs = new Slabs();
     for (let some; (some = await iterator.nextv(SLICE_RECORDS)).length > 0;) {
       for (const [bytes, value] of some) {
         if (SEAL_KEY.equals(bytes)) continue;
         if (bytes.length % 2 !== 0) throw new Corruption('a key is invalid');
         const key = keyText(bytes);
         tally.count(key, bytes, value);
-        records.push([key, value]);
+        records.push([key, slabs.keep(value)]);
       }
       if (tally.bytes > maxBytes)
         throw new CoterieError(
@@ -96,11 +90,12 @@ export class Database {
 
   /**
    * @param slices each is copied before the next is requested
+   * @param seal is asked after the last slice
    * @param whole true: all other records are deleted
    */
   async write(
     slices: Iterable<Change[]> | AsyncIterable<Change[]>,
-    seal: Seal,
+    seal: () => Seal,
     whole: boolean,
   ): Promise<void> {
     const batch = this.level.batch();
@@ -112,7 +107,7 @@ export class Database {
         else batch.put(key, value);
       }
     }
-    batch.put(SEAL_KEY, encode(Seal, seal));
+    batch.put(SEAL_KEY, encode(Seal, seal()));
     if (!this.files.beforeWrite()) throw new Corruption(LOST);
     await batch.write({ sync: true });
     if (!this.files.afterWrite()) throw new Corruption(LOST);

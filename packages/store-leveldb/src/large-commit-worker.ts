@@ -2,18 +2,22 @@
 import { once } from 'node:events';
 import { parentPort, workerData } from 'node:worker_threads';
 import { Database, LOST, type Change } from './database.js';
+import type { Seal } from './format.js';
 import type { LargeCommit, WorkerMessage } from './large-commit.js';
 import { Corruption, isCorruption, reason } from './level-errors.js';
 
-const { path, base, seal, whole } = workerData as LargeCommit;
+const { path, base, whole } = workerData as LargeCommit;
 const send = (message: WorkerMessage): void => parentPort!.postMessage(message);
+
+/** It follows the last slice. */
+let seal: Seal;
 
 async function* slices(): AsyncGenerator<Change[], void> {
   for (;;) {
     send('next');
-    const [slice] = (await once(parentPort!, 'message')) as [Change[] | undefined];
-    if (slice === undefined) return;
-    yield slice;
+    const [next] = (await once(parentPort!, 'message')) as [Change[] | Seal];
+    if (!Array.isArray(next)) return void (seal = next);
+    yield next;
   }
 }
 
@@ -21,7 +25,7 @@ let database: Database | undefined;
 try {
   database = await Database.open(path, false);
   if ((await database.seal()).commit !== base) throw new Corruption(LOST);
-  await database.write(slices(), seal, whole);
+  await database.write(slices(), () => seal, whole);
   await database.flushMemtable();
   send('committed');
 } catch (error) {

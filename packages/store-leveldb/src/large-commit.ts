@@ -1,27 +1,20 @@
 import { Worker } from 'node:worker_threads';
-import { slicesOf, type Change } from './database.js';
+import type { Changes } from './changes.js';
+import type { Change } from './database.js';
 import type { Seal } from './format.js';
 import { Corruption } from './level-errors.js';
-
-/** LevelDB copies a batch whenever its size has doubled. Above this size, one copy would block the event loop for too long. */
-const LARGE_COMMIT_BYTES = 16 * 1024 * 1024;
 
 export interface LargeCommit {
   readonly path: string;
   /** The commit at which the database was closed. */
   readonly base: number;
-  readonly seal: Seal;
   readonly whole: boolean;
 }
 
 export type WorkerMessage = 'next' | 'committed' | { readonly error: string; readonly corruption: boolean };
 
-export function isLarge(changes: readonly Change[]): boolean {
-  return bytesOf(changes) > LARGE_COMMIT_BYTES;
-}
-
 /** Writes one atomic batch from a worker thread. The database must be closed, and is closed again when this settles. */
-export function commitInWorker(commit: LargeCommit, changes: readonly Change[]): Promise<void> {
+export function commitInWorker(commit: LargeCommit, changes: Changes, seal: () => Seal): Promise<void> {
   const slices = sharedSlicesOf(changes);
   const worker = new Worker(new URL('large-commit-worker.js', import.meta.url), {
     workerData: commit,
@@ -29,9 +22,17 @@ export function commitInWorker(commit: LargeCommit, changes: readonly Change[]):
     env: {},
   });
   let failure: Error | undefined = new Error('the thread that writes has ended early');
+  const sendNext = (): void => {
+    try {
+      worker.postMessage(slices.next().value ?? seal());
+    } catch (error) {
+      failure = error as Error;
+      void worker.terminate();
+    }
+  };
   worker.on('error', (error) => (failure = error));
   worker.on('message', (message: WorkerMessage) => {
-    if (message === 'next') worker.postMessage(slices.next().value);
+    if (message === 'next') sendNext();
     else if (message === 'committed') failure = undefined;
     else failure = message.corruption ? new Corruption(message.error) : new Error(message.error);
   });
@@ -39,9 +40,9 @@ export function commitInWorker(commit: LargeCommit, changes: readonly Change[]):
 }
 
 /** Each slice overwrites the one before. Cloned slices would pile up as garbage in both threads. */
-function* sharedSlicesOf(changes: readonly Change[]): Generator<Change[], void> {
+function* sharedSlicesOf(changes: Changes): Generator<Change[], void> {
   let shared = new Uint8Array(new SharedArrayBuffer(0));
-  for (const slice of slicesOf(changes)) {
+  for (const slice of changes.slices()) {
     const bytes = bytesOf(slice);
     if (bytes > shared.length) shared = new Uint8Array(new SharedArrayBuffer(2 * bytes));
     let filled = 0;

@@ -15,11 +15,13 @@ import {
 import { Backoff } from './backoff.js';
 import { pagesOf, writeBackup } from './backup-file.js';
 import { backupParts } from './backup-format.js';
+import { Changes } from './changes.js';
 import { CommitMark } from './commit-mark.js';
-import { Database, LOST, slicesOf, type Change } from './database.js';
+import { Database, LOST } from './database.js';
+import { createWith } from './first-commit.js';
 import { STAGING, makeFolders, namesIn, syncFolder } from './folders.js';
-import { FORMAT, keyBytes, type Seal } from './format.js';
-import { commitInWorker, isLarge } from './large-commit.js';
+import { FORMAT, type Seal } from './format.js';
+import { commitInWorker } from './large-commit.js';
 import { Corruption, isCorruption, isLocked, reason } from './level-errors.js';
 import { DATA, checkReadable, checkUsable } from './level-files.js';
 import { runProbe } from './run-probe.js';
@@ -82,15 +84,11 @@ export class LevelStore implements DurableStore {
       this.tally = new Tally();
       this.needsWhole = true;
     }
-    const changes: Change[] = [];
-    const change = (key: string, value: Uint8Array | undefined): void => {
-      const bytes = keyBytes(key);
-      this.tally.count(key, bytes, value);
-      changes.push([bytes, value]);
-    };
+    const changes = new Changes(this.tally);
     return {
-      put: change,
-      delete: (key) => change(key, undefined),
+      put: (key, value) => changes.add(key, value, value.length),
+      defer: (key, bytes, encode) => changes.add(key, encode, bytes),
+      delete: (key) => changes.add(key, undefined, 0),
       commit: (done) => {
         this.underway = this.write(changes, whole).then(
           () => done(),
@@ -212,17 +210,15 @@ export class LevelStore implements DurableStore {
     }
   }
 
-  private async write(changes: readonly Change[], whole: boolean): Promise<void> {
+  private async write(changes: Changes, whole: boolean): Promise<void> {
     if (this.closed || this.state === 'unloaded') throw new Error('it is not open');
     if (!whole && this.state === 'lost') throw new Error(LOST);
     if (!whole && this.needsWhole) throw new Error('only a whole batch can follow one that has failed');
     if (this.state === 'damaged' || (whole && this.lost())) await this.moveAside();
-    if (this.state === 'absent') await this.create();
-    let database = this.database ?? (await this.reopen());
-    const commit = ++this.attempted;
-    const seal = { format: FORMAT, sum: this.tally.sum, commit };
-    if (isLarge(changes)) database = await this.writeLarge(database, changes, seal, whole);
-    else await database.write(slicesOf(changes), seal, whole);
+    const database = await (this.state === 'absent' && changes.isLarge
+      ? this.writeFirst(changes)
+      : this.writeNext(changes, whole));
+    const commit = this.attempted;
     if (this.state === 'lost') throw new Error(LOST);
     this.state = 'committed';
     this.needsWhole = false;
@@ -231,18 +227,34 @@ export class LevelStore implements DurableStore {
     database.scheduleCompaction(this.tally.bytes);
   }
 
+  /** For the commit that is underway, once the tally has all its changes. */
+  private readonly seal = (): Seal => ({ format: FORMAT, sum: this.tally.sum, commit: this.attempted });
+
+  private async writeFirst(changes: Changes): Promise<Database> {
+    this.attempted++;
+    await makeFolders(this.options.folder);
+    await createWith(this.path, changes, this.seal);
+    this.state = 'created';
+    this.committed = this.attempted;
+    return this.reopen();
+  }
+
+  private async writeNext(changes: Changes, whole: boolean): Promise<Database> {
+    if (this.state === 'absent') await this.create();
+    const database = this.database ?? (await this.reopen());
+    this.attempted++;
+    if (changes.isLarge) return this.writeLarge(database, changes, whole);
+    await database.write(changes.slices(), this.seal, whole);
+    return database;
+  }
+
   /** Returns the database, opened again: only one thread can have it at a time. */
-  private async writeLarge(
-    database: Database,
-    changes: readonly Change[],
-    seal: Seal,
-    whole: boolean,
-  ): Promise<Database> {
+  private async writeLarge(database: Database, changes: Changes, whole: boolean): Promise<Database> {
     if (!database.intact()) throw new Corruption(LOST);
     const { commit: base } = await database.seal();
     await this.release();
-    await commitInWorker({ path: this.path, base, seal, whole }, changes);
-    this.committed = seal.commit;
+    await commitInWorker({ path: this.path, base, whole }, changes, this.seal);
+    this.committed = this.attempted;
     return this.reopen();
   }
 

@@ -75,6 +75,7 @@ export class Replica {
           this.adopt(new TableMachine(this.tables.store.successor()));
         },
         add: (entry) => this.load(entry),
+        stored: (entry) => entry instanceof StoredText && entry.giveBack(),
         ...(this.latest.tables !== undefined && {
           track: (changed, rescan) => {
             this.tables.store.changed = changed;

@@ -14,6 +14,8 @@ export interface StoreContents {
 /** Changes that reach the disk all together or not at all. */
 export interface StoreBatch {
   put(key: string, value: Uint8Array): void;
+  /** As `put`, for a large batch: the store calls `encode` when it writes the value, so that not all are in memory at once. */
+  defer?(key: string, bytes: number, encode: () => Uint8Array): void;
   delete(key: string): void;
   /**
    * Writes in the background, and calls `done` when the changes would survive a power loss. After an error they may be on the

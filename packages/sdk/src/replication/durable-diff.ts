@@ -7,6 +7,7 @@ export type Keyed<T> = readonly [key: string, entry: T];
 /** Keys, and bytes of entries, that one step handles. */
 const AT_ONCE = 5000;
 const BYTES_AT_ONCE = 1024 * 1024;
+const SIZED_BYTES_AT_ONCE = 4 * BYTES_AT_ONCE;
 const BLOCK = 32 * 1024;
 
 /** Finds what a store lacks of the state. Entries never change, so their identity tells. */
@@ -49,18 +50,30 @@ export class DurableDiff<T> {
 
   *fill(batch: StoreBatch, codec: Codec<T>): Generator<undefined, void> {
     let work = 0;
+    let encodedBytes = 0;
     for (const [key, entry] of this.unwritten) {
-      const bytes = entry === undefined ? undefined : this.encoded(codec, entry);
-      if (bytes === undefined) batch.delete(ENTRY + key);
-      else batch.put(ENTRY + key, bytes);
-      work += 1 / AT_ONCE + (bytes?.length ?? 0) / BYTES_AT_ONCE;
+      work += 1 / AT_ONCE;
+      if (entry === undefined) batch.delete(ENTRY + key);
+      else if (encodedBytes > BYTES_AT_ONCE && batch.defer !== undefined) {
+        const size = codec.size(entry);
+        batch.defer(ENTRY + key, size, () => this.encoded(codec, entry));
+        work += size / SIZED_BYTES_AT_ONCE;
+      } else {
+        const bytes = this.encoded(codec, entry);
+        batch.put(ENTRY + key, bytes);
+        encodedBytes += bytes.length;
+        work += bytes.length / BYTES_AT_ONCE;
+      }
       if (work < 1) continue;
       work = 0;
       yield;
     }
   }
 
-  committed(): void {
+  /** @param stored gets each entry of the commit */
+  committed(stored?: (entry: T) => void): void {
+    if (stored !== undefined)
+      for (const entry of this.unwritten.values()) if (entry !== undefined) stored(entry);
     this.unwritten.clear();
   }
 

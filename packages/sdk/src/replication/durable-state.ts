@@ -46,6 +46,7 @@ export interface DurableData<T> {
   readonly track?:
     | ((changed: (key: string, entry: T | undefined) => void, rescan: () => void) => void)
     | undefined;
+  readonly stored?: ((entry: T) => void) | undefined;
   readonly partial?: (() => boolean) | undefined;
 }
 
@@ -125,7 +126,13 @@ export class DurableState<T> implements Keeper, Disk {
     this.store = port.keep(this);
     this.writer =
       this.store &&
-      new StoreWriter(this.store, port, cluster.agreement!, (error) => this.setFailure(error?.message));
+      new StoreWriter(
+        this.store,
+        port,
+        cluster.agreement!,
+        (error) => this.setFailure(error?.message),
+        this.data.stored,
+      );
     this.acks = new DurableAcks(
       port,
       () => this.epochs.members,
@@ -156,7 +163,10 @@ export class DurableState<T> implements Keeper, Disk {
   async load(): Promise<void> {
     const { store, epochs, port } = this;
     if (store === undefined) return;
-    const { records, damage } = await store.load();
+    // A copy, so that nothing else keeps the records in memory.
+    const { records, damage } = await store
+      .load()
+      .then((contents) => ({ ...contents, records: [...contents.records] }));
     const head = records.length > 0 ? headOf(records) : undefined;
     const loss =
       damage ?? (epochs.node.isRolledBack(head) ? 'it is missing, or older than the other files' : undefined);
@@ -168,9 +178,10 @@ export class DurableState<T> implements Keeper, Disk {
     }
     if (head === undefined) return;
     this.cluster.agreement!.reached(false, head.time);
+    records.pop();
+    const { length } = records;
     try {
-      for (const _ of this.add(records.slice(0, -1), head.wire))
-        await new Promise<void>((go) => port.timer(go).start(0));
+      for (const _ of this.add(records, head.wire)) await new Promise<void>((go) => port.timer(go).start(0));
     } catch (error) {
       // The engine stays suspended, and must not keep the memory of the entries so far.
       this.writer!.diff = new DurableDiff();
@@ -178,7 +189,7 @@ export class DurableState<T> implements Keeper, Disk {
     }
     epochs.node.loaded(head);
     this.used = true;
-    port.log.info(`has loaded ${records.length - 1} entries of epoch ${head.id.epoch} from its disk`);
+    port.log.info(`has loaded ${length} entries of epoch ${head.id.epoch} from its disk`);
   }
 
   stored(listener: (stored: boolean) => void): void {
@@ -292,13 +303,15 @@ export class DurableState<T> implements Keeper, Disk {
   }
 
   /** Yields where the daemon may do its other work. */
-  private *add(records: readonly StoreRecord[], wire: number): Generator<undefined, void> {
+  private *add(records: StoreRecord[], wire: number): Generator<undefined, void> {
     const { data } = this;
     const codec = data.codec(wire);
     const isCurrent = codec === data.codec(data.wire());
     data.clear?.();
     let work = 0;
-    for (const [key, bytes] of records) {
+    // Each record is garbage as soon as the state has it.
+    for (records.reverse(); records.length > 0;) {
+      const [key, bytes] = records.pop()!;
       const entry = entryOf(codec, bytes);
       this.writer!.diff.loaded(key.slice(ENTRY.length), isCurrent ? entry : undefined);
       yield* data.add(entry, wire) ?? [];

@@ -45,6 +45,8 @@ export interface ReplicatedEntries<T> {
    * make the same number of calls.
    */
   track?(changed: (key: string, entry: T | undefined) => void, rescan: () => void): void;
+  /** The disk has an entry from `changed` or `keyed`. Its commit reads it no more. */
+  stored?(entry: T): void;
   /** True: {@link keyed} leaves out entries. After a restart, a ring then waits a while for nodes that may still have them. */
   partial?(): boolean;
 }
@@ -162,6 +164,7 @@ class EntryTransfer<T> implements Synchroniser {
       complete: () => this.held === undefined,
       merged: false,
       track: state.track?.bind(state),
+      stored: state.stored?.bind(state),
       partial: state.partial?.bind(state),
     }));
   }

@@ -23,6 +23,7 @@ export class StoreWriter<T> {
     private readonly port: Durability,
     private readonly agreement: Pick<Agreement, 'work'>,
     private readonly retrying: Done,
+    private readonly stored?: (entry: T) => void,
   ) {}
 
   /** True: the next commit needs all entries. */
@@ -36,7 +37,7 @@ export class StoreWriter<T> {
     this.enqueue(() => {
       const steps = this.fill(head, entries, codec, whole, (error) => {
         if (error === undefined) {
-          this.diff.committed();
+          this.diff.committed(this.stored);
           this.lost &&= !whole;
         }
         this.next();

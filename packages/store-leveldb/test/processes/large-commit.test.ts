@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { cpSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { mock } from 'node:test';
+import { promisify } from 'node:util';
 import type { Worker } from 'node:worker_threads';
 import { describeWith, root } from '@coterie/test-support';
 import { ClassicLevel } from 'classic-level';
@@ -28,9 +29,35 @@ describe('a commit of 20 MB', function () {
   it('builds no batch on the thread of the ring', async () => {
     const batch = mock.method(ClassicLevel.prototype, 'batch');
     const folder = newFolder();
-    await life(folder, large, { a: '1', b: '2' }, { ...large, a: undefined }, { z: '3' });
+    await life(folder, { a: '1', b: '2' }, { ...large, a: undefined }, { z: '3' });
     assert.equal(batch.mock.callCount(), 2);
     assert.deepEqual(await life(folder), intact({ b: '2', ...large, z: '3' }));
+  });
+
+  it('creates a store in slices, which appears whole or not at all', async () => {
+    const folder = newFolder();
+    const store = storeIn(folder);
+    await store.load();
+    const storesWhileWriting = new Set<string>();
+    const commitFailingAt = (failing: string): Promise<void> => {
+      const batch = store.batch();
+      for (const [key, value] of Object.entries(large))
+        batch.defer!(key, value.length, () => {
+          for (const name of readdirSync(folder)) if (name.includes('.store')) storesWhileWriting.add(name);
+          if (key === failing) throw new Error('the encoding has failed');
+          return Buffer.from(value);
+        });
+      return promisify(batch.commit)();
+    };
+    await assert.rejects(commitFailingAt('k1150'), WRITE_ERROR);
+    assert.deepEqual(readdirSync(folder), []);
+    // As a crash would leave it.
+    mkdirSync(join(folder, 'rows.store.new'));
+    await commitFailingAt('');
+    await commit(store, { z: '3' });
+    await store.close();
+    assert.deepEqual([...storesWhileWriting], ['rows.store.new']);
+    assert.deepEqual(await life(folder), intact({ ...large, z: '3' }));
   });
 
   it('replaces all records if it is whole', async () => {

@@ -8,6 +8,7 @@ const TUPLE = '[';
 const MAX_STRING_LENGTH = 1024;
 const MAX_PARTS = 8;
 const UNSAFE = /[\0-\x0b\ud7ff-\uffff]/g;
+const HAS_ESCAPE = /[\x0b\ud7ff]/;
 const ESCAPED = /[\x0b\ud7ff](....)/g;
 
 const float = new DataView(new ArrayBuffer(8));
@@ -52,7 +53,9 @@ export function skipParts(text: string, from: number, count: number): number {
 function decodePart(part: string): unknown {
   const text = part.slice(1);
   if (part[0] === 's')
-    return text.replace(ESCAPED, (_, hex: string) => String.fromCharCode(parseInt(hex, 16)));
+    return !HAS_ESCAPE.test(text)
+      ? text
+      : text.replace(ESCAPED, (_, hex: string) => String.fromCharCode(parseInt(hex, 16)));
   if (part[0] === 'b') return text === '1';
   return part[0] === 'd' ? new Date(decodeNumber(text)) : decodeNumber(text);
 }

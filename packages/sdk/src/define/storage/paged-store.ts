@@ -39,7 +39,7 @@ interface LogEntry extends Block {
  */
 export class PagedStore implements Keyspace {
   /** Hears of each entry that is set or deleted. */
-  changed: (key: string, entry: StoredText | undefined) => void = () => undefined;
+  changed: ((key: string, entry: StoredText | undefined) => void) | undefined;
   readonly tally = new Tally();
   /** The bytes of the texts of the pages. */
   pageBytes = 0;
@@ -112,7 +112,7 @@ export class PagedStore implements Keyspace {
     const text = `${LOG_KIND}${this.lsn + 1}\n${writes.join('\n')}`;
     const entry = new StoredText(text);
     const overfull = this.redo(entry.store(this.versions), text);
-    this.changed(logKey(this.lsn), entry);
+    this.changed?.(logKey(this.lsn), entry.lend());
     for (const page of overfull) if (page.delta !== undefined) this.rewrite(page);
     this.checkpoint(Math.min(MAX_CHECKPOINT_STEPS, 8 + writes.length));
     this.seal();
@@ -120,18 +120,18 @@ export class PagedStore implements Keyspace {
 
   /** In the order of their keys. */
   entries(): StoredText[] {
-    return this.pages.map(({ entry }) => entry).concat(this.logEntries());
+    return this.pages.map(({ entry }) => entry.lend()).concat(this.logEntries());
   }
 
   logEntries(): StoredText[] {
-    return Array.from(this.log.values(), ({ entry }) => entry);
+    return Array.from(this.log.values(), ({ entry }) => entry.lend());
   }
 
   /** The pages that can have keys with this prefix. */
   pagesWith(prefix: string): StoredText[] {
     return this.pages
       .slice(this.indexOf(prefix), this.indexOf(prefixEnd(prefix)) + 1)
-      .map(({ entry }) => entry);
+      .map(({ entry }) => entry.lend());
   }
 
   /** For the comparison between members: the totals, and some pages, which change with each write. */
@@ -147,13 +147,13 @@ export class PagedStore implements Keyspace {
   }
 
   *keyed(): Generator<readonly [key: string, entry: StoredText], void> {
-    for (const page of this.pages) yield [pageKey(page), page.entry];
-    for (const [lsn, { entry }] of this.log) yield [logKey(lsn), entry];
+    for (const page of this.pages) yield [pageKey(page), page.entry.lend()];
+    for (const [lsn, { entry }] of this.log) yield [logKey(lsn), entry.lend()];
   }
 
   /** Takes the next of another store's {@link entries}. @throws TypeError if that is malformed, or out of place */
   load(entry: StoredText): void {
-    const text = entry.toString();
+    const text = entry.lend().toString();
     const isLog = text[0] === LOG_KIND;
     // Readers of shared memory rely on the ends of lines, and on a page for every key.
     if (isLog ? this.isEmpty : !text.endsWith('\n') || !PAGE_HEADER.test(text))
@@ -233,7 +233,7 @@ export class PagedStore implements Keyspace {
         this.oldest = undefined;
         this.logChars -= oldest.chars + LOG_ENTRY_OVERHEAD_CHARS;
         StoredText.retire(this.versions, oldest);
-        this.changed(logKey(lsn), undefined);
+        this.changed?.(logKey(lsn), undefined);
       } else if (page.delta === undefined) continue;
       else this.rewrite(page);
       steps--;
@@ -249,7 +249,7 @@ export class PagedStore implements Keyspace {
       before !== undefined &&
       (lines === '' || (lines.length < PAGE_CHARS / 4 && before.chars < PAGE_CHARS))
     ) {
-      this.changed(pageKey(page), undefined);
+      this.changed?.(pageKey(page), undefined);
       this.replace(at - 1, 2, this.split(before.low, this.merged(before) + lines));
     } else this.replace(at, 1, this.split(page.low, lines));
   }
@@ -287,7 +287,7 @@ export class PagedStore implements Keyspace {
       this.directory.remove(at + 1);
     }
     if (pages.length > kept) this.insert(at + kept, pages.slice(kept));
-    for (const page of pages) this.changed(pageKey(page), page.entry);
+    for (const page of pages) this.changed?.(pageKey(page), page.entry.lend());
   }
 
   private insert(at: number, pages: readonly Page[]): void {

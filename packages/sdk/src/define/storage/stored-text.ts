@@ -12,27 +12,41 @@ export interface Block {
 
 /**
  * A page or an entry of the redo log, as a transfer, a commit and a backup get it. Its bytes are in the arena of a store. When the
- * store retires them, it takes a copy: so it stays the same for whoever still has it.
+ * store retires them while it is lent, it takes a copy: so it stays the same for whoever still has it.
  */
 export class StoredText {
   readonly bytes: number;
   private versions: Versions | undefined;
   private address = 0;
+  private loans = 0;
+  private copy: string | undefined;
 
-  constructor(private copy: string) {
-    this.bytes = Buffer.byteLength(copy);
+  constructor(text: string) {
+    this.copy = text;
+    this.bytes = Buffer.byteLength(text);
+  }
+
+  /** Somebody outside its store gets it. */
+  lend(): this {
+    this.loans++;
+    return this;
+  }
+
+  /** One of them reads it no more. Without this, every rewritten page would become garbage in V8's old generation. */
+  giveBack(): void {
+    this.loans--;
   }
 
   toString(): string {
     const at = contentOffset(this.address);
     return (
-      this.versions?.arena.chunkOf(this.address).bytes.toString('utf8', at, at + this.bytes) ?? this.copy
+      this.versions?.arena.chunkOf(this.address).bytes.toString('utf8', at, at + this.bytes) ?? this.ownCopy
     );
   }
 
   /** Returns the offset behind it. */
   writeTo(target: Buffer, offset: number): number {
-    if (this.versions === undefined) return offset + target.write(this.copy, offset);
+    if (this.versions === undefined) return offset + target.write(this.ownCopy, offset);
     const at = contentOffset(this.address);
     return offset + this.versions.arena.chunkOf(this.address).bytes.copy(target, offset, at, at + this.bytes);
   }
@@ -44,16 +58,21 @@ export class StoredText {
     bytes[this.writeTo(bytes, contentOffset(address))] = NEWLINE;
     this.versions = versions;
     this.address = address;
-    this.copy = '';
+    this.copy = undefined;
     return { entry: this, address, born: versions.current };
   }
 
   static retire(versions: Versions, { entry, address, born }: Block): void {
     // Another store may have taken it over.
     if (entry.versions === versions && entry.address === address) {
-      entry.copy = entry.toString();
+      if (entry.loans > 0) entry.copy = entry.toString();
       entry.versions = undefined;
     }
     versions.retire(address, born);
+  }
+
+  private get ownCopy(): string {
+    if (this.copy === undefined) throw new Error('an entry is read after it was given back');
+    return this.copy;
   }
 }

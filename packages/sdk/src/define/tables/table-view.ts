@@ -60,11 +60,13 @@ export class TableView {
   }
 
   *values(range?: Range): IterableIterator<unknown> {
-    for (const [key, stored] of this.#scan(range)) yield this.#table.get(key, stored);
+    const table = this.#table;
+    for (const pair of this.#scan(range)) yield table.get(pair[0], pair[1]);
   }
 
   *entries(range?: Range): Entries {
-    for (const [key, stored] of this.#scan(range)) yield [decodeKey(key), this.#table.get(key, stored)];
+    const table = this.#table;
+    for (const pair of this.#scan(range)) yield [decodeKey(pair[0]), table.get(pair[0], pair[1])];
   }
 
   page(range?: PageRange<unknown>): TablePage<unknown, unknown> {
