@@ -55,6 +55,8 @@ export interface Configuration {
   readonly transportSettings: TotemTransportSettings;
   /** Of a file that has packets encrypted or authenticated. */
   readonly key?: SharedKey | undefined;
+  /** Only decrypts. No file can set it: `@coterie/member` adds it. */
+  readonly secondaryKey?: SharedKey | undefined;
   readonly nodes: readonly NodeSettings[];
   readonly local: NodeSettings;
   readonly logging: LoggingSettings;

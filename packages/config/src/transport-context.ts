@@ -25,8 +25,12 @@ export function transportContext(configuration: Configuration, ring?: readonly N
   };
 }
 
-/** As {@link transportContext}, with a copy of the key that the transport owns. */
+/** As {@link transportContext}, with copies of the keys that the transport owns. */
 export function sealedContext(configuration: Configuration, ring?: readonly NodeId[]): TransportContext {
-  const { key } = configuration;
-  return { ...transportContext(configuration, ring), ...(key === undefined ? {} : { key: key.copy() }) };
+  const { key, secondaryKey } = configuration;
+  return {
+    ...transportContext(configuration, ring),
+    ...(key && { key: key.copy() }),
+    ...(secondaryKey && { secondaryKey: secondaryKey.copy() }),
+  };
 }

@@ -2,11 +2,14 @@ import { hkdfSync } from 'node:crypto';
 import { LARGEST_SIZE } from './discovery/roster.js';
 import { localEnginesOf, type LocalEngine } from './local-engines.js';
 import { nodelistOf, ownNodes, type Host, type ListedNode } from './nodelist.js';
+import { nonVoterOf } from './non-voter.js';
 import type { Discover, DiscoverOptions, JoinOptions, Settings } from './options.js';
 import { refused } from './refused.js';
 import { SHORT_TOKEN_MS } from './token-timeout.js';
 
 const MIN_SECRET_LENGTH = 16;
+/** As the loader demands of a key file. */
+const MIN_KEY_BYTES = 128;
 /** Bytes of the key that is made from a secret. */
 const KEY_BYTES = 256;
 /** Milliseconds. Shorter stalls are normal in any program that collects garbage. */
@@ -28,11 +31,14 @@ export interface MemberConfiguration {
   readonly cluster: string;
   readonly port: number;
   readonly nodes: readonly ListedNode[];
-  /** Undefined: the nodes are listed. Otherwise `sections` lacks the nodelist. */
+  /** The entry of this replica, if `nodes` lacks it. */
+  readonly nonVoter: ListedNode | undefined;
+  /** Undefined: the nodes are listed. */
   readonly discover: Discover | undefined;
-  /** As in corosync.conf. */
+  /** As in corosync.conf. The nodelist is added to them. */
   readonly sections: Readonly<Record<string, Settings>>;
   readonly key: Uint8Array | undefined;
+  readonly secondaryKey: Uint8Array | undefined;
   /** The node ids that this program may have. Empty: the executive finds it by the host. */
   readonly candidates: readonly string[];
   /** Names of packages. */
@@ -57,7 +63,7 @@ export function configurationOf(
   from: string,
 ): MemberConfiguration {
   const { cluster, port = 5405, settings = {}, engines = [], history, runDir } = options;
-  const key = keyOf(options);
+  const key = keyOf(options.key, cluster, 'the key');
   const discover = discoverOf(options);
   const listed = discover === undefined ? (options as JoinOptions) : undefined;
   const nodes = listed === undefined ? [] : nodelistOf(listed);
@@ -76,12 +82,13 @@ export function configurationOf(
       ...(!hasTimeouts && { token_max: TOKEN_MAX_MS }),
     },
     quorum: { provider: 'corosync_votequorum' },
-    ...(listed && { nodelist: { node: nodes } }),
     metrics: {},
   };
   for (const [name, more] of Object.entries(settings)) sections[name] = { ...sections[name], ...more };
   return {
     ...{ cluster, port, nodes, discover, key, from, history, runDir },
+    secondaryKey: secondaryKeyOf(options),
+    nonVoter: listed && nonVoterOf(listed, nodes, host),
     engines: engines.filter((engine) => typeof engine === 'string'),
     localEngines: localEnginesOf(options),
     folder: listed?.folder,
@@ -122,11 +129,24 @@ function stallTimeoutOf({ stallTimeout, thread }: Partial<JoinOptions>): number 
   return stallTimeout;
 }
 
-function keyOf({ key, cluster }: JoinOptions | DiscoverOptions): Uint8Array | undefined {
+function secondaryKeyOf({
+  key,
+  secondaryKey,
+  cluster,
+}: JoinOptions | DiscoverOptions): Uint8Array | undefined {
+  // Templates and Compose files set a variable without a value to the empty string.
+  if (secondaryKey === undefined || secondaryKey === '') return undefined;
+  if (key === undefined || key === false) throw refused('"secondaryKey" only decrypts, so it needs a "key"');
+  if (ArrayBuffer.isView(secondaryKey) && secondaryKey.length < MIN_KEY_BYTES)
+    throw refused(`the secondary key has ${secondaryKey.length} bytes: it needs ${MIN_KEY_BYTES} or more`);
+  return keyOf(secondaryKey, cluster, 'the secondary key');
+}
+
+function keyOf(key: JoinOptions['key'], cluster: string, what: string): Uint8Array | undefined {
   if (key === undefined || key === false) return undefined;
   if (ArrayBuffer.isView(key)) return key;
-  if (typeof key !== 'string') throw refused('the key has to be a string, bytes or false');
+  if (typeof key !== 'string') throw refused(`${what} has to be a string, bytes or false`);
   if (key.length < MIN_SECRET_LENGTH)
-    throw refused(`the key has ${key.length} characters: it needs ${MIN_SECRET_LENGTH} or more`);
+    throw refused(`${what} has ${key.length} characters: it needs ${MIN_SECRET_LENGTH} or more`);
   return new Uint8Array(hkdfSync('sha512', key, cluster, 'coterie member', KEY_BYTES));
 }

@@ -4,13 +4,16 @@ import {
   loadConfiguration,
   namesToResolve,
   readHost,
+  SharedKey,
   type Configuration,
+  type Host,
   type Installed,
   type Problem,
 } from '@coterie/config';
 import type { MemberConfiguration } from './configuration.js';
 import type { Log } from './log.js';
 import type { ListedNode } from './nodelist.js';
+import { podAddress } from './pod-address.js';
 import { refused } from './refused.js';
 
 export interface Configured {
@@ -26,17 +29,21 @@ export async function configure(
   installed: Installed,
   log: Log,
 ): Promise<Configured> {
-  const { key, discover } = options;
+  const { key, secondaryKey, discover, nonVoter } = options;
+  const own = nonVoter === undefined ? node : `${nonVoter.nodeid}`;
+  const listed = [...options.nodes, ...(nonVoter ? [nonVoter] : [])].map(withPodAddress);
   const source = (nodes: readonly ListedNode[]) => ({
     file: 'join',
-    sections: { ...options.sections, ...(discover && { nodelist: { node: nodes } }) },
+    sections: { ...options.sections, nodelist: { node: nodes, ...options.sections['nodelist'] } },
     ...declarationsOf(installed),
-    ...(node === undefined ? {} : { node }),
+    ...(own === undefined ? {} : { node: own }),
   });
-  const host = await readHost(namesToResolve(source(options.nodes)), {
+  const host = await readHost(namesToResolve(source(listed)), {
     purpose: 'start',
     slow: (names) => log('warn', `COTERIE_W_MEMBER_WAITING: waits for DNS: ${names.join(', ')}`),
   });
+  if (nonVoter !== undefined && isAliasOfVoter(nonVoter, options.nodes, host))
+    return configure({ ...options, nonVoter: undefined }, node, installed, log);
   const load = (nodes: readonly ListedNode[], warn: (problem: Problem) => void): Configuration => {
     const { configuration, problems } = loadConfiguration({
       ...source(nodes),
@@ -52,18 +59,39 @@ export async function configure(
     // under which address the others see it.
     const learnsMembers =
       discover === undefined && (settings.encryption?.hash ?? 'none') !== 'none' && settings.blockUnlistedIps;
+    if (nonVoter !== undefined && !learnsMembers)
+      throw refused(
+        `${nonVoter.ring0_addr} is not among the "members": list it, or give all replicas a "key" and leave block_unlisted_ips on, so that it can join without a vote`,
+      );
     const totem = { ...configuration.totem, admitsUnlisted: learnsMembers };
     const more = { compares_cluster_names: true, learns_members: learnsMembers };
     const declared = { ...settings.declared, totem: { ...settings.declared.totem, ...more } };
-    return { ...configuration, totem, transportSettings: { ...settings, declared } };
+    return {
+      ...configuration,
+      ...(secondaryKey && { secondaryKey: new SharedKey(new Uint8Array(secondaryKey)) }),
+      totem,
+      transportSettings: { ...settings, declared },
+    };
   };
   return {
-    configuration: load(options.nodes, ({ code, message }) => {
+    configuration: load(listed, ({ code, message }) => {
       // Replicas that have not started yet have no address. The member says so if it has to wait for them.
       log(code === 'COTERIE_W_CONFIG_UNRESOLVED' ? 'info' : 'warn', `${code}: ${message}`);
     }),
     read: (nodes) => load(nodes, () => undefined),
   };
+}
+
+function withPodAddress(node: ListedNode): ListedNode {
+  const address = node.ring0_addr && podAddress(node.ring0_addr);
+  return address ? { ...node, ring0_addr: address } : node;
+}
+
+/** A machine may stand in for a voter through DNS. In a pod, that would be a cached address which it has inherited. */
+function isAliasOfVoter(nonVoter: ListedNode, voters: readonly ListedNode[], host: Host): boolean {
+  const leadsHere = ({ ring0_addr: name = '' }: ListedNode): boolean =>
+    host.resolved?.get(name)?.some((address) => host.addresses.includes(address)) ?? false;
+  return voters.some(leadsHere) && podAddress(nonVoter.ring0_addr!) === undefined;
 }
 
 function refusalOf(problems: readonly Problem[]): Error {

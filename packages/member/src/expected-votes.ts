@@ -13,7 +13,8 @@ const EXPECTED = 'quorum.expected_votes';
 
 /**
  * votequorum expects the most votes that it has seen, until an administrator lowers them. A member has none, so after a scale-down
- * from five to three it would need all three. This lowers them once the shorter list is the agreed voters, and all of it is here.
+ * from five to three it would need all three. This lowers them when the listed voters and the agreed ones are all here. Those that a
+ * rollout has unlisted are back without a vote by then, so the next restart of a voter keeps the quorum.
  */
 export class ExpectedVotes {
   private readonly timer: Timer;
@@ -37,12 +38,15 @@ export class ExpectedVotes {
     const { cluster, database } = this;
     const count = this.votes.count();
     if (cluster.synchronising || count?.byMajority !== true || database.get(EXPECTED) !== undefined) return;
-    const voters = this.nodelist.nodes.filter(({ votes }) => votes > 0);
-    const listed = voters.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
-    const agreed = database.get(VOTERS)?.value === listed.join(' ');
+    const listed = this.nodelist.nodes.filter(({ votes }) => votes > 0);
+    const agreed = database.get(VOTERS)?.value.toString().split(' ').map(Number);
+    // A member whose list still has a replica that gave up its vote would raise the expected votes again.
+    const complete =
+      listed.every(({ nodeId }) => (count.members.get(nodeId) ?? 0) > 0) &&
+      agreed?.every((node) => count.members.has(node));
     // The quorum stays high after a member with the longer list has left, even if the others never expected its votes.
     const excessive = count.expected > count.total || count.needed > Math.floor(count.total / 2) + 1;
-    if (!agreed || !excessive || !listed.every((node) => count.members.has(node))) return;
+    if (!complete || !excessive) return;
     // votequorum takes a changed setting as a reload, and tells all members. It never expects fewer votes than are present.
     database.set(EXPECTED, value.u32(listed.length));
     database.delete(EXPECTED);

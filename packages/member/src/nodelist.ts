@@ -31,14 +31,18 @@ function settingsOf(number: string, place: Place): Settings & { readonly ring0_a
   return { ring0_addr: bracketed ?? plain ?? place, ...(port === undefined ? {} : { ring0_port: port }) };
 }
 
+/** The node id for a number of `members`. */
+export function idOf(members: JoinOptions['members'], number: number): string {
+  return `${0 in members ? Number(number) + 1 : number}`;
+}
+
 /** The node ids that this program may have, the preferred one first. Empty: the executive finds it by the host. */
 export function ownNodes(
   { node, members }: JoinOptions,
   nodes: readonly ListedNode[],
   host: Host,
 ): readonly string[] {
-  const idOf = (number: number): string => `${0 in members ? Number(number) + 1 : number}`;
-  if (node !== undefined) return [idOf(node)];
+  if (node !== undefined) return [idOf(members, node)];
   const [first = ''] = host.name.split('.');
   const isHere = ({ ring0_addr: address = '' }: ListedNode): boolean =>
     [host.name, 'localhost', ...host.addresses].includes(address) || address.split('.')[0] === first;
@@ -47,7 +51,7 @@ export function ownNodes(
   // Every host has the loopback addresses, so they say less than its number. But a laptop's name may end in one by chance.
   const isLaptop = here.length > 1 && typeof members[ordinal] === 'string';
   const isUnsure = here.every(({ ring0_addr: address = '' }) => /^(localhost$|127\.|::1$)/.test(address));
-  if (ordinal in members && isUnsure && !isLaptop) return [idOf(ordinal)];
+  if (ordinal in members && isUnsure && !isLaptop) return [idOf(members, ordinal)];
   const haveOwnPorts = here.length > 1 && here.some((each) => 'ring0_port' in each);
   return haveOwnPorts ? here.map(({ nodeid }) => `${nodeid}`) : [];
 }

@@ -27,8 +27,9 @@ export interface JoinOptions {
   /** The name of the cluster. Members of another cluster are ignored. */
   readonly cluster: string;
   /**
-   * All members, by their numbers. The number is the node id. No node has the id 0, so in an array, or any list that has the
-   * number 0, the node id is the number plus 1.
+   * The voters, by their numbers. The number is the node id. No node has the id 0, so in an array, or any list that has the
+   * number 0, the node id is the number plus 1. A host whose name continues the list, as `shop-3` does after `shop-0` to `shop-2`,
+   * joins without a vote.
    */
   readonly members: Readonly<Record<number, Place>>;
   /**
@@ -36,6 +37,8 @@ export interface JoinOptions {
    * daemons use. Without a key `join` warns, unless this is `false`.
    */
   readonly key?: string | Uint8Array | false | undefined;
+  /** A second key, which only decrypts. With it, three rollouts replace `key`. An empty string counts as none. */
+  readonly secondaryKey?: string | Uint8Array | undefined;
   /**
    * The number of this program in `members`. Default: the member whose name or address is that of this host, or else the number
    * at the end of the host's name (`shop-2`). Of several members on this host, the first one that does not run.

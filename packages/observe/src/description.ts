@@ -5,7 +5,9 @@ import type { NodeEvent } from '@coterie/sdk';
 export function describeNode(configuration: Configuration): NodeEvent {
   const { local, clusterName, totem, transport, transportSettings, nodes } = configuration;
   const { encryption } = transportSettings;
-  const ids = nodes.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
+  // Where unlisted nodes are admitted, a non-voter is only in its own list.
+  const shared = totem.admitsUnlisted ? nodes.filter(({ votes }) => votes > 0) : nodes;
+  const ids = shared.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
   return {
     kind: 'configured',
     node: local.nodeId,

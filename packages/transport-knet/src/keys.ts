@@ -36,9 +36,14 @@ export class Keys implements KeyChange {
     private readonly changed: () => void,
   ) {}
 
-  /** Sets the first key, before any packet. @throws CoterieError COTERIE_E_KNET_CRYPTO */
-  start(settings: KnetSettings, key: Uint8Array | undefined): void {
+  /**
+   * Sets the first key, before any packet.
+   * @param secondaryKey only opens packets
+   * @throws CoterieError COTERIE_E_KNET_CRYPTO
+   */
+  start(settings: KnetSettings, key: Uint8Array | undefined, secondaryKey?: Uint8Array): void {
     this.current = this.make(settings, key);
+    if (secondaryKey !== undefined) this.other = this.make(settings, secondaryKey);
   }
 
   get pending(): boolean {

@@ -164,7 +164,7 @@ export class Knet implements Transport {
 
   async open(events: TransportEvents): Promise<void> {
     this.events = events;
-    this.keys.start(this.settings, this.context.key);
+    this.keys.start(this.settings, this.context.key, this.context.secondaryKey);
     this.arrange();
     try {
       await this.table.open();

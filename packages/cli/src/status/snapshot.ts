@@ -196,16 +196,21 @@ export interface Snapshot {
   readonly differences?: { readonly files: string | undefined; readonly running: string | undefined };
   /** The counters below `stats.srp.`, under the rest of their keys. */
   readonly counters: Readonly<Record<string, number>>;
+  /** The node runs inside a program, and has no corosync.conf. Absent for a daemon. */
+  readonly embedded?: true;
 }
 
 /** The last millisecond that a Date can have. */
 const LATEST = 8.64e15;
 
 /** Keys and values from the daemon's database. */
+/** The number of the engine that `@coterie/member` adds to its node. */
+const MEMBER_SERVICE = 85;
+
 export type Keys = ReadonlyMap<string, DatabaseValue>;
 
 export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
-  const all = nodes(keys, ring.members);
+  const all = nodes(keys, ring.members, ring.votes?.nonVoters);
   return {
     node: number(keys.get(`nodelist.node.${number(keys.get('nodelist.local_node_pos'))}.nodeid`)),
     cluster: text(keys, 'totem.cluster_name') ?? '',
@@ -245,6 +250,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
       files: text(keys, 'runtime.admin.differences.files'),
       running: text(keys, 'runtime.admin.differences.running'),
     },
+    ...(number(keys.get('runtime.services.member.service_id')) === MEMBER_SERVICE && { embedded: true }),
     counters: Object.fromEntries(
       [...keys]
         .filter(([key]) => key.startsWith('stats.srp.'))
@@ -253,7 +259,12 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
   };
 }
 
-export function nodes(keys: Keys, members: readonly number[]): NodeStatus[] {
+/** @param nonVoters the members without a vote, which need not be listed */
+export function nodes(
+  keys: Keys,
+  members: readonly number[],
+  nonVoters: readonly number[] = [],
+): NodeStatus[] {
   const listed: NodeStatus[] = [];
   const last = changes(keys);
   const since = (nodeId: number) =>
@@ -275,7 +286,8 @@ export function nodes(keys: Keys, members: readonly number[]): NodeStatus[] {
   const unlisted = members.filter((id) => listed.every(({ nodeId }) => nodeId !== id));
   for (const nodeId of unlisted) {
     const address = /ip\(([^)]*)\)/.exec(text(keys, `runtime.members.${nodeId}.ip`) ?? '')?.[1] ?? '';
-    listed.push({ nodeId, name: undefined, address, member: true, votes: undefined, since: since(nodeId) });
+    const votes = nonVoters.includes(nodeId) ? 0 : undefined;
+    listed.push({ nodeId, name: undefined, address, member: true, votes, since: since(nodeId) });
   }
   return listed.sort((a, b) => a.nodeId - b.nodeId);
 }

@@ -1,6 +1,6 @@
 import { CsError, formatRing } from '@coterie/sdk';
 import { unless } from '@coterie/sdk/client';
-import { QuorumClient } from '../client.js';
+import { QuorumClient, type VoteInfo } from '../client.js';
 
 export interface VoteStatus {
   readonly quorate: boolean;
@@ -9,6 +9,8 @@ export interface VoteStatus {
   /** Votes that the ring needs to be quorate. */
   readonly needed: number;
   readonly flags: readonly string[];
+  /** The members without a vote. Absent if there are as many votes as members. */
+  readonly nonVoters?: readonly number[];
   /** The members on which the quorum device casts no vote. Absent unless it casts one here. */
   readonly withoutDevice?: readonly number[];
 }
@@ -40,14 +42,23 @@ export async function readVotes(client: QuorumClient, members: readonly number[]
     total: totalVotes,
     needed: quorum,
     flags: set.map(([name]) => name),
-    ...(flags.deviceCastsVote && { withoutDevice: await withoutDevice(client, members) }),
+    ...(totalVotes < members.length && {
+      nonVoters: await select(client, members, ({ votes }) => votes === 0),
+    }),
+    ...(flags.deviceCastsVote && {
+      withoutDevice: await select(client, members, (info) => !info.flags.deviceCastsVote),
+    }),
   };
 }
 
-async function withoutDevice(client: QuorumClient, members: readonly number[]): Promise<number[]> {
+async function select(
+  client: QuorumClient,
+  members: readonly number[],
+  matches: (info: VoteInfo) => boolean,
+): Promise<number[]> {
   // A member that has just joined may not have reported yet.
   const infos = await Promise.all(
     members.map((node) => unless(undefined, [CsError.NOT_EXIST], client.info(node))),
   );
-  return members.filter((_, i) => infos[i]?.flags.deviceCastsVote === false);
+  return members.filter((_, i) => infos[i] !== undefined && matches(infos[i]));
 }

@@ -16,25 +16,27 @@ export interface Datagram extends Report {
 
 /** Authenticates datagrams, which are an HMAC and JSON. Without a key it only tells clusters apart. */
 export class Datagrams {
-  private readonly secret: Uint8Array;
+  /** The first one signs. */
+  private readonly secrets: readonly Uint8Array[];
 
-  constructor(cluster: string, key: Uint8Array | undefined) {
-    this.secret = new Uint8Array(
-      hkdfSync('sha256', key ?? 'no key', cluster, 'coterie discovery', MAC_BYTES),
+  constructor(cluster: string, key: Uint8Array | undefined, secondaryKey?: Uint8Array) {
+    this.secrets = [key ?? 'no key', ...(secondaryKey ? [secondaryKey] : [])].map(
+      (each) => new Uint8Array(hkdfSync('sha256', each, cluster, 'coterie discovery', MAC_BYTES)),
     );
   }
 
   encode({ to, sequence, replica, address, quorate, claims }: Datagram): Buffer {
     const rows = claims.map((c) => [c.id, c.term, c.since, c.replica, c.address, c.released]);
     const body = Buffer.from(JSON.stringify([VERSION, to, sequence, replica, address, quorate, rows]));
-    return Buffer.concat([this.macOf(body), body]);
+    return Buffer.concat([macOf(this.secrets[0]!, body), body]);
   }
 
   /** Undefined: it is of another cluster or key, or malformed. */
   decode(bytes: Buffer): Datagram | undefined {
     const body = bytes.subarray(MAC_BYTES);
-    if (body.length === 0 || !timingSafeEqual(bytes.subarray(0, MAC_BYTES), this.macOf(body)))
-      return undefined;
+    const isSignedWith = (secret: Uint8Array): boolean =>
+      timingSafeEqual(bytes.subarray(0, MAC_BYTES), macOf(secret, body));
+    if (body.length === 0 || !this.secrets.some(isSignedWith)) return undefined;
     const fields = attempt((): unknown => JSON.parse(body.toString()));
     if (!Array.isArray(fields)) return undefined;
     const [version, to, sequence, replica, address, quorate, rows] = fields as unknown[];
@@ -45,10 +47,10 @@ export class Datagrams {
     if (!claims.every((claim) => claim !== undefined)) return undefined;
     return { to, sequence, replica, address, quorate, claims };
   }
+}
 
-  private macOf(body: Uint8Array): Buffer {
-    return createHmac('sha256', this.secret).update(body).digest();
-  }
+function macOf(secret: Uint8Array, body: Uint8Array): Buffer {
+  return createHmac('sha256', secret).update(body).digest();
 }
 
 function claimOf(row: unknown): Claim | undefined {

@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { EventEmitter, once } from 'node:events';
 import { isIP } from 'node:net';
-import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CoterieError, type NodeId } from '@coterie/sdk';
 import { hostNames } from '@coterie/sdk/transport';
@@ -12,6 +11,7 @@ import type { ListedNode } from '../nodelist.js';
 import type { Discover } from '../options.js';
 import { WaitWarning } from '../wait-warning.js';
 import { Datagrams } from './datagram.js';
+import { expectedAddress, listedAddress } from './own-address.js';
 import { Roster } from './roster.js';
 
 /** Milliseconds between two reports, and between two look-ups of the name. */
@@ -47,6 +47,7 @@ export class Discovery extends EventEmitter<{ change: [] }> {
   private soon: NodeJS.Timeout | undefined;
   private sequence = 0;
   private told = '';
+  /** The id and the nodelist that the node and the listeners have got last. */
   private announced = '';
 
   private constructor(
@@ -54,13 +55,13 @@ export class Discovery extends EventEmitter<{ change: [] }> {
     private readonly discover: Discover,
     private readonly socket: Socket,
     private readonly address: string,
-    listed: readonly string[],
+    found: readonly string[],
     log: Log,
   ) {
     super();
     this.roster = new Roster(this.replica, address, discover.size, performance.now());
-    this.roster.listed = listed;
-    this.datagrams = new Datagrams(options.cluster, options.key);
+    this.resolved(found);
+    this.datagrams = new Datagrams(options.cluster, options.key, options.secondaryKey);
     this.waitWarning = new WaitWarning(log);
     socket.on('message', (bytes, from) => this.received(bytes, from.address));
     socket.on('error', () => undefined);
@@ -70,7 +71,8 @@ export class Discovery extends EventEmitter<{ change: [] }> {
   }
 
   /**
-   * Waits until the name has an address of this host. Undefined: `signal` has aborted.
+   * Waits until the name has an address of this host, or a ring with quorum has given this replica an id before that.
+   * Undefined: `signal` has aborted.
    * @throws CoterieError COTERIE_E_UDP_PORT
    */
   static async open(
@@ -80,22 +82,31 @@ export class Discovery extends EventEmitter<{ change: [] }> {
     signal: AbortSignal,
   ): Promise<Discovery | undefined> {
     const waitWarning = new WaitWarning(log);
+    let discovery: Discovery | undefined;
     while (!signal.aborted) {
       const found = (await addressesOf(discover.name, signal)) ?? [];
-      const own = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
-      const mine = found.filter((address) => own.some((each) => each.address === address));
-      // All replicas of a network with both families choose the same one.
-      const address = mine.find((each) => isIP(each) === 4) ?? mine[0];
-      if (address !== undefined) {
-        const socket = await bind(address, options.port + 1);
-        return new Discovery(options, discover, socket, address, ofFamily(found, address), log);
-      }
+      if (discovery?.id !== undefined) return discovery;
+      const listed = listedAddress(found);
+      const address = listed ?? expectedAddress(found);
+      if (address !== undefined && address !== discovery?.address) {
+        await discovery?.close();
+        discovery = new Discovery(
+          options,
+          discover,
+          await bind(address, options.port + 1),
+          address,
+          found,
+          log,
+        );
+      } else discovery?.resolved(found);
+      if (listed !== undefined) return discovery;
       waitWarning.waits(
         `an address of this host behind the name ${discover.name}, which has ${found.join(', ') || 'none'}. ` +
           'On Kubernetes it needs a headless service with publishNotReadyAddresses.',
       );
       await sleep(REPORT_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
     }
+    await discovery?.close();
     return undefined;
   }
 
@@ -118,7 +129,9 @@ export class Discovery extends EventEmitter<{ change: [] }> {
   /** Keeps the nodelist of a node up to date, while it has this replica's id. Returns the function that ends that. */
   follow(node: Follower): () => void {
     this.node = node;
-    this.update();
+    // After a stall of this process, peers only seem silent. A step notices the stall, and tells the node in any case.
+    this.announced = '';
+    this.step(false);
     return () => (this.node = undefined);
   }
 
@@ -150,10 +163,16 @@ export class Discovery extends EventEmitter<{ change: [] }> {
       const mayWait = this.discover.size > 1 && this.roster.isSettled(now);
       if (mayWait && now - last < SETTLED_LOOKUP_INTERVAL_MS) continue;
       last = now;
-      const found = await addressesOf(this.discover.name, signal);
-      // A list without this replica is old, or the replica is being removed: it proves nobody's absence.
-      this.roster.listed = found?.includes(this.address) ? ofFamily(found, this.address) : undefined;
+      this.resolved((await addressesOf(this.discover.name, signal)) ?? []);
     }
+  }
+
+  /** A list without this replica is old, or the replica is being removed. */
+  private resolved(found: readonly string[]): void {
+    const addresses = ofFamily(found, this.address);
+    const isCurrent = addresses.includes(this.address);
+    this.roster.listed = isCurrent ? addresses : undefined;
+    this.roster.outdated = isCurrent ? [] : addresses;
   }
 
   private received(bytes: Buffer, address: string): void {
@@ -196,15 +215,12 @@ export class Discovery extends EventEmitter<{ change: [] }> {
         `a node id among the replicas behind ${this.discover.name}: ${roster.obstacle(now) ?? 'none is vacant'}. ` +
           `Replicas answer on UDP port ${this.options.port + 1} if they have the same cluster name and key.`,
       );
-    const state = JSON.stringify([roster.id, this.nodes]);
+    const { id, nodes, node } = this;
+    const state = JSON.stringify([id, nodes]);
     if (state === this.announced) return;
     this.announced = state;
-    this.update();
+    if (node !== undefined && node.nodeId === id) node.setNodes(nodes);
     this.emit('change');
-  }
-
-  private update(): void {
-    if (this.node !== undefined && this.node.nodeId === this.id) this.node.setNodes(this.nodes);
   }
 
   /** A datagram that cannot be sent is lost, like any other. */

@@ -47,8 +47,10 @@ export interface Report {
 export class Roster {
   /** The members of this replica's ring if that has quorum. */
   quorate: readonly NodeId[] = [];
-  /** The addresses behind the name. Undefined: DNS does not answer. */
+  /** The addresses behind the name. Undefined: DNS does not answer, or lacks this replica. */
   listed: readonly string[] | undefined;
+  /** The addresses of an answer that lacks this replica. They get reports, but prove nobody's absence. */
+  outdated: readonly string[] = [];
   private readonly claims = new Map<NodeId, Claim>();
   /** The latest report from each address. */
   private readonly peers = new Map<string, { readonly report: Report; readonly at: number }>();
@@ -85,7 +87,7 @@ export class Roster {
       .filter(({ released }) => !released)
       .map(({ address }) => address);
     const all = new Set([
-      ...(this.listed ?? []),
+      ...(this.listed ?? this.outdated),
       ...holders,
       ...this.live(now).map(({ address }) => address),
     ]);
@@ -166,7 +168,7 @@ export class Roster {
   /** Why this replica may not claim an id now. Undefined: it may. */
   obstacle(now: number): string | undefined {
     if (this.rings(now).length > 0) return undefined;
-    if (this.listed === undefined) return 'the name has no address';
+    if (this.listed === undefined) return 'the name lacks the address of this host';
     const answering = new Set([this.address, ...this.live(now).map(({ address }) => address)]);
     const silent = this.listed.filter((address) => !answering.has(address));
     return silent.length === 0 ? undefined : `no response from ${silent.join(', ')}`;

@@ -189,6 +189,8 @@ export interface TransportContext {
    * the end and never shows it.
    */
   readonly key?: Uint8Array;
+  /** A second key, under which the transport only opens packets. A member has one while rollouts rotate its key. */
+  readonly secondaryKey?: Uint8Array;
 }
 export const TransportContext = token<TransportContext>('TransportContext');
 
