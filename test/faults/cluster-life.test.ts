@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import {
   CLI,
   CONF,
@@ -216,6 +217,40 @@ describeScenarios('The life of a formed cluster', [
       await killDaemon(two);
       await startAgain(site, two);
       await shows(site, two, /2 of 2 nodes/);
+    },
+  },
+  {
+    title:
+      'a daemon that is killed in a rotation, with the new key file in place, comes back by the advice of status',
+    corosync: 'cannot',
+    async run(site) {
+      const [one, two, three] = site.nodes as Three;
+      await form(site.nodes);
+      await killDaemon(three);
+      const hook = [
+        `KILL_AT=after rename to ${KEY}$`,
+        `NODE_OPTIONS=--import ${join(import.meta.dirname, 'forming/kill-at.js')}`,
+      ];
+      await site.until('a new daemon', async () => {
+        const { code, output } = await three.machine.run('env', ...hook, ...three.daemon, '-c', CONF);
+        return code === 0 ? undefined : output;
+      });
+      await shows(site, three, /^All is well/);
+      const interrupted = one.coterie('rotate-key');
+      await refused(interrupted, /the ring has changed/);
+      await three.machine.must('rm', '/run/coterie/coteried.pid');
+      await startAgain(site, three);
+      for (const node of [one, three]) await shows(site, node, /The key of .* differs/);
+      assert.deepEqual(await bytesOf(two, KEY), await bytesOf(three, KEY));
+
+      assert.match(
+        (await three.coterie('reload')).output,
+        /Nodes 1, 2 are not in the ring, and have not reloaded/,
+      );
+      await refused(interrupted, /If a node is missing, .* "coterie reload" on every node/);
+      for (const node of [one, three]) await shows(site, node, /then run on every node: coterie reload/);
+      await one.machine.must(process.execPath, CLI, 'reload');
+      await shows(site, three, /3 of 3 nodes/);
     },
   },
   {

@@ -22,7 +22,7 @@ export class FileComparison {
 
   /** The nodes that no file lists. One that only its own file lacks has an error. */
   get removed(): NodeId[] {
-    const listed = new Set([...this.settings.values()].flatMap(listedNodes));
+    const { listed } = this;
     return this.settings.size === 0 ? [] : this.unlisted.filter((node) => !listed.has(node));
   }
 
@@ -30,10 +30,17 @@ export class FileComparison {
     return settingDifferences(this.settings).slice(0, MOST_DIFFERENCES);
   }
 
-  summary(members: readonly NodeId[]): Pick<ReloadResult, 'differences' | 'uncompared' | 'removed'> {
+  summary(
+    members: readonly NodeId[],
+  ): Pick<ReloadResult, 'differences' | 'uncompared' | 'removed' | 'unreached'> {
     const { differences, removed } = this;
     const uncompared = members.filter((node) => !this.settings.has(node) && !removed.includes(node));
-    const all = Object.entries({ differences, uncompared, removed });
+    const unreached = [...this.listed].filter((node) => !members.includes(node)).sort((a, b) => a - b);
+    const all = Object.entries({ differences, uncompared, removed, unreached });
     return Object.fromEntries(all.filter(([, list]) => list.length > 0));
+  }
+
+  private get listed(): ReadonlySet<NodeId> {
+    return new Set([...this.settings.values()].flatMap(listedNodes));
   }
 }

@@ -39,8 +39,8 @@ const OUTCOMES: Readonly<Record<Step, string>> = {
   offer: UNCHANGED,
   stage: UNCHANGED,
   install:
-    'All nodes still use the old key, but their key files may differ. Repeat the command before you restart a node.',
-  reload: 'All nodes have the new key file, and still use the old key. Run "coterie reload".',
+    'All nodes still use the old key, but their key files may differ. Repeat the command before you restart a node. If a node is missing, copy the key file of this one to all others instead, and run "coterie reload" on every node.',
+  reload: 'All nodes have the new key file, and still use the old key. Run "coterie reload" on every node.',
   rollover: 'Run "coterie status" to see whether all nodes have followed.',
 };
 

@@ -47,6 +47,8 @@ export interface ReloadResult {
   readonly uncompared?: readonly number[];
   /** The running nodes that no file lists any more. They keep their old configuration. Absent: there are none. */
   readonly removed?: readonly number[];
+  /** The listed nodes that are not in the ring, which the reload has not reached. Absent: there are none. */
+  readonly unreached?: readonly number[];
 }
 
 const ids = { type: 'array', items: { type: 'integer' } };
@@ -65,6 +67,7 @@ export const ReloadAnswer = struct({
         differences: lines,
         uncompared: ids,
         removed: ids,
+        unreached: ids,
       },
       required: ['applied', 'nodes'],
     },

@@ -24,6 +24,8 @@ function watch(owner: object, name: string): void {
   });
 }
 
+const { rename } = fs.promises;
+fs.promises.rename = (from, to) => rename(from, to).then(() => reach(`after rename to ${String(to)}`));
 watch(fs, 'renameSync');
 watch(childProcess, 'execFile');
 watch(Socket.prototype, 'write');

@@ -80,7 +80,7 @@ function lostPaths(now: Snapshot): Finding[] {
     }));
 }
 
-function otherKeys(others: readonly number[], { nodes, node }: Snapshot): Finding {
+function otherKeys(others: readonly number[], { nodes, node, embedded }: Snapshot): Finding {
   const rest = nodes.filter(({ nodeId }) => nodeId !== node && !others.includes(nodeId));
   const thisNodeDiffers = rest.length === 0 && others.length > 1;
   return {
@@ -88,7 +88,10 @@ function otherKeys(others: readonly number[], { nodes, node }: Snapshot): Findin
     what: thisNodeDiffers
       ? `The key of this node differs from that of ${list(others)}: they cannot decrypt each other's packets.`
       : `The key of ${list(others)} differs from that of this node: they cannot decrypt each other's packets.`,
-    hint: `Give all nodes the same key file, crypto_cipher and crypto_hash, then run on ${thisNodeDiffers ? 'this node' : list(others)}: coterie reload`,
+    // After an interrupted rotation, it is the majority that has not read its key files yet.
+    hint: embedded
+      ? 'Give all replicas the same key. To rotate it, first give all of them the new one as secondaryKey.'
+      : 'Give all nodes the same key file, crypto_cipher and crypto_hash, then run on every node: coterie reload',
   };
 }
 

@@ -3,7 +3,7 @@ import type { Change } from './changes.js';
 
 /** Why a membership changed, and what to do about it. */
 export const causes = {
-  key: 'Give all nodes the same key, crypto_cipher and crypto_hash, then run there: coterie reload',
+  key: 'Give all nodes the same key, crypto_cipher and crypto_hash, then run on every node: coterie reload',
   configuration: 'Copy corosync.conf from one node to the others, then run: coterie reload',
   operator: 'An operator or a program requested this. The log of the node has the details.',
   goodbye: 'The daemon was shut down cleanly. The system log shows by whom.',

@@ -29,7 +29,7 @@ export default class Reload extends DaemonCommand {
   }
 
   /** Files that differ are no failure, because an administrator may be editing them node by node. */
-  private conclude({ differences = [], uncompared = [], removed = [] }: ReloadResult): void {
+  private conclude({ differences = [], uncompared = [], removed = [], unreached = [] }: ReloadResult): void {
     for (const node of removed) this.log(`Node ${node} is no longer in the cluster: stop its daemon.`);
     if (differences.length > 0) {
       this.log(
@@ -42,8 +42,15 @@ export default class Reload extends DaemonCommand {
     } else if (uncompared.length > 0) {
       const nodes = `node${uncompared.length > 1 ? 's' : ''} ${uncompared.join(', ')}`;
       this.log(`Reloaded. Not compared: the file of ${nodes} (corosync, or an earlier release).`);
-    } else {
+    } else if (unreached.length === 0) {
       this.log(`All ${removed.length > 0 ? 'other ' : ''}nodes use the new configuration.`);
     }
+    if (unreached.length === 0) return;
+    const nodes = unreached.join(', ');
+    const fact =
+      unreached.length > 1
+        ? `Nodes ${nodes} are not in the ring, and have not reloaded`
+        : `Node ${nodes} is not in the ring, and has not reloaded`;
+    this.log(paint.warn(`${fact}: run this command there too, unless the daemon is down.`));
   }
 }
