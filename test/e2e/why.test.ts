@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
-import { describeWith, program } from '@coterie/test-support';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { describeWith, program, until } from '@coterie/test-support';
 import type { Cluster } from '../interop/cluster.js';
-import { coterie } from './cli.js';
+import { coterie, coterieLine } from './cli.js';
 import { withRing } from './with-ring.js';
 
 const PATIENCE = 30_000;
@@ -18,6 +20,14 @@ async function headline(cluster: Cluster, id: number): Promise<string> {
   const { output } = await coterie(cluster.node(id), 'why', '--json');
   const { cause, nodes } = JSON.parse(output) as { cause: string; nodes: number[] };
   return `${cause} ${nodes.join()}`;
+}
+
+const stateOf = (cluster: Cluster, id: number): string => join(cluster.node(id).runDir, '../state');
+
+/** What `coterie why` prints on a node whose daemon does not run. */
+function whyWithoutDaemon(cluster: Cluster, id: number, ...args: readonly string[]): string {
+  const [env, ...rest] = coterieLine(cluster.node(id), 'why', ...args);
+  return execFileSync(env!, [`STATE_DIRECTORY=${stateOf(cluster, id)}`, ...rest], { encoding: 'utf8' });
 }
 
 describeWith([program('setpriv')], 'coterie why, after an earlier restart', function () {
@@ -50,5 +60,25 @@ describeWith([program('setpriv')], 'coterie why, after an earlier restart', func
       await cluster.start(2);
       await cluster.agree([1, 2, 3], PATIENCE);
       assert.equal(await headline(cluster, 2), 'crash 2');
+    }));
+
+  it('says so too before the daemon of the fenced node has started again', () =>
+    withRing(PLAN, async (cluster) => {
+      await restart(cluster, 1);
+      await until(
+        async () => (await headline(cluster, 2)) === 'goodbye 1',
+        'the restart in the history',
+        PATIENCE,
+      );
+      await cluster.node(2).die();
+      await cluster.agree([1, 3], PATIENCE);
+      const folder = ['--state-dir', stateOf(cluster, 2)];
+      for (const args of [[], [...folder, stateOf(cluster, 3)]]) {
+        const said = whyWithoutDaemon(cluster, 2, ...args);
+        assert.match(said, /^\S*node ?-?2 vanished without a leave message/m);
+        assert.doesNotMatch(said, /cleanly/);
+      }
+      // The folder alone could also be a copy from a running node.
+      assert.match(whyWithoutDaemon(cluster, 2, ...folder), /ends without a shutdown/);
     }));
 });

@@ -3,6 +3,7 @@ import { runningCluster } from '@coterie/cli-kit/internal';
 import { CoterieError } from '@coterie/sdk';
 import type { NodeHistory } from '@coterie/sdk/history';
 import { HistoryClient } from '../client.js';
+import type { DaemonState } from '../explain/own-death.js';
 import { askNodes, type Histories, type Missing } from './cluster.js';
 import { historyAt, stateFolders } from './source.js';
 
@@ -18,26 +19,39 @@ export interface Places {
   readonly copies: readonly string[];
 }
 
+export interface Gathered extends Histories {
+  readonly daemon: DaemonState;
+}
+
 /**
  * The histories of all nodes that the daemon can ask. If no daemon runs, or the user has named a state folder, those on this
  * machine. `since` is as for {@link askNodes}.
  */
-export async function gather(places: Places, since: (own: NodeHistory) => number): Promise<Histories> {
+export async function gather(places: Places, since: (own: NodeHistory) => number): Promise<Gathered> {
   const { stateDir, node, copies } = places;
   const runDir = stateDir === undefined ? places.runDir() : '';
-  await using client = stateDir === undefined ? await daemonAt(runDir) : undefined;
+  const daemon = stateDir === undefined ? await daemonAt(runDir) : 'unknown';
+  await using client = typeof daemon === 'string' ? undefined : daemon;
   const copied = await Promise.all(copies.map(historyAt));
   if (client === undefined) {
     const [own, ...neighbours] = await stateFolders(stateDir, node);
     const others = await Promise.all(neighbours.map(historyAt));
-    return { own: await historyAt(own), others: [...others, ...copied], missing: [] };
+    return {
+      own: await historyAt(own),
+      others: [...others, ...copied],
+      missing: [],
+      daemon: daemon === 'absent' ? daemon : 'unknown',
+    };
   }
   const heard = await askNodes(client, since);
   // The folders of a development cluster are here, also those of nodes that are down.
   const isHere = runningCluster(process.cwd())?.nodes.some((each) => each.runDir === runDir) ?? false;
   const [, ...neighbours] = isHere ? await stateFolders(undefined, client.node) : [];
   const found = await Promise.all(neighbours.map((folder) => historyAt(folder).catch(() => undefined)));
-  return withCopies(heard, [...copied, ...found.filter((each) => each !== undefined)]);
+  return {
+    ...withCopies(heard, [...copied, ...found.filter((each) => each !== undefined)]),
+    daemon: 'running',
+  };
 }
 
 /** A copy takes the place of a node that does not answer. */
@@ -47,17 +61,17 @@ function withCopies({ own, others, missing }: Histories, copies: readonly NodeHi
   return { own, others: all, missing: missing.filter(({ node }) => !all.some((each) => each.node === node)) };
 }
 
-/** Undefined: there is no daemon that can ask the others. */
-async function daemonAt(runDir: string): Promise<HistoryClient | undefined> {
+/** A word: there is no daemon that can ask the others. */
+async function daemonAt(runDir: string): Promise<HistoryClient | 'absent' | 'unknown'> {
   try {
     return await unlessHung(runDir, (signal) => HistoryClient.connect({ runDir, wait: 0, signal }));
   } catch (error) {
     if (!(error instanceof CoterieError)) throw error;
-    if (error.code !== 'COTERIE_E_CLIENT_ABSENT')
-      process.stderr.write(
-        `${paint.quiet(`The daemon cannot ask the other nodes: ${printable(error.message)}`)}\n`,
-      );
-    return undefined;
+    if (error.code === 'COTERIE_E_CLIENT_ABSENT') return 'absent';
+    process.stderr.write(
+      `${paint.quiet(`The daemon cannot ask the other nodes: ${printable(error.message)}`)}\n`,
+    );
+    return 'unknown';
   }
 }
 

@@ -13,6 +13,7 @@ import {
   type Incident,
 } from './changes.js';
 import { diagnose, ledBy } from './diagnose.js';
+import { ownDeath, type DaemonState } from './own-death.js';
 import { Subject, ownRestart } from './subject.js';
 import { causes, type Verdict } from './verdict.js';
 import { Witness } from './witness.js';
@@ -24,12 +25,14 @@ const UNNOTICED = 30_000;
  * Why the membership changed: the pure function from what the nodes have recorded to a verdict.
  * @param own the node whose changes are meant
  * @param ring the change that made this ring; the last one if undefined
+ * @param daemon that of `own`
  * @returns undefined if there is no such change
  */
 export function explain(
   own: NodeHistory,
   others: readonly NodeHistory[] = [],
   ring?: string,
+  daemon: DaemonState = 'running',
 ): Verdict | undefined {
   const all = changesOf(own);
   const near = incidentOf(all, ring);
@@ -46,10 +49,13 @@ export function explain(
   const restart = ring === undefined ? ownRestart(histories, near, incident) : undefined;
   const subject = restart || isGrowth(incident.change) ? undefined : new Subject(histories, incident);
   const faults = diagnose(own.node, witnesses, subject);
-  const findings = restart === undefined ? faults : ledBy(restart, faults);
+  const past = restart === undefined ? faults : ledBy(restart, faults);
+  const death = ring === undefined ? ownDeath(histories, incident, daemon) : undefined;
+  // What had ended before the death is no part of it.
+  const findings = death === undefined ? past : ledBy(death, isGrowth(all.at(-1)!) ? [] : faults);
   const [finding, ...also] = findings.map((each) => ({ ...each, advice: causes[each.cause] }));
   const { changes, first } = incident;
-  const change = restart === undefined ? incident.change : all.at(-1)!;
+  const change = (death ?? restart) === undefined ? incident.change : all.at(-1)!;
   return { ...finding!, title: titleOf(witness, change), change, changes, first, also };
 }
 

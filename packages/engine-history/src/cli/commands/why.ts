@@ -2,6 +2,7 @@ import { Args, DaemonCommand, Flags, paint, printable } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
 import { beginOfIncident } from '../../explain/changes.js';
 import { explain } from '../../explain/explain.js';
+import { abruptEnd } from '../../explain/own-death.js';
 import type { Verdict } from '../../explain/verdict.js';
 import type { Missing } from '../cluster.js';
 import { gather, missingText } from '../gather.js';
@@ -33,8 +34,10 @@ export default class Why extends DaemonCommand {
     const { argv, flags } = await this.parse(Why);
     const { ring, node, 'state-dir': stateDir } = flags;
     const places = { runDir: () => this.runDir(flags), stateDir, node, copies: argv as string[] };
-    const { own, others, missing } = await gather(places, (history) => beginOfIncident(history, ring));
-    const verdict = explain(own, others, ring);
+    const { own, others, missing, daemon } = await gather(places, (history) =>
+      beginOfIncident(history, ring),
+    );
+    const verdict = explain(own, others, ring, daemon);
     if (verdict === undefined) {
       const what = ring === undefined ? 'no change' : `no ring ${ring}`;
       throw new CoterieError('COTERIE_E_USAGE', `the history of node ${own.node} has ${what}`);
@@ -52,6 +55,11 @@ export default class Why extends DaemonCommand {
         `The membership flaps: ${verdict.changes} changes in a row since ${localTime(at)}. About the first: coterie why --ring ${printable(ring)}`,
       );
     }
+    const end = daemon === 'unknown' && ring === undefined ? abruptEnd(own) : undefined;
+    if (end !== undefined && !(verdict.cause === 'crash' && verdict.nodes.includes(own.node)))
+      this.log(
+        `This history ends without a shutdown, at ${localTime(end.at)}. Unless the node still runs, it was killed afterwards, or its machine went down.`,
+      );
     const without = missingText('the history', missing, own.names);
     if (without !== undefined) this.log(paint.quiet(printable(without)));
     return { ...verdict, missing };
