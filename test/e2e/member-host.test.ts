@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from './loopback.js';
 import { LEAD, MemberProject, RINGS, joining, onPorts, type MemberProgram } from './member-program.js';
@@ -129,6 +129,58 @@ describe('Programs with members on one host', function () {
     const why = await app.coterie('why');
     assert.equal(why.end, 0, why.said);
     assert.match(why.said, /node 2.* left/i);
+  });
+
+  it('are not taken for running after their death, if another process has the pid by then', async () => {
+    const members = onPorts(await freePorts(2));
+    const [alive, dead] = [1, 2].map((node) => app.start(joining({ members, node }) + RINGS)) as [
+      MemberProgram,
+      MemberProgram,
+    ];
+    await alive.says(/^ring 1 2$/m);
+    dead.child.kill('SIGKILL');
+    await dead.ended();
+    // As in a container that has started again, where the next process is number 1 too.
+    const folders = join(app.folder, 'run-members');
+    for (const name of readdirSync(folders)) {
+      const file = join(folders, name, 'coteried.pid');
+      if (Number(readFileSync(file, 'utf8')) === dead.child.pid) writeFileSync(file, `${alive.child.pid}\n`);
+    }
+    const { said } = await app.coterie('status');
+    assert.doesNotMatch(said, /Several members/);
+    assert.match(said, /seen from node 1/);
+  });
+
+  it('have a doctor that needs no corosync.conf, and a backup for the standard output', async () => {
+    const open = `await (await (await CheckpointsClient.connect(member)).open('t', { durable: true })).set('k', new Uint8Array(1));`;
+    const options = { members: onPorts(await freePorts(1)), folder: 'state' };
+    await app.start(`${joining(options)}${open}console.log('stored');`).says(/^stored$/m);
+    const doctor = await app.coterie('doctor');
+    assert.equal(doctor.end, 0, doctor.said);
+    assert.match(doctor.said, /^ok +member$/m);
+
+    const coterie = `${process.execPath} node_modules/@coterie/cli/bin/coterie.js`;
+    const shell = async (line: string): Promise<MemberProgram> => {
+      const bash = app.run('bash', '-c', `set -o pipefail; mkdir -p tmp; export TMPDIR=$PWD/tmp; ${line}`);
+      await bash.ended();
+      return bash;
+    };
+    assert.match(
+      (await shell(`${coterie} backup - | ${coterie} restore - copy`)).said,
+      /has the state of: checkpoints/,
+    );
+    for (const [line, why] of [
+      [`${coterie} backup - --json`, /cannot share the standard output/],
+      [`TMPDIR=/none ${coterie} backup -`, /set TMPDIR/],
+      [`${coterie} backup - >/dev/full`, /ENOSPC/],
+      [`${coterie} backup - | true`, /no backup: .*EPIPE/],
+    ] as const) {
+      const { end, said } = await shell(line);
+      assert.notEqual(end, 0, line);
+      assert.match(said, why);
+    }
+    assert.deepEqual(readdirSync(join(app.folder, 'tmp')), []);
+    assert.ok(!readdirSync(app.folder).includes('-'));
   });
 
   it('lose the lead when their event loop is blocked for longer than stallTimeout', async () => {

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { SOCKET_NAME, SYSTEM_RUN_DIR, defaultRunDir, membersRunDir } from '@coterie/sdk/client';
 import { CoterieError } from '@coterie/sdk';
 import { attempt } from '@coterie/sdk/internal';
@@ -71,13 +71,13 @@ function startOf(runDir: string): number {
   return statSync(join(runDir, 'coteried.pid')).mtimeMs;
 }
 
-/** The newest first: a container that was killed leaves a pid that its next process may have. */
+/** The newest first. */
 function runningMembers(): readonly string[] {
   const folder = membersRunDir();
   try {
     return readdirSync(folder)
       .map((name) => join(folder, name))
-      .filter(isRunning)
+      .filter((runDir) => isRunning(runDir) && listensIn(runDir))
       .sort((a, b) => startOf(b) - startOf(a));
   } catch {
     return [];
@@ -94,8 +94,22 @@ function firstRunning({ nodes }: RunningCluster, skipped: OnSkipped | undefined)
   return chosen.runDir;
 }
 
+/**
+ * A killed member leaves its pid, which may be that of a zombie, or of the next process of a container. So a socket in its folder
+ * has to be open, in the network namespace of that process.
+ */
+function listensIn(runDir: string): boolean {
+  if (!existsSync('/proc/self/net/unix')) return true;
+  const sockets = attempt(() => readFileSync(`/proc/${pidOf(runDir)}/net/unix`, 'latin1'));
+  return sockets?.includes(`/${basename(runDir)}/`) ?? false;
+}
+
+function pidOf(runDir: string): number {
+  return Number(attempt(() => readFileSync(join(runDir, 'coteried.pid'), 'utf8')));
+}
+
 /** The pid file alone does not tell: a killed daemon leaves it behind, and a starting one has not written it yet. */
 function isRunning(runDir: string): boolean {
-  const pid = Number(attempt(() => readFileSync(join(runDir, 'coteried.pid'), 'utf8')));
+  const pid = pidOf(runDir);
   return pid > 0 && isAlive(pid);
 }

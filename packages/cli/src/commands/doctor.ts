@@ -28,10 +28,15 @@ const OF_A_RUNNING_DAEMON: readonly string[] = [
   'COTERIE_E_IPC_SOCKET',
 ];
 
+interface Result {
+  examined: Examined[];
+  links: readonly LinkStatus[];
+}
+
 export default class Doctor extends DaemonCommand {
   static override summary = 'Diagnose the plugins, configuration, machine and daemon, and suggest fixes';
   static override description =
-    'Checks the installed plugins, corosync.conf, the key, the state folder, this machine (MTU, multicast, socket buffers, shared memory, clock, firewall) and the daemon, and runs the checks that plugins bring. Exit code 1: there are errors.';
+    'Checks the installed plugins, corosync.conf, the key, the state folder, this machine (MTU, multicast, socket buffers, shared memory, clock, firewall) and the daemon, and runs the checks that plugins bring. For a member, it checks the machine and the running node. Exit code 1: there are errors.';
   static override enableJsonFlag = true;
   static override flags = {
     config: Flags.string({
@@ -47,7 +52,7 @@ export default class Doctor extends DaemonCommand {
     project: projectFlag(),
   };
 
-  async run(): Promise<{ examined: Examined[]; links: readonly LinkStatus[] }> {
+  async run(): Promise<Result> {
     const { flags } = await this.parse(Doctor);
     const project = pluginProject(flags.project);
     const examined: Examined[] = [];
@@ -55,6 +60,16 @@ export default class Doctor extends DaemonCommand {
       examined.push({ area, findings: found });
       this.show(area, found);
     };
+
+    const runDir = this.runDir(flags);
+    const daemon = await readDaemon(runDir);
+    // A member has the options of its program in place of a project's plugins and corosync.conf.
+    if (daemon.now?.embedded && !flags.config && !flags.project) {
+      examine('socket buffers', checks.checkBuffers(thisMachine));
+      examine('clock', checks.checkClock(thisMachine));
+      examine('member', daemon.found);
+      return this.conclude(examined, daemon.now);
+    }
 
     const plan = await planOf(project);
     const { plugins, problems } = await installedPlugins(plan);
@@ -71,7 +86,6 @@ export default class Doctor extends DaemonCommand {
     const { file, node } = flags.config
       ? { file: resolve(flags.config) }
       : configurationOf(project, flags.node);
-    const runDir = this.runDir(flags);
     const { configuration, found } = await readFile(file, project, plan, flags.name ?? node);
     examine(file, found);
     if (configuration !== undefined) {
@@ -89,7 +103,6 @@ export default class Doctor extends DaemonCommand {
     examine('socket buffers', checks.checkBuffers(thisMachine));
     examine('shared memory', checks.checkSharedMemory(thisMachine));
     examine('clock', checks.checkClock(thisMachine));
-    const daemon = await readDaemon(runDir);
     if (configuration !== undefined && daemon.key !== undefined)
       examine('key', await checkKey(configuration, daemon.key));
     if (configuration !== undefined && daemon.now === undefined) {
@@ -97,9 +110,13 @@ export default class Doctor extends DaemonCommand {
       examine('state folder', await checkStateFolder(folder));
     }
     examine('daemon', daemon.found);
-    const links = daemon.now?.links ?? [];
-    if (daemon.now && links.some(({ peer }) => peer !== undefined))
-      for (const line of nodeTable(daemon.now)) this.log(`       ${line}`);
+    return this.conclude(examined, daemon.now);
+  }
+
+  private conclude(examined: Examined[], now: Snapshot | undefined): Result {
+    const links = now?.links ?? [];
+    if (now && links.some(({ peer }) => peer !== undefined))
+      for (const line of nodeTable(now)) this.log(`       ${line}`);
     if (examined.some((each) => each.findings.some(({ severity }) => severity === 'error')))
       process.exitCode = 1;
     // The check of a plugin may have left a socket or a timer open.

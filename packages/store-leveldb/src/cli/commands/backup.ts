@@ -1,19 +1,64 @@
-import { resolve } from 'node:path';
-import { Args, DaemonCommand, printable } from '@coterie/cli-kit';
+import { mkdtemp, open, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { Args, DaemonCommand, interruption, printable } from '@coterie/cli-kit';
+import { CoterieError } from '@coterie/sdk';
 import { backup } from '../../client.js';
 
 export default class Backup extends DaemonCommand {
   static override summary = 'Write an online backup of the durable state of all engines to a file';
-  static override description = 'Only the owner can read the file. The command never overwrites a file.';
+  static override description =
+    'Only the owner can read the file. The command never overwrites a file. A backup to the standard output passes through $TMPDIR.';
   static override enableJsonFlag = true;
-  static override examples = ['<%= config.bin %> backup monday.backup'];
-  static override args = { file: Args.string({ description: 'The new file', required: true }) };
+  static override examples = [
+    '<%= config.bin %> backup monday.backup',
+    '<%= config.bin %> backup - > monday.backup',
+  ];
+  static override args = {
+    file: Args.string({
+      description: 'The new file, or - for the standard output',
+      required: true,
+      ignoreStdin: true,
+    }),
+  };
 
   async run(): Promise<{ file: string; bytes: number }> {
     const { args, flags } = await this.parse(Backup);
+    if (args.file === '-') return { file: '-', bytes: await this.toStandardOutput(this.runDir(flags)) };
     const file = resolve(args.file);
     const bytes = await backup(file, { runDir: this.runDir(flags) });
     this.log(`Wrote a backup of ${bytes} bytes to ${printable(file)}.`);
     return { file, bytes };
+  }
+
+  /** Nothing is written before the backup is complete, and a slow reader does not hold the node's snapshot. */
+  private async toStandardOutput(runDir: string): Promise<number> {
+    if (this.jsonEnabled())
+      throw new CoterieError('COTERIE_E_USAGE', 'the backup and --json cannot share the standard output');
+    if (process.stdout.isTTY) {
+      const message = 'the standard output is a terminal: redirect it, and run kubectl or docker without -t';
+      throw new CoterieError('COTERIE_E_USAGE', message);
+    }
+    const folder = await mkdtemp(join(tmpdir(), 'coterie-backup-')).catch((cause: Error) => {
+      const message = `no backup: set TMPDIR to a folder that can be written to (${cause.message})`;
+      throw new CoterieError('COTERIE_E_BACKUP', message, { cause });
+    });
+    const file = join(folder, 'backup');
+    const remove = (): Promise<void> => rm(folder, { recursive: true, force: true });
+    const signal = interruption();
+    try {
+      const bytes = await backup(file, { runDir, signal });
+      // The open file outlives its name, so no copy stays behind if a closed pipe ends this process.
+      const stream = (await open(file)).createReadStream();
+      await remove();
+      await pipeline(stream, process.stdout, { end: false, signal });
+      return bytes;
+    } catch (cause) {
+      if (!(cause instanceof Error && 'syscall' in cause)) throw cause;
+      throw new CoterieError('COTERIE_E_BACKUP', `no backup: ${cause.message}`, { cause });
+    } finally {
+      await remove();
+    }
   }
 }
