@@ -21,10 +21,12 @@ const RESTART_DELAY = 10_000;
 export default class Dev extends Command {
   static override summary = 'Run a cluster on this machine and show it at work';
   static override description =
-    'Each node is a daemon on 127.0.0.1, with the plugins of the project at or above the current folder, or without a project with those that came with this command. In the folder of a plugin, the daemons run that plugin. The cluster stays up until Ctrl-C and leaves no process behind.';
+    'Each node is a daemon on 127.0.0.1, with the plugins of the project at or above the current folder, or without a project with those that came with this command. In the folder of a plugin, the daemons run that plugin. With --watch, they run the engines that the modules of any other project define and export. The cluster stays up until Ctrl-C and leaves no process behind.';
   static override examples = ['<%= config.bin %> dev', '<%= config.bin %> dev --watch my-engine'];
   static override args = {
-    folder: Args.string({ description: 'Folder of a daemon or of a plugin; default: the current project' }),
+    folder: Args.string({
+      description: 'Folder of a daemon, a plugin or a program with engines; default: the current project',
+    }),
   };
   static override flags = {
     watch: Flags.boolean({
@@ -61,29 +63,34 @@ export default class Dev extends Command {
     failed.catch(() => undefined);
 
     // "--help" imports every command, and would be slow with the executive.
-    const { composeDaemon, isPlugin } = await import('../dev/plugin-daemon.js');
+    const { compositionOf } = await import('../dev/composition.js');
     const project = projectAt(process.cwd());
     const folder = args.folder === undefined ? project : projectIn(args.folder);
-    const composed = isPlugin(folder) ? join(workFolder(project), 'daemon') : undefined;
-    const compose = (): void => (composed === undefined ? undefined : composeDaemon(folder, composed));
+    const composition = compositionOf(folder, workFolder(project), flags.watch);
     const { nodes, links, encrypt } = flags;
     const isPlain = links === 1 && !encrypt;
     const transport = flags.transport ?? (isPlain ? 'udpu' : 'knet');
-    const plan = { transport, nodes, links, encrypt, plugins: composed ?? pluginProject(args.folder) };
+    const plan = {
+      transport,
+      nodes,
+      links,
+      encrypt,
+      plugins: composition.daemon ?? pluginProject(args.folder),
+    };
     if (!isPlain && flags.transport !== undefined) await checkTransport(plan);
     const ports = await reservePorts(ADDRESS, plan.nodes * plan.links, flags['base-port']);
     const cluster = new DevCluster(project, ports, plan, (node, how) => onDeath(node, how));
     if (flags.watch) {
       const { DevLoop } = await import('../dev/dev-loop.js');
       const print = (line: string): void => this.log(line);
-      const loop = new DevLoop({ folder, compose, print, revive: (...death) => this.restart(...death) });
+      const loop = new DevLoop({ folder, composition, print, revive: (...death) => this.restart(...death) });
       onDeath = (node, how) => loop.died(node, how);
       return loop.run(cluster, interrupted).finally(() => cluster.stop());
     }
     const demo = new Demo(cluster, (line) => this.log(line));
     try {
       this.log(`The cluster uses the configuration ${cluster.configuration}`);
-      compose();
+      composition.compose();
       cluster.start();
       await Promise.race([this.show(demo, flags.demo), failed, ended]);
       if (flags['exit-after-demo'] || interrupted.aborted) return;

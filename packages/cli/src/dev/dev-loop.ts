@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { paint, printable } from '@coterie/cli-kit';
 import { build } from './build.js';
+import type { Composition } from './composition.js';
 import type { DevCluster } from './dev-cluster.js';
 import { LogTail } from './log-tail.js';
 import type { NodeProcess } from './node-process.js';
-import { packageJsonIn } from './plugin-daemon.js';
 import { RingWatch } from './ring-watch.js';
 import { Saves } from './saves.js';
 
@@ -14,8 +14,7 @@ const LOG_INTERVAL = 100;
 export interface DevLoopOptions {
   /** The project whose files are watched. */
   readonly folder: string;
-  /** Called after each build that has worked, before the nodes start. */
-  readonly compose: () => void;
+  readonly composition: Composition;
   readonly print: (line: string) => void;
   /** Starts a node of a cluster that was up again, unless `outdated` aborts first. */
   readonly revive: (node: NodeProcess, how: string, outdated: AbortSignal) => void;
@@ -40,10 +39,12 @@ export class DevLoop {
   }
 
   async run(cluster: DevCluster, interrupted: AbortSignal): Promise<void> {
-    const { folder, print } = this.options;
+    const { folder, composition, print } = this.options;
     const ended = once(interrupted, 'abort').then(() => undefined);
     const saves = await Saves.in(folder, ({ message }) => print(paint.bad(`cannot watch: ${message}`)));
-    this.tails = cluster.nodes.map(({ place }) => new LogTail(place, packageJsonIn(folder).coterie?.name));
+    this.tails = cluster.nodes.map(
+      ({ place }) => new LogTail(place, (name) => composition.names.includes(name)),
+    );
     const showing = setInterval(() => this.showLogs(), LOG_INTERVAL);
     try {
       print(paint.title(`Watching ${folder}`));
@@ -62,9 +63,9 @@ export class DevLoop {
   }
 
   private async rebuild(cluster: DevCluster, interrupted: AbortSignal): Promise<void> {
-    const { folder, compose, print } = this.options;
+    const { folder, composition, print } = this.options;
     const began = performance.now();
-    const built = await build(folder, print, interrupted);
+    const built = (await build(folder, print, interrupted)) && (await this.inspect(interrupted));
     if (interrupted.aborted) return;
     if (!built) {
       const old = this.state === 'up' ? ' The nodes keep running the last build.' : '';
@@ -76,10 +77,20 @@ export class DevLoop {
     // Nodes that leave one after the other would each wait for a new ring, and warn of the lost quorum.
     await Promise.all(cluster.nodes.map((node) => node.kill()));
     this.state = 'starting';
-    compose();
+    composition.compose();
     cluster.start();
     // The next save need not wait for the ring.
     void this.announce(cluster, began, this.generation.signal);
+  }
+
+  private async inspect(interrupted: AbortSignal): Promise<boolean> {
+    try {
+      await this.options.composition.inspect?.(interrupted);
+      return true;
+    } catch (error) {
+      if (!interrupted.aborted) this.options.print(printable((error as Error).message));
+      return false;
+    }
   }
 
   private async announce({ nodes }: DevCluster, began: number, outdated: AbortSignal): Promise<void> {

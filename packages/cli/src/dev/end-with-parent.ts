@@ -1,5 +1,6 @@
 import { rmdirSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { isMainThread } from 'node:worker_threads';
 
 /**
  * Each daemon of a development cluster loads this module before its own code (`node --import`). It ends the daemon when its
@@ -9,14 +10,19 @@ import { dirname } from 'node:path';
 /** Milliseconds that the daemon may take to end before it is killed. */
 const END_TIMEOUT = 5_000;
 
-process.stdin.on('end', () => {
-  process.once('exit', removeRunFolder);
-  process.kill(process.pid, 'SIGTERM');
-  setTimeout(() => process.kill(process.pid, 'SIGKILL'), END_TIMEOUT).unref();
-});
-process.stdin.on('error', () => process.kill(process.pid, 'SIGKILL'));
-process.stdin.resume();
-process.stdin.unref();
+// The daemon's threads and child processes inherit its flags, but not its standard input.
+if (isMainThread && process.argv.includes('--run-dir')) endWithInput();
+
+function endWithInput(): void {
+  process.stdin.on('end', () => {
+    process.once('exit', removeRunFolder);
+    process.kill(process.pid, 'SIGTERM');
+    setTimeout(() => process.kill(process.pid, 'SIGKILL'), END_TIMEOUT).unref();
+  });
+  process.stdin.on('error', () => process.kill(process.pid, 'SIGKILL'));
+  process.stdin.resume();
+  process.stdin.unref();
+}
 
 /** Removes the daemon's run folder, and after the last daemon the cluster's, because `coterie dev` no longer can. */
 function removeRunFolder(): void {

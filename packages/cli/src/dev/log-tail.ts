@@ -18,7 +18,7 @@ export class LogTail {
 
   constructor(
     private readonly place: NodePlace,
-    private readonly plugin: string | undefined,
+    private readonly isOwn: (plugin: string) => boolean,
   ) {
     this.file = openSync(place.log, 'a+');
   }
@@ -40,7 +40,7 @@ export class LogTail {
     const [, level, subsystem = '', message = ''] = LINE.exec(line) ?? [];
     if (level === undefined) return [printable(line)];
     const routine = ROUTINE.includes(level);
-    if ((routine && subsystem.toLowerCase() !== this.plugin) || START_UP.test(message)) return [];
+    if ((routine && !this.isOwn(subsystem.toLowerCase())) || START_UP.test(message)) return [];
     // The log has a stack trace on one line.
     const lines = message.split('\\n').map(printable);
     return routine ? lines : lines.map((each) => paint[level === 'warning' ? 'warn' : 'bad'](each));

@@ -21,7 +21,12 @@ export interface PackageJson {
   readonly scripts?: Readonly<Record<string, string>>;
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly devDependencies?: Readonly<Record<string, string>>;
-  readonly coterie?: { readonly manifest?: unknown; readonly name?: string; readonly entry?: string };
+  readonly coterie?: {
+    readonly manifest?: unknown;
+    readonly name?: string;
+    readonly entry?: string;
+    readonly plugins?: unknown;
+  };
 }
 
 /** Empty if the folder has none that can be read: npm or the daemon says what is wrong with it. */
@@ -44,8 +49,9 @@ export function dependenciesOf(folder: string): ReadonlyMap<string, string | und
 /**
  * Writes the project of a daemon that runs the plugin in `folder`, and the plugins that it depends on. The plugin's own
  * installation of Coterie comes before that of this command, so that daemon and plugin share one SDK.
+ * @param plugins the folders of plugins by their names, in place of a `folder` that is none itself
  */
-export function composeDaemon(folder: string, project: string): void {
+export function composeDaemon(folder: string, project: string, plugins?: ReadonlyMap<string, string>): void {
   const packages = new Map<string, string>();
   for (const name of AROUND) {
     const found =
@@ -53,9 +59,10 @@ export function composeDaemon(folder: string, project: string): void {
     if (found !== undefined) packages.set(name, found);
   }
   for (const [name, found] of dependenciesOf(folder))
-    if (found !== undefined && isPlugin(found)) packages.set(name, found);
+    if (found !== undefined && (isPlugin(found) || (plugins && packageJsonIn(found).coterie?.plugins)))
+      packages.set(name, found);
   const { name = 'plugin' } = packageJsonIn(folder);
-  packages.set(name, folder);
+  for (const [each, found] of plugins ?? [[name, folder] as const]) packages.set(each, found);
 
   rmSync(project, { recursive: true, force: true });
   for (const [packageName, found] of packages) {

@@ -1,6 +1,8 @@
 import { once } from 'node:events';
-import { normalize, relative, sep } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { join, normalize, relative, sep } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { attempt } from '@coterie/sdk/internal';
 import { watch, type FSWatcher } from 'chokidar';
 import { Observable } from './deadline.js';
 import { packageJsonIn } from './plugin-daemon.js';
@@ -28,7 +30,8 @@ export class Saves {
     const saves = new Saves(watcher);
     watcher.on('error', (error) => onError(error as Error));
     watcher.on('all', (_, path) => {
-      if (SOURCE.test(path)) saves.saved.value = [...saves.saved.value, relative(folder, path)];
+      if (SOURCE.test(path) && !isBesideItsSource(path))
+        saves.saved.value = [...saves.saved.value, relative(folder, path)];
     });
     await once(watcher, 'ready');
     return saves;
@@ -51,7 +54,16 @@ export class Saves {
 /** What the build writes must not start the next build. */
 function outputsOf(folder: string): readonly string[] {
   const { scripts, coterie } = packageJsonIn(folder);
-  if (scripts?.['build'] === undefined) return [];
-  const [top = 'dist'] = normalize(coterie?.entry ?? 'dist').split(sep);
-  return [top, 'dist', 'dist-test'];
+  const tsconfig = attempt(() => readFileSync(join(folder, 'tsconfig.json'), 'utf8'));
+  if (scripts?.['build'] === undefined && tsconfig === undefined) return [];
+  // The file may have comments.
+  const outDir = /^[^/\n]*"outDir"\s*:\s*"([^"]+)"/m.exec(tsconfig ?? '')?.[1];
+  const tops = [coterie?.entry, outDir].flatMap((path) => (path ? normalize(path).split(sep)[0]! : []));
+  return [...tops, 'build', 'dist', 'dist-test', 'out'];
+}
+
+/** Without an `outDir`, the compiler writes there. */
+function isBesideItsSource(path: string): boolean {
+  const source = path.replace(/\.(?:d\.([cm]?)ts|([cm]?)js)$/, '.$1$2ts');
+  return source !== path && existsSync(source);
 }
