@@ -9,6 +9,7 @@ export function refuseBundle(): void {
     'COTERIE_E_MEMBER_BUNDLED',
     'the member cannot run from a bundle: it loads its thread, its engines and their native parts from node_modules. ' +
       'Mark "coterie" and "@coterie/*" as external, and ship node_modules with the bundle. ' +
-      'esbuild: --external:coterie --external:@coterie/*; webpack: externals; Rollup and Vite: external; Next.js: serverExternalPackages.',
+      'esbuild: --packages=external; webpack: externals; Rollup and Vite: external; Next.js: serverExternalPackages. ' +
+      'See docs/member-reference.md#bundlers-and-bun.',
   );
 }

@@ -74,13 +74,13 @@ function* installedIn(project: string, files: PackageFiles): Generator<Installed
     yield { code: 'COTERIE_E_PROJECT', severity: 'error', packageName: undefined, message };
     return;
   }
-  yield* located(new Map(dependencies(own).map((packageName) => [packageName, project])), files);
+  const { names, home } = pluginsOf(own, project) ?? { names: dependencies(own), home: project };
+  yield* located(new Map(names.map((packageName) => [packageName, home])), files);
 }
 
 /**
  * Finds packages by path, as Node does: a package that hides its package.json behind `exports`, or is linked, is found
- * too. Those with `"coterie": { "plugins": "dependencies" }` stand for their own dependencies, which `from` may place in
- * one of their folders.
+ * too. A package may {@link pluginsOf stand for others}.
  * @param wanted by name: the folder from which to look for the package, or the package itself
  */
 function* located(
@@ -99,13 +99,25 @@ function* located(
     }
     const own = readPackageJson(directory, files);
     const json = isListed && from.manifest !== undefined ? { ...own, coterie: from.manifest } : own;
-    const { plugins, from: inner } = objectOrEmpty(json?.coterie);
-    if (json !== undefined && plugins === 'dependencies') {
-      // The project's own choice of a package comes first.
-      const home = typeof inner === 'string' ? join(directory, inner) : directory;
-      for (const name of dependencies(json)) if (!wanted.has(name)) wanted.set(name, home);
-    } else yield { packageName, directory, json };
+    const inner = json && pluginsOf(json, directory);
+    if (inner === undefined) yield { packageName, directory, json };
+    // The project's own choice of a package comes first.
+    else for (const name of inner.names) if (!wanted.has(name)) wanted.set(name, inner.home);
   }
+}
+
+/**
+ * The packages for which one stands with `coterie.plugins`: a list of names, or the word `dependencies`. They are looked for from
+ * its folder, or from the one in it that `coterie.from` names. Undefined: it stands for itself.
+ */
+function pluginsOf(
+  json: PackageJson,
+  directory: string,
+): { names: readonly string[]; home: string } | undefined {
+  const { plugins, from } = objectOrEmpty(json.coterie);
+  const names: unknown = plugins === 'dependencies' ? dependencies(json) : plugins;
+  if (!Array.isArray(names) || !names.every((name) => typeof name === 'string')) return undefined;
+  return { names, home: typeof from === 'string' ? join(directory, from) : directory };
 }
 
 /** Undefined: there is none, or it is not a JSON object. */

@@ -1,0 +1,20 @@
+import { existsSync } from 'node:fs';
+
+const exists = (path) => existsSync(new URL(path, import.meta.url));
+
+const IN_A_CLONE = 'Coterie is not built yet: run "npm start", and try again when it shows its cluster.';
+const AS_A_DEPENDENCY = `Coterie is not built: it was installed from git without its scripts, as with --ignore-scripts.
+Install it again with scripts, or depend on the tarball of a release, which needs none. "npm run tarball" makes one in a clone.`;
+
+/** Runs the program of a package, or says why there is none. npx links a command at its first use, which may precede any build. */
+export async function run(program) {
+  try {
+    await import(`../node_modules/${program}`);
+  } catch (error) {
+    const inClone = exists('../scripts/start.mjs');
+    const isBuilt = !inClone && exists('../node_modules/@coterie/sdk/dist');
+    if (isBuilt || error.code !== 'ERR_MODULE_NOT_FOUND') throw error;
+    console.error(inClone ? IN_A_CLONE : AS_A_DEPENDENCY);
+    process.exitCode = 1;
+  }
+}

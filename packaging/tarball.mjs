@@ -1,0 +1,22 @@
+/** `npm run tarball` writes the package `coterie`, built and with all its dependencies inside, and prints its path. */
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, relative } from 'node:path';
+import { ready, root } from '../scripts/ready.mjs';
+import { writeStandalone } from '../scripts/standalone.mjs';
+
+if (!(await ready())) process.exit(1);
+const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+const output = join(root, 'build', 'packages');
+const file = join(output, `coterie-${version}.tgz`);
+const work = mkdtempSync(join(tmpdir(), 'coterie-tarball-'));
+try {
+  writeStandalone(join(work, 'package'));
+  mkdirSync(output, { recursive: true });
+  // npm pack would filter the files of the dependencies a second time.
+  execFileSync('tar', ['czf', file, '--owner=0', '--group=0', '--mode=u=rwX,go=rX', '-C', work, 'package']);
+  console.log(relative(process.cwd(), file));
+} finally {
+  rmSync(work, { recursive: true, force: true });
+}

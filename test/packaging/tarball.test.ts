@@ -1,0 +1,122 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { dirname, join } from 'node:path';
+import { freeUdpPort } from '@coterie/test-support';
+import { files, root } from '../house/sources.js';
+import { documentedImports } from './documented-imports.js';
+import { releaseTarball } from './release-tarball.js';
+import { User } from './user.js';
+
+const ENGINE = `import { defineEngine, table } from 'coterie';
+export const tally = defineEngine({
+  name: 'tally',
+  durable: true,
+  tables: { sums: table() },
+  commands: { add: ({ sums }) => sums.set('all', (sums.get('all') ?? 0) + 1).get('all') },
+});`;
+
+/** For each package manager: the command that adds the package, and the one that repeats that from the lock file. */
+const MANAGERS = {
+  npm: ['npm install', 'npm ci --omit=dev'],
+  pnpm: ['pnpm add', 'pnpm install --prod --frozen-lockfile'],
+  yarn: ['yarn add', 'yarn install --production --frozen-lockfile'],
+} as const;
+
+describe('The package coterie, installed without scripts', function () {
+  this.timeout(600_000);
+  const requests: string[] = [];
+  let registry: Server;
+  let user: User;
+  let tarball: string;
+
+  before(async () => {
+    user = new User();
+    tarball = join(user.home, 'coterie.tgz');
+    cpSync(releaseTarball(), tarball);
+    await user.type(user.folder('tools'), 'npm install --prefix . --ignore-scripts pnpm@10 yarn@1');
+    registry = createServer((request, response) => {
+      requests.push(request.url!);
+      response.writeHead(404).end();
+    }).listen(0, '127.0.0.1');
+    await once(registry, 'listening');
+  });
+
+  after(() => {
+    registry.close();
+    user.remove();
+  });
+
+  for (const [manager, [add, again]] of Object.entries(MANAGERS)) {
+    it(`works from the tarball with ${manager}, which asks no registry`, async () => {
+      const project = user.folder(manager);
+      const url = `http://127.0.0.1:${(registry.address() as AddressInfo).port}/`;
+      await user.type(
+        project,
+        `export PATH=${user.home}/tools/node_modules/.bin:$PATH npm_config_registry=${url} YARN_REGISTRY=${url}`,
+        'export npm_config_audit=false npm_config_update_notifier=false YARN_DISABLE_SELF_UPDATE_CHECK=true',
+        `echo '{ "private": true, "type": "module" }' >package.json`,
+        `cp ${tarball} .`,
+        `${add} --ignore-scripts ./coterie.tgz`,
+        'rm -r node_modules',
+        `${again} --ignore-scripts`,
+      );
+      assert.deepEqual(requests.splice(0), []);
+
+      const options = `cluster: 'one', members: ['127.0.0.1:${await freeUdpPort()}'], key: false, folder: 'data'`;
+      writeFileSync(join(project, 'imports.js'), documentedImports());
+      writeFileSync(join(project, 'tally.js'), ENGINE);
+      writeFileSync(
+        join(project, 'app.js'),
+        `import { join } from 'coterie';
+import { tally } from './tally.js';
+const member = await join({ ${options}, engines: [tally] });
+console.log(await member.use(tally).add());
+await member.close();`,
+      );
+      assert.equal(
+        await user.type(project, 'node imports.js', 'node app.js 2>&1', 'node app.js 2>&1'),
+        '1\n2\n',
+      );
+      const plugins = await user.type(project, 'node_modules/.bin/coterie plugins --installed');
+      assert.match(plugins, /^locks +engine/m);
+      assert.doesNotMatch(plugins, /COTERIE_/);
+      assert.match(await user.type(project, 'node_modules/.bin/coteried -v'), /\d+\.\d+\.\d+/);
+    });
+  }
+
+  it('runs a cluster and the generator from the tarball, also outside of a project', async () => {
+    const coterie = join(user.home, 'npm/node_modules/.bin/coterie');
+    const empty = user.folder('empty');
+    assert.match(await user.type(empty, `${coterie} dev --exit-after-demo`), /the same order everywhere/);
+    await user.type(empty, `${coterie} generate engine limiter --yes`);
+    assert.ok(readdirSync(join(empty, 'limiter/vendor')).some((name) => name.startsWith('coterie-sdk-')));
+  });
+
+  it('says from git that it is not built, and what to do', async () => {
+    const clone = user.folder('clone');
+    for (const path of files(/./)) {
+      mkdirSync(dirname(join(clone, path)), { recursive: true });
+      cpSync(join(root, path), join(clone, path), { verbatimSymlinks: true });
+    }
+    user.own(clone);
+    await user.type(
+      clone,
+      'git init -q',
+      'git add -A',
+      'git -c user.name=test -c user.email=test@localhost commit -qm All',
+    );
+    const project = user.folder('from-git');
+    await user.type(project, 'echo {} >package.json', `npm install --ignore-scripts git+file://${clone}`);
+    for (const command of ['npx coterie status', 'npx coteried -v'])
+      await assert.rejects(user.type(project, command), {
+        stderr: /not built: .*--ignore-scripts.*\n.*tarball/,
+      });
+    for (const entry of ['coterie', 'coterie/sdk/define', 'coterie/remote'])
+      await assert.rejects(user.type(project, `node -e 'import("${entry}")'`), {
+        stderr: /not built.*npx coterie/,
+      });
+  });
+});
