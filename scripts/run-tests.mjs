@@ -60,6 +60,7 @@ async function runStages(targets, title, resumes, verdict) {
   await twoAtATime(real.filter(({ alone }) => !alone).values());
   await inTurn(of('install'));
   await Promise.all([background, inTurn(simulations)]);
+  await inTurn(of('kubernetes'));
   // It is the last stage, so an interruption never finds it complete.
   if (infiniband) await runInfiniband(runtime.env, verdict);
   progress?.finish();

@@ -84,6 +84,7 @@ export const GROUPS = [
   { suite: 'simulation', files: /\/test\/simulation\// },
   { suite: 'simulation', files: /^test\/(known-bugs|model|planted|service|simulation)\// },
   { suite: 'install', files: /^test\/install\// },
+  { suite: 'kubernetes', files: /^test\/kubernetes\// },
   { suite: 'quick', files: /^packages\/(core|engine-[^/]+|testkit)\// },
   { suite: 'quick', files: /^(packages|examples)\// },
   { suite: 'quick', files: /^test\// },
@@ -95,5 +96,5 @@ const slow = ['simulation', 'e2e', 'interop', 'faults'];
 export const TIERS = {
   ci: ['lint', 'quick', 'fixed'],
   slow,
-  all: ['lint', 'quick', ...slow, 'install', 'infiniband'],
+  all: ['lint', 'quick', ...slow, 'install', 'kubernetes', 'infiniband'],
 };

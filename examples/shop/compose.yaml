@@ -1,4 +1,4 @@
-# Three replicas. Their names are enough: a container that starts again is found under its new address.
+# Three replicas, from the tarballs that README.md packs. Their names are enough: a container that starts again is found under its new address.
 #   SHOP_KEY=$(openssl rand -hex 32) SHOP_TOKEN=a-token-for-this-trial docker compose up --build
 # The page is at localhost:8081.
 x-shop: &shop
@@ -6,6 +6,7 @@ x-shop: &shop
   environment:
     SHOP_MEMBERS: shop-0 shop-1 shop-2
     SHOP_KEY: ${SHOP_KEY:?make one with openssl rand -hex 32}
+    SHOP_SECONDARY_KEY: ${SHOP_SECONDARY_KEY:-}
     SHOP_TOKEN: ${SHOP_TOKEN:?choose one of at least 16 characters}
   restart: unless-stopped
   # A replica that stops may wait 20 s for a peer that is loading the orders.

@@ -1,4 +1,4 @@
-# First: kubectl create secret generic shop --from-literal=key=$(openssl rand -hex 32) --from-literal=token=$(openssl rand -hex 32)
+# README.md makes the image and the secret.
 apiVersion: v1
 kind: Service
 metadata:
@@ -36,6 +36,7 @@ metadata:
   name: shop
 spec:
   serviceName: shop
+  # At least as many as SHOP_MEMBERS lists. Further ones serve requests, and do not vote.
   replicas: 3
   # No replica becomes ready alone.
   podManagementPolicy: Parallel
@@ -65,7 +66,11 @@ spec:
         - { name: tmp, emptyDir: {} }
       containers:
         - name: shop
-          image: shop
+          image: shop:0.1.0
+          resources:
+            # A replica that waits for the CPU delays all others. So it has a request, and no limit.
+            requests: { cpu: 250m, memory: 512Mi }
+            limits: { memory: 512Mi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -75,6 +80,9 @@ spec:
             - name: SHOP_KEY
               valueFrom:
                 secretKeyRef: { name: shop, key: key }
+            - name: SHOP_SECONDARY_KEY
+              valueFrom:
+                secretKeyRef: { name: shop, key: secondary-key, optional: true }
             - name: SHOP_TOKEN
               valueFrom:
                 secretKeyRef: { name: shop, key: token }

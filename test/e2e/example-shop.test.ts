@@ -193,32 +193,12 @@ describe('examples/shop', () => {
     assert.ok(sources.join('').split('\n').length <= 150);
   });
 
-  it("has a manifest that meets Kubernetes' restricted level, and spreads the replicas", () => {
+  it('has a manifest that spreads the replicas, which a Kubernetes of one node cannot show', () => {
     const documents = parseAllDocuments(readFileSync(join(EXAMPLE, 'kubernetes.yaml'), 'utf8'));
-    type Fields = Record<string, unknown>;
-    type PodSpec = Fields & { containers: Fields[]; topologySpreadConstraints: Fields[] };
     const set = documents.find((each) => each.get('kind') === 'StatefulSet')!;
-    const { containers, securityContext, topologySpreadConstraints, ...rest } = (
-      set.toJS() as { spec: { template: { spec: PodSpec } } }
-    ).spec.template.spec;
-    assert.deepEqual(securityContext, {
-      runAsNonRoot: true,
-      runAsUser: 1000,
-      fsGroup: 1000,
-      seccompProfile: { type: 'RuntimeDefault' },
-    });
-    for (const container of containers)
-      assert.deepEqual(container['securityContext'], {
-        allowPrivilegeEscalation: false,
-        readOnlyRootFilesystem: true,
-        capabilities: { drop: ['ALL'] },
-      });
-    assert.doesNotMatch(JSON.stringify(containers), /hostPort/);
-    assert.deepEqual(rest, { automountServiceAccountToken: false, volumes: [{ name: 'tmp', emptyDir: {} }] });
-    assert.deepEqual(
-      topologySpreadConstraints.map((each) => each['topologyKey']),
-      ['kubernetes.io/hostname', 'topology.kubernetes.io/zone'],
-    );
+    const keyOf = (at: number): unknown =>
+      set.getIn(['spec', 'template', 'spec', 'topologySpreadConstraints', at, 'topologyKey']);
+    assert.deepEqual([0, 1].map(keyOf), ['kubernetes.io/hostname', 'topology.kubernetes.io/zone']);
   });
 });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { childrenOf, describeWith } from '@coterie/test-support';
 import { CONTAINER_NEEDS, Containers } from './containers.js';
-import { LEAD, RINGS, joining, type MemberProgram } from './member-program.js';
+import { KEY, LEAD, RINGS, joining, type MemberProgram } from './member-program.js';
 
 /** Prints its node id and readiness whenever they change. Each line of input is a key to write, and lists the table. */
 const REPLICA = `
@@ -169,6 +169,57 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     await replica.says(/^leads$/m);
     site.publish({ 'shop.test': [1, 2] });
     await replica.says(/COTERIE_W_MEMBER_NAME: shop\.test .* 10\.98\.0\.1, 10\.98\.0\.2.*"discover"/);
+  });
+
+  it('join without a vote beyond the list, and make no quorum with a minority of the voters', async () => {
+    const members = [0, 1, 2].map((ordinal) => `shop-${ordinal}.shop.test`);
+    const ordinals = [0, 1, 2, 3, 4];
+    site.publish(Object.fromEntries(ordinals.map((n) => [`shop-${n}.shop.test`, [n + 1]])));
+    const all = await Promise.all(
+      ordinals.map((n) =>
+        site.start(n + 1, `shop-${n}`, joining({ members, folder: `data-${n}` }) + REPLICA),
+      ),
+    );
+    await settled(all, [1, 2, 3, 4, 5]);
+    await write(all[4]!, 'a', 'a');
+    await site.hosts.partition([1, 4, 5], [2, 3]);
+    const minority = [all[0]!, all[3]!, all[4]!];
+    await site.app.until(
+      () => minority.every((each) => Number.isNaN(readyAs(each)) && !each.leads),
+      'no quorum',
+    );
+    await settled([all[1]!, all[2]!], [2, 3]);
+    await write(all[1]!, 'b', 'a b');
+    await site.hosts.heal();
+    await settled(all, [1, 2, 3, 4, 5]);
+    await write(all[3]!, 'c', 'a b c');
+  });
+
+  it('need a key beyond the list, unless the name of a voter leads to their host', async () => {
+    site.publish({ 'shop-0.test': [1] });
+    const code = `${joining({ members: ['shop-0.test'], key: false })}console.log('node', member.nodeId);`;
+    await (
+      await site.start(2, 'shop-1', code)
+    ).says(/shop-1\.test is not among the "members": list it, or give all replicas a "key"/);
+    await (await site.start(1, 'shop-7', code)).says(/^node 1$/m);
+  });
+
+  it('discover each other in the middle of a key rotation, but not with the old key alone', async () => {
+    const [old, fresh] = [KEY, `${KEY} and more`];
+    const start = (host: number, keys: object): Promise<MemberProgram> =>
+      site.start(
+        host,
+        `shop-x${host}q`,
+        joining({ discover: { name: 'shop.test', size: 2 }, ...keys }) + REPLICA,
+      );
+    site.publish({ 'shop.test': [1, 2] });
+    const first = await start(1, { key: old, secondaryKey: fresh });
+    const second = await start(2, { key: fresh, secondaryKey: old });
+    await settled([first, second], [1, 2]);
+    await write(first, 'a', 'a');
+    first.child.kill('SIGTERM');
+    await first.ended();
+    await (await start(1, { key: old })).says(/no response from .* the same cluster name and key/);
   });
 
   it('wait for their own names as a StatefulSet, from ordinal 0', async () => {

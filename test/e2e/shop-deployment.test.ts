@@ -52,29 +52,12 @@ describeWith(CONTAINER_NEEDS, 'a shop on checkpoint tables, deployed and under l
     }
   }
 
-  it('fails no request in a rolling update', async () => {
-    await shop.sells();
-    shop.failed.length = 0;
-    await shop.roll([2, 1, 0], 3);
-    await intact();
-    assert.deepEqual(shop.failed, []);
-  });
-
   it('survives a surge, in which a second pod with an empty volume starts before the first one stops', async () => {
     const old = pod(1);
     const fresh = await shop.start(1, 3, true);
     await site.app.until(() => fresh.ready || fresh.program.said !== '', 'a word of the second pod');
     await shop.sells();
     if (old.program.end === undefined) await old.terminate();
-    await intact();
-  });
-
-  it('scales from 3 to 5 replicas, and back', async () => {
-    for (const ordinal of [3, 4]) await shop.start(ordinal, 5);
-    await shop.roll([2, 1, 0], 5);
-    await intact();
-    await shop.roll([2, 1, 0], 3);
-    for (const ordinal of [4, 3]) await shop.stop(ordinal);
     await intact();
   });
 

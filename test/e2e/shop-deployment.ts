@@ -76,7 +76,7 @@ export class Pod {
   }
 }
 
-/** What Kubernetes does for the StatefulSet of the shop, and customers who order at its ready replicas. */
+/** Replicas of the shop in network namespaces, for faults that test/kubernetes cannot inject, and customers who order at the ready ones. */
 export class ShopDeployment {
   /** By ordinal. */
   readonly pods = new Map<number, Pod>();

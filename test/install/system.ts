@@ -115,7 +115,7 @@ export class System {
 }
 
 /** An archive of the release as debootstrap installs it, which later tests take again. */
-function archiveOf(release: string): string {
+export function archiveOf(release: string): string {
   const archive = join(CACHE, `${release}.tar`);
   if (existsSync(archive)) return archive;
   mkdirSync(CACHE, { recursive: true });

@@ -7,6 +7,7 @@ import { shop } from './engine.js';
 const {
   SHOP_MEMBERS = 'shop-0 shop-1 shop-2',
   SHOP_KEY,
+  SHOP_SECONDARY_KEY,
   SHOP_TOKEN,
   SHOP_DATA = 'data',
   PORT = '8080',
@@ -18,6 +19,7 @@ const member = await join({
   cluster: 'shop',
   members: SHOP_MEMBERS.split(' '),
   key: SHOP_KEY,
+  secondaryKey: SHOP_SECONDARY_KEY,
   folder: SHOP_DATA,
   engines: [shop],
   settings: { shop: { payment_url: SHOP_PAYMENT_URL, reservation_ms: SHOP_RESERVATION_MS } },

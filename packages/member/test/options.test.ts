@@ -49,6 +49,39 @@ describe('the options of join', () => {
     assert.deepEqual(on('laptop-1', { members: ['localhost:1', 'localhost:2'] }).candidates, ['1', '2']);
   });
 
+  it('make a non-voter of a host whose name continues the list', () => {
+    const members = ['shop-0.shop:7000', 'shop-1.shop:7000'];
+    assert.deepEqual(on('shop-4', { members }).nonVoter, {
+      nodeid: 5,
+      ring0_addr: 'shop-4.shop',
+      ring0_port: '7000',
+      quorum_votes: 0,
+    });
+    assert.deepEqual(on('shop-10.example.org', {}).nonVoter, {
+      nodeid: 10,
+      ring0_addr: 'shop-10',
+      quorum_votes: 0,
+    });
+    for (const host of ['shop-1', 'laptop-4', 'shop-04', 'shop-4x', 'shop-65535', 'shop'])
+      assert.equal(on(host, { members }).nonVoter, undefined, host);
+    for (const options of [
+      { node: 1 },
+      { members: ['shop-1', 'shop-2'] },
+      { members: ['shop-0.a', 'shop-1.b'] },
+    ])
+      assert.equal(on('shop-4', options).nonVoter, undefined);
+    assert.equal(on('shop-0', {}).nonVoter, undefined);
+  });
+
+  it('take a secondary key beside a key, and an empty one for none', () => {
+    const [key, secondaryKey] = ['9f3c07be51d2a864', '51d2a8649f3c07be'];
+    assert.deepEqual(on('x', { key, secondaryKey }).secondaryKey, on('x', { key: secondaryKey }).key);
+    assert.equal(on('x', { key, secondaryKey: '' }).secondaryKey, undefined);
+    assert.throws(() => on('x', { secondaryKey }), /needs a "key"/);
+    assert.throws(() => on('x', { key, secondaryKey: 'short' }), /the secondary key has 5 characters/);
+    assert.throws(() => on('x', { key, secondaryKey: new Uint8Array(16) }), /the secondary key has 16 bytes/);
+  });
+
   it('are refused if they cannot work', () => {
     assert.throws(() => on('x', { members: {} }), /has to list the members/);
     assert.throws(() => on('x', { members: { 1: undefined as never } }), /member 1 has no address/);
