@@ -109,7 +109,7 @@ function pidOf(runDir: string): number {
 }
 
 /** The pid file alone does not tell: a killed daemon leaves it behind, and a starting one has not written it yet. */
-function isRunning(runDir: string): boolean {
+export function isRunning(runDir: string): boolean {
   const pid = pidOf(runDir);
   return pid > 0 && isAlive(pid);
 }

@@ -1,5 +1,5 @@
 import { paint, printable, unlessHung } from '@coterie/cli-kit';
-import { runningCluster } from '@coterie/cli-kit/internal';
+import { isRunning, runningCluster } from '@coterie/cli-kit/internal';
 import { CoterieError } from '@coterie/sdk';
 import type { NodeHistory } from '@coterie/sdk/history';
 import { HistoryClient } from '../client.js';
@@ -61,13 +61,14 @@ function withCopies({ own, others, missing }: Histories, copies: readonly NodeHi
   return { own, others: all, missing: missing.filter(({ node }) => !all.some((each) => each.node === node)) };
 }
 
-/** A word: there is no daemon that can ask the others. */
+/** Returns the state of a daemon that cannot ask the others. */
 async function daemonAt(runDir: string): Promise<HistoryClient | 'absent' | 'unknown'> {
   try {
     return await unlessHung(runDir, (signal) => HistoryClient.connect({ runDir, wait: 0, signal }));
   } catch (error) {
     if (!(error instanceof CoterieError)) throw error;
-    if (error.code === 'COTERIE_E_CLIENT_ABSENT') return 'absent';
+    // A daemon that is starting has no socket yet.
+    if (error.code === 'COTERIE_E_CLIENT_ABSENT') return isRunning(runDir) ? 'unknown' : 'absent';
     process.stderr.write(
       `${paint.quiet(`The daemon cannot ask the other nodes: ${printable(error.message)}`)}\n`,
     );
