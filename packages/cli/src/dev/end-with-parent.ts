@@ -10,8 +10,10 @@ import { isMainThread } from 'node:worker_threads';
 /** Milliseconds that the daemon may take to end before it is killed. */
 const END_TIMEOUT = 5_000;
 
-// The daemon's threads and child processes inherit its flags, but not its standard input.
-if (isMainThread && process.argv.includes('--run-dir')) endWithInput();
+// The daemon's child processes and threads would inherit this module with its flags, but not its standard input.
+const at = process.execArgv.indexOf(import.meta.url);
+if (at > 0) process.execArgv.splice(at - 1, 2);
+if (isMainThread) endWithInput();
 
 function endWithInput(): void {
   process.stdin.on('end', () => {

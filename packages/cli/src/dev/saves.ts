@@ -18,14 +18,22 @@ export class Saves {
   private constructor(private readonly watcher: FSWatcher) {}
 
   static async in(folder: string, onError: (error: Error) => void): Promise<Saves> {
-    const skipped = ['node_modules', 'package-lock.json', ...outputsOf(folder)];
+    const outputs = outputsOf(folder);
+    const skipped = [
+      'node_modules',
+      'package-lock.json',
+      ...outputs.filter((name) => name.startsWith('dist')),
+    ];
     const watcher = watch(folder, {
       ignoreInitial: true,
       followSymlinks: false,
       ignored: (path) =>
         relative(folder, path)
           .split(sep)
-          .some((name) => name.startsWith('.') || skipped.includes(name)),
+          .some(
+            (name, depth) =>
+              name.startsWith('.') || skipped.includes(name) || (depth === 0 && outputs.includes(name)),
+          ),
     });
     const saves = new Saves(watcher);
     watcher.on('error', (error) => onError(error as Error));
@@ -51,7 +59,7 @@ export class Saves {
   }
 }
 
-/** What the build writes must not start the next build. */
+/** The top folders that the build writes, which must not start the next build. */
 function outputsOf(folder: string): readonly string[] {
   const { scripts, coterie } = packageJsonIn(folder);
   const tsconfig = attempt(() => readFileSync(join(folder, 'tsconfig.json'), 'utf8'));
