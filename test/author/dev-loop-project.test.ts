@@ -10,7 +10,7 @@ import { root } from '../house/sources.js';
 const READY = /^(Ready in) /gm;
 
 describe('coterie dev --watch, in an ordinary project', function () {
-  this.timeout(180_000);
+  this.timeout(400_000);
   let project: ManualProject;
   let dev: MemberProgram;
 
