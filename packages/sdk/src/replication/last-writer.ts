@@ -36,7 +36,8 @@ const utf8 = new TextDecoder();
  *
  * The map remembers a deleted key until all nodes of the nodelist know of the deletion, so that no part of the
  * cluster brings the key back. While a node is down, or if there is no nodelist, it remembers all of them: use few
- * keys then, or the same ones again. With a million different keys the snapshot comes near to its limit of 64 MiB;
+ * keys then, or the same ones again. A replica outside the nodelist that was cut off can bring one back.
+ * With a million different keys the snapshot comes near to its limit of 64 MiB;
  * above it the members cannot agree any more.
  *
  * @example
