@@ -76,7 +76,9 @@ describe('the queries of members with real threads', function () {
     for (const client of [own(1), socket(1), own(1).withOptions({ linearizable: true })])
       assert.ok(![ring, threadId].includes(await client.thread()));
     await until(async () => (await inline(1).thread()) === threadId, 'an inline query', PATIENCE_MS);
-    assert.ok(Math.abs((await inline(1).time()) - Date.now()) < PATIENCE_MS);
+    const [before, local, after] = [await socket(1).time(), await inline(1).time(), await socket(1).time()];
+    // The program's estimate of the time is slow by 1% of a lease.
+    assert.ok(before - 50 <= local && local <= after, `${before} ${local} ${after}`);
   });
 
   it("reach the node's log from their threads, and its other objects in the ring's thread", async () => {

@@ -64,11 +64,13 @@ export class StoredText {
 
   static retire(versions: Versions, { entry, address, born }: Block): void {
     // Another store may have taken it over.
-    if (entry.versions === versions && entry.address === address) {
-      if (entry.loans > 0) entry.copy = entry.toString();
-      entry.versions = undefined;
-    }
+    if (entry.versions === versions && entry.address === address) entry.leaveArena();
     versions.retire(address, born);
+  }
+
+  private leaveArena(): void {
+    if (this.loans > 0) this.copy = this.toString();
+    this.versions = undefined;
   }
 
   private get ownCopy(): string {
