@@ -176,6 +176,7 @@ export class LocalClientRouter implements ClientRouter {
       this.closed(handle);
     });
     const reader = !this.mayChange(client.uid, client.gid);
+    client.readOnly = reader;
     this.connected.set(handle, { client, service, reader });
     this.ofUser.set(client.uid, (this.ofUser.get(client.uid) ?? 0) + 1);
     return { handle };

@@ -20,6 +20,7 @@ const MIB = 1024 * 1024;
 
 /** One connection, as its engine uses it. */
 export class LocalClient implements Answerable, CountedConnection, Borrower {
+  readOnly = true;
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;

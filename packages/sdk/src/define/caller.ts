@@ -7,12 +7,13 @@ import { ServiceError } from '../client/service-error.js';
 import { CoterieError } from '../coterie-error.js';
 import { CsError } from '../cs-error.js';
 import type { Timer } from '../ports/runtime.js';
-import { Calls, type Call, type CallOptions } from './calls.js';
+import { Calls, type Call, type ClientOptions } from './calls.js';
 import type { EngineDescription } from './definition.js';
 import { NO_VALUE, type ClientHost, type Link } from './host.js';
 import type { Subscriptions } from './subscriptions.js';
 import { writeValue } from './values.js';
 import {
+  ANSWER_UNDER_KEY,
   Again,
   AnswerBatch,
   Attach,
@@ -21,6 +22,7 @@ import {
   EventId,
   Leave,
   Listen,
+  MIGRATE_LINE,
   Missed,
   QueryRequest,
   QueryResult,
@@ -29,6 +31,7 @@ import {
   encodeKeyedCommand,
   inBatches,
   isIdempotencyKey,
+  withIdentity,
   type QueryOutcome,
 } from './wire.js';
 
@@ -95,7 +98,7 @@ export class Caller {
     return this.phase === 'closed';
   }
 
-  call(name: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
+  call(name: string, args: readonly unknown[], options: ClientOptions): Promise<unknown> {
     const value = options.inline === true ? this.resultOf(name, args, options) : NO_VALUE;
     if (value !== NO_VALUE) return Promise.resolve(value);
     const site = new Error();
@@ -131,9 +134,10 @@ export class Caller {
   watch(
     name: string,
     args: readonly unknown[],
-    signal: AbortSignal | undefined,
+    options: ClientOptions,
   ): AsyncIterableIterator<unknown, undefined> {
-    return this.subscriptions.live.watch(this.admit(name, args, { signal }), signal, () =>
+    const { signal } = options;
+    return this.subscriptions.live.watch(this.admit(name, args, options), signal, () =>
       this.aborted(name, signal!),
     );
   }
@@ -160,22 +164,27 @@ export class Caller {
   }
 
   /** The shortcut for an inline query that has nothing to wait for. Whatever fails here takes the way of all calls. */
-  private resultOf(name: string, args: readonly unknown[], { linearizable, signal }: CallOptions): unknown {
+  private resultOf(
+    name: string,
+    args: readonly unknown[],
+    { linearizable, signal, identity }: ClientOptions,
+  ): unknown {
     const { reads } = this.host;
     if (reads === undefined || this.commands.size > 0 || this.isClosed || !this.queryNames.has(name))
       return NO_VALUE;
     const line =
       linearizable === true || signal?.aborted === true
         ? undefined
-        : attempt(() => writeValue([name, ...args]));
+        : attempt(() => withIdentity(identity, writeValue([name, ...args])));
     return line === undefined ? NO_VALUE : reads.resultOf(line);
   }
 
-  private admit(name: string, args: readonly unknown[], options: CallOptions): string {
+  private admit(name: string, args: readonly unknown[], options: ClientOptions): string {
     try {
       if (this.phase === 'closed') throw this.closed();
       if (options.signal?.aborted === true) throw this.aborted(name, options.signal);
-      if (this.commands.size + this.queries.size < MAX_PENDING_CALLS) return this.lineOf(name, args, options);
+      if (this.commands.size + this.queries.size < MAX_PENDING_CALLS)
+        return withIdentity(options.identity, this.lineOf(name, args, options));
       throw new CoterieError(
         'COTERIE_E_CLIENT_OVERFLOW',
         `${this.engine.name}: ${MAX_PENDING_CALLS} calls wait already`,
@@ -187,10 +196,12 @@ export class Caller {
     }
   }
 
-  private lineOf(name: string, args: readonly unknown[], options: CallOptions): string {
+  private lineOf(name: string, args: readonly unknown[], options: ClientOptions): string {
     const { idempotencyKey: key, idempotencyExpires: expires } = options;
     const call = writeValue([name, ...args]);
     if (key === undefined || this.queryNames.has(name)) return call;
+    // It is idempotent by itself, and nodes know it only without a key.
+    if (call === MIGRATE_LINE && this.engine.tables !== undefined) return call;
     if (!isIdempotencyKey(key)) throw new TypeError('an idempotency key has 1 to 255 characters');
     return encodeKeyedCommand({ call, key, expires });
   }
@@ -320,7 +331,11 @@ export class Caller {
     this.connected = true;
     this.waitReason = undefined;
     link.on(EventId.answers, AnswerBatch, ({ firstCall, lines }) => {
-      lines.split('\n').forEach((line, at) => commands.answer(firstCall + at, line));
+      lines
+        .split('\n')
+        .forEach((line, at) =>
+          line === ANSWER_UNDER_KEY ? this.recall(firstCall + at) : commands.answer(firstCall + at, line),
+        );
       this.flushSoon();
     });
     link.on(EventId.again, Again, ({ firstCall, refusedCalls, waitReason }) => {
@@ -343,6 +358,18 @@ export class Caller {
     if (subscriptions.any) this.subscribe();
     this.flush();
     if (connected) subscriptions.resync();
+  }
+
+  /** Repeats a command that has taken effect, to get the answer that its idempotency key has. */
+  private recall(number: number): void {
+    const call = this.commands.take(number);
+    if (call === undefined) return;
+    const reject = (cause: Error): void => {
+      const message = `${this.engine.name}.${call.name}: it has taken effect, but its answer has not arrived`;
+      call.reject(withEffect(new CoterieError('COTERIE_E_CALL_UNANSWERED', message, { cause }), true));
+    };
+    this.commands.add({ ...call, reject });
+    this.countSignal(call.signal, 1);
   }
 
   /** Fails a blocked call, and the others of its name that cannot have run. False: it has to wait here. */

@@ -1,9 +1,12 @@
 import { withEffect } from '../client/effect.js';
 import { CoterieError } from '../coterie-error.js';
+import type { Identity } from './users/identity.js';
 import { readValue } from './values.js';
 import { decodeAnswer, type Failure } from './wire.js';
 
-export interface CallOptions {
+export interface CallOptions<U = Identity> {
+  /** Calls, watches and listens for this end user, who reaches only what the engine exposes. Handlers get it as `auth`. */
+  readonly auth?: U;
   /** Milliseconds, in place of the client's. */
   readonly timeout?: number | undefined;
   /** Ends the wait. A command that was sent may still take effect. */
@@ -25,6 +28,11 @@ export interface CallOptions {
    * an endless query blocks the program. Where the tables are in another process, the option has no effect.
    */
   readonly inline?: boolean | undefined;
+}
+
+/** The options of a client, with `auth` serialised once. */
+export interface ClientOptions extends CallOptions {
+  readonly identity?: string;
 }
 
 export interface Call {
@@ -100,7 +108,8 @@ export class Calls {
     }
   }
 
-  private take(number: number): Call | undefined {
+  /** The call waits no longer. */
+  take(number: number): Call | undefined {
     const call = this.waiting.get(number);
     if (call === undefined) return undefined;
     this.waiting.delete(number);

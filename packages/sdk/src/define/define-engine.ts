@@ -1,6 +1,7 @@
 import { ServiceEngine } from '../plugin/engine.js';
 import { inject } from '../plugin/inject.js';
 import { definePlugin, type Injectable } from '../plugin/plugin.js';
+import { Logger } from '../ports/runtime.js';
 import type {
   CallsOf,
   CommandContext,
@@ -21,8 +22,10 @@ import type {
 } from './definition.js';
 import { DefinedEngine } from './engine.js';
 import { callingModules, noteDefinition } from './isolation/source.js';
+import { printableLogger } from './printable-logger.js';
 import { OPTIONAL_PORTS, PORTS, type Ports } from './ports.js';
 import type { MapsOf, TableTypes } from './tables/table.js';
+import type { Identity } from './users/identity.js';
 import { writeState } from './values.js';
 import { versionOf, type Spec, type Version } from './version.js';
 import { MIGRATE } from './wire.js';
@@ -62,7 +65,7 @@ export function defineEngine<
 export function defineEngine<
   B extends TableTypes,
   C,
-  Q extends Handlers<ReadContext<B, Widened<T>> & Injected<I>> | Nothing,
+  Q extends Handlers<ReadContext<B, Widened<T>, U> & Injected<I>> | Nothing,
   P,
   N extends string = never,
   E extends EventTypes = Nothing,
@@ -71,9 +74,12 @@ export function defineEngine<
   Old = never,
   M extends string = never,
   A = unknown,
+  U = Identity,
+  Commands extends string = never,
+  Queries extends string = never,
 >(
-  spec: TablesSpec<B, N, P, C, Q, E, T, I, Old, M, A>,
-): EngineDefinition<MapsOf<B>, CallsOf<C & Q> & WatchesOf<Q> & Migratable, E>;
+  spec: TablesSpec<B, N, P, C, Q, E, T, I, Old, M, A, U, Commands, Queries>,
+): EngineDefinition<MapsOf<B>, CallsOf<C & Q> & WatchesOf<Q> & Migratable, E, U>;
 export function defineEngine(given: object): EngineDefinition {
   const spec = given as Spec;
   const earlier = versionsOf(spec.upgrade?.from) ?? [];
@@ -92,6 +98,7 @@ export function defineEngine(given: object): EngineDefinition {
     queries: [...latest.queries.keys()],
     ...(latest.tables && { tables: latest.tables.map((each) => each.name) }),
     events: Object.keys(spec.events ?? {}),
+    ...(latest.exposed && { exposed: latest.exposed }),
     arity: Object.fromEntries(handlers.map(([key, { length }]) => [key, Math.max(0, length - 1)])),
   };
   const engine = classOf(description, versions);
@@ -154,7 +161,10 @@ function classOf(description: EngineDescription, versions: readonly Version[]): 
 
   @ServiceEngine({ name, service, onFailure, ...(handlerTimeout !== undefined && { handlerTimeout }) })
   class Defined extends DefinedEngine {
-    constructor(...values: unknown[]) {
+    constructor(...given: unknown[]) {
+      const values = given.map((value, at) =>
+        tokens[at] === Logger ? printableLogger(value as Logger) : value,
+      );
       const injected = new Map(versions.map((version) => [version, pick(version.spec.inject ?? {}, values)]));
       super(description, versions, pick({ ...PORTS, ...OPTIONAL_PORTS }, values) as Ports, (version) =>
         injected.get(version)!,

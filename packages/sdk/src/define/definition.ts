@@ -3,6 +3,8 @@ import type { Injectable, Plugin } from '../plugin/plugin.js';
 import type { Token } from '../ports/token.js';
 import type { ActionOptions } from './actions/action.js';
 import type { ReadonlyTablesOf, RowsOf, TablesOf } from './tables/table.js';
+import type { Exposure } from './users/exposure.js';
+import type { Identity, IdentityType } from './users/identity.js';
 
 declare const carries: unique symbol;
 
@@ -99,11 +101,26 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
   readonly handlerTimeout?: number;
 }
 
+/** The part of a context that says for whom a call runs. */
+export interface AuthContext<U = Identity> {
+  /** The end user. Undefined: the call is from a program, a token of an operator, a timer or an action. */
+  readonly auth?: U | undefined;
+}
+
 /** The first parameter of a query of an engine with the tables `B`. */
-export type ReadContext<B, T = unknown> = ReadonlyTablesOf<B> & Omit<QueryContext<never, T>, 'state'>;
+export type ReadContext<B, T = unknown, U = Identity> = ReadonlyTablesOf<B> &
+  Omit<AuthContext<U>, keyof B> &
+  Omit<QueryContext<never, T>, 'state'>;
 
 /** The first parameter of a command of an engine with the tables `B` and the internal commands and actions `P`. */
-export type TransactionContext<B, P = Record<never, never>, E = EventTypes, T = unknown> = TablesOf<B> &
+export type TransactionContext<
+  B,
+  P = Record<never, never>,
+  E = EventTypes,
+  T = unknown,
+  U = Identity,
+> = TablesOf<B> &
+  Omit<AuthContext<U>, keyof B> &
   Omit<CommandContext<never, never, E, T>, 'state' | 'random' | 'after'> & {
     /** Runs an internal command or an action, so many milliseconds from now or later. Returns the timer's number. */
     readonly after: <K extends keyof P>(
@@ -115,8 +132,8 @@ export type TransactionContext<B, P = Record<never, never>, E = EventTypes, T = 
 
 type ArgumentsOf<H> = H extends (context: never, ...args: infer A) => unknown ? A : unknown[];
 
-/** The first parameter of an action of an engine with the internal commands `P`. */
-export interface ActionContext<P = Record<never, never>, T = unknown> {
+/** The first parameter of an action of an engine with the internal commands `P`, and the commands and queries `Names`. */
+export interface ActionContext<P = Record<never, never>, T = unknown, Names extends string = string & {}> {
   /** The same in each attempt, and no other action has it: send it along as an idempotency key. */
   readonly id: string;
   /** From 1. */
@@ -125,16 +142,32 @@ export interface ActionContext<P = Record<never, never>, T = unknown> {
   readonly signal: AbortSignal;
   readonly settings: T;
   /** Calls a command or a query of this engine, also an internal command. */
-  readonly call: <K extends (keyof P & string) | (string & {})>(
+  call<K extends (keyof P & string) | Names>(
     name: K,
     ...args: K extends keyof P ? ArgumentsOf<P[K]> : unknown[]
-  ) => Promise<unknown>;
+  ): Promise<unknown>;
   /** The client of another engine on this node. */
   readonly use: <Calls>(engine: EngineDefinition<unknown, Calls>) => Calls & OptionsOf<Calls>;
 }
 
 interface OptionsOf<Calls> {
-  withOptions(options: { readonly idempotencyKey?: string; readonly linearizable?: boolean }): Calls;
+  withOptions(options: {
+    readonly auth?: Identity;
+    readonly idempotencyKey?: string;
+    readonly linearizable?: boolean;
+  }): Calls;
+}
+
+/** What end users may call and hear, of an engine with the commands and queries `Names` and the events `E`. */
+export interface ExposeSpec<U, Names, E> {
+  /** The type of `auth` in the context: `identity<Customer>()`. */
+  readonly auth?: IdentityType<U>;
+  /** Every user may call these, so their handlers have to look at `auth`. */
+  readonly calls?: NoInfer<readonly Names[]>;
+  /** `true`: all users hear it. `{ owner: 'id' }`: those whose `id` is the payload's `owner`. A list on either side matches by any item. */
+  readonly events?: NoInfer<{
+    readonly [K in keyof E]?: true | { readonly [F in keyof PayloadOf<E[K]>]?: keyof U & string };
+  }>;
 }
 
 /** What `defineEngine` takes. Handlers are synchronous. One may run several times for a call, and only its last run counts. */
@@ -150,23 +183,26 @@ export interface TablesSpec<
   Old,
   M extends string = never,
   A = unknown,
+  U = Identity,
+  Commands extends string = never,
+  Queries extends string = never,
 > extends Pick<
   EngineSpec<never, never, never, Q, E, T, I, never>,
-  'name' | 'service' | 'queries' | 'events' | 'settings' | 'inject' | 'durable' | 'version' | 'onFailure'
+  'name' | 'service' | 'events' | 'settings' | 'inject' | 'durable' | 'version' | 'onFailure'
 > {
   /** Each is a member of the context: `{ accounts: table<Account>() }`. */
   readonly tables: B;
   /** Commands for `after`, which no client can call. Write them above `commands`, which take their types from here. */
   readonly internal?: P &
     Readonly<Record<N, unknown>> &
-    Handlers<NoInfer<TransactionContext<B, Record<N | M, unknown>, E, Widened<T>> & Injected<I>>>;
+    Handlers<NoInfer<TransactionContext<B, Record<N | M, unknown>, E, Widened<T>, U> & Injected<I>>>;
   /**
    * Async functions for `after`, which may do I/O. Each starts when its command is safe, on one node, and is repeated until it
    * succeeds. Write them between `internal` and `commands`.
    */
   readonly actions?: A &
     Readonly<Record<M, unknown>> &
-    Handlers<NoInfer<ActionContext<P, Widened<T>> & Injected<I>>>;
+    Handlers<NoInfer<ActionContext<P, Widened<T>, Commands | Queries | keyof Migratable> & Injected<I>>>;
   readonly actionOptions?: NoInfer<{ readonly [K in M]?: ActionOptions }>;
   /** Schedules for commands and actions without arguments: `{ report: '0 3 * * *' }`. UTC, or `CRON_TZ=Europe/Oslo 0 3 * * *`. */
   readonly cron?: NoInfer<{ readonly [K in N | M | keyof C]?: string }>;
@@ -175,9 +211,17 @@ export interface TablesSpec<
   /** Milliseconds for long queries by name, in place of `handlerTimeout`. These run in a thread of their own, and delay no other call. */
   readonly queryTimeout?: NoInfer<{ readonly [K in keyof Q]?: number }>;
   /** Each is a serialisable transaction on its caller's node. One that throws changes nothing. */
-  readonly commands: C & Handlers<NoInfer<TransactionContext<B, P & A, E, Widened<T>> & Injected<I>>>;
+  readonly commands: C &
+    Readonly<Record<Commands, unknown>> &
+    Handlers<NoInfer<TransactionContext<B, P & A, E, Widened<T>, U> & Injected<I>>>;
+  /** They read the copy of the caller's node. */
+  readonly queries?: Q & Readonly<Record<Queries, unknown>>;
+  /** What end users reach. Default: nothing. */
+  readonly expose?: ExposeSpec<U, Commands | Queries, E>;
+  /** For commands and queries by name: a schema for the result, which OpenAPI shows. A call fails if its result does not fit. */
+  readonly returns?: NoInfer<{ readonly [K in keyof C | keyof Q]?: ArgumentSchema }>;
   /** Runs as a command when `caller` has closed its client or lost its connection, or its node has left. */
-  readonly gone?: NoInfer<(context: TransactionContext<B, P & A, E, Widened<T>> & Injected<I>) => void>;
+  readonly gone?: NoInfer<(context: TransactionContext<B, P & A, E, Widened<T>, U> & Injected<I>) => void>;
   /** For commands and queries by name: a schema for each argument. A call is refused if its schema would drop a field. */
   readonly schemas?: NoInfer<{ readonly [K in keyof C | keyof Q]?: readonly ArgumentSchema[] }>;
   /** Serialised bytes of all rows, indexes, timers and idempotency keys, beyond which nothing may grow. Default 256 MiB. */
@@ -213,14 +257,18 @@ export interface EngineDescription {
   readonly arity: Readonly<Record<string, number>>;
   /** From `describeEngine`: a JSON Schema for each argument of the commands and queries that have `schemas`. */
   readonly argumentSchemas?: Readonly<Record<string, readonly object[]>>;
+  /** From `describeEngine`: a JSON Schema for each result that `returns` describes. */
+  readonly resultSchemas?: Readonly<Record<string, object>>;
+  /** Absent: end users reach nothing. */
+  readonly exposed?: Exposure;
 }
 
 declare const typed: unique symbol;
 
 /** What `defineEngine` returns: a plugin, and the description from which `use` makes a typed client. */
-export interface EngineDefinition<S = unknown, Calls = unknown, E = unknown>
+export interface EngineDefinition<S = unknown, Calls = unknown, E = unknown, U = unknown>
   extends Plugin, EngineDescription {
-  readonly [typed]?: { readonly calls: Calls; readonly events: E };
+  readonly [typed]?: { readonly calls: Calls; readonly events: E; readonly auth: U };
   /** The class, for tests: `node.engine(limiter.engine).state`. */
   readonly engine: Injectable<{ readonly state: S }>;
   /** The definition itself. So it has the form of a plugin of the testkit. */

@@ -13,7 +13,7 @@ import { reportOf, type ClockReport } from './clock/report.js';
 import type { EngineDescription } from './definition.js';
 import { ErrorLog } from './error-log.js';
 import type { Applied, Form, StepSender } from './form.js';
-import { unusable } from './invocation.js';
+import { forbidden, unusable } from './invocation.js';
 import { Quarantine } from './isolation/quarantine.js';
 import { Listeners } from './listeners.js';
 import { Watches } from './live/watches.js';
@@ -21,7 +21,7 @@ import { randomId, tokenTrigger, type Ports } from './ports.js';
 import { Queries, refuseQueries, type Query } from './queries.js';
 import { Replica } from './replica.js';
 import { refuseBatch } from './replies.js';
-import { jsonSchemaOf } from './schemas.js';
+import { jsonSchemaOf, resultSchemaOf } from './schemas.js';
 import { StateForm } from './state/form.js';
 import { Importer } from './state/importer.js';
 import { ResultCheck } from './state/result-check.js';
@@ -47,7 +47,9 @@ import {
   TABLES_VERSION,
   WINDOW,
   WatchRequest,
+  WatchResult,
   hasCalls,
+  hasIdentity,
   isTime,
   sessionEnded,
   stepOf,
@@ -60,6 +62,7 @@ const FINAL_SNAPSHOT_TIMEOUT_MS = 5000;
 /** Replies and steps count on from the first call of a batch, and must stay within `safeU64`. */
 const MAX_CALL_NUMBER = Number.MAX_SAFE_INTEGER - WINDOW;
 const MAX_CALLER_ID_CHARS = 64;
+const NO_DELEGATION = forbidden('a program that may only read cannot call for a user');
 
 /** Whether the state after a step is safe. Undefined: not known yet. */
 interface StepStability {
@@ -244,6 +247,7 @@ export class DefinedEngine implements Engine {
   query({ query, call: line, linearizable }: QueryRequest, client: Client): void {
     const answer: Query['answer'] = (outcome) =>
       void client.dispatch(EventId.result, QueryResult, { query, outcome });
+    if (!mayAsk(client, line)) return answer({ kind: 'answered', answer: NO_DELEGATION });
     this.queries.add({ line, linearizable, watcher: undefined, answer }, this.replica.usesTables);
   }
 
@@ -255,7 +259,8 @@ export class DefinedEngine implements Engine {
 
   @Request(RequestId.watch, WatchRequest, { oneWay: true, readOnly: true })
   watch(request: WatchRequest, client: Client): void {
-    this.watches.set(client, request);
+    if (request.kind === 'end' || mayAsk(client, request.call)) this.watches.set(client, request);
+    else client.dispatch(EventId.watched, WatchResult, { watch: request.watch, answer: NO_DELEGATION });
   }
 
   /** Not `readOnly`: it shows what the engine's queries may hide. */
@@ -288,13 +293,19 @@ export class DefinedEngine implements Engine {
 
   @Request(RequestId.describe, empty, { readOnly: true })
   describe(_: undefined, client: Client): void {
-    const schemas = Object.entries(this.versions.at(-1)!.spec.schemas ?? {});
+    const { spec } = this.versions.at(-1)!;
+    const schemas = Object.entries(spec.schemas ?? {});
+    const returns = Object.entries(spec.returns ?? {}).map(([name, schema]) => [
+      name,
+      resultSchemaOf(schema),
+    ]);
     const argumentSchemas = Object.fromEntries(
       schemas.map(([name, list]) => [name, list!.map(jsonSchemaOf)]),
     );
     client.respond(RequestId.describe, CsError.OK, JsonResponse, {
       ...this.description,
       ...(schemas.length > 0 && { argumentSchemas }),
+      ...(returns.length > 0 && { resultSchemas: Object.fromEntries(returns) }),
     });
   }
 
@@ -483,6 +494,11 @@ export class DefinedEngine implements Engine {
     };
     ports.Outbox.send(MessageId.step, Step, stepOf(header, body));
   }
+}
+
+/** An executive of an earlier release does not tell who may only read. */
+function mayAsk(client: Client, line: string): boolean {
+  return !hasIdentity(line) || client.readOnly === false;
 }
 
 function refuseStep(client: Client, step: Step): void {

@@ -23,6 +23,11 @@ export const errors = declareErrors({
     remedy:
       'Do not repeat it. Find what the handler allocates or calls with these arguments, and bound them with a schema.',
   },
+  COTERIE_E_CALL_FORBIDDEN: {
+    meaning:
+      'An end user has asked for a command, query or event that the engine does not expose, or a program that may only read has named a user. Nothing has changed.',
+    remedy: 'List the name in "expose" of the definition, if every user may have it.',
+  },
   COTERIE_E_CALL_FULL: {
     meaning: 'The rows, indexes and timers of an engine would exceed its "maxBytes". Nothing has changed.',
     remedy: 'Delete rows, which still works, or deploy a larger "maxBytes".',
@@ -34,7 +39,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_CALL_KEYS_FULL: {
     meaning:
-      'The idempotency keys of an engine have used up their room, and none is forgotten before its time. This attempt has changed nothing. Calls without a key still work, and calls that delete have a reserve.',
+      'The idempotency keys of an engine, or of one user, have used up their room, and none is forgotten before its time. This attempt has changed nothing. Calls without a key still work, and calls that delete have a reserve.',
     remedy:
       'Repeat the call when keys have expired. Give keys an earlier expiry, return smaller answers, or give the nodes more memory.',
   },

@@ -8,12 +8,14 @@ export {
   event,
   type ActionContext,
   type ArgumentSchema,
+  type AuthContext,
   type CallsOf,
   type CommandContext,
   type EngineDefinition,
   type EngineDescription,
   type EngineSpec,
   type EventType,
+  type ExposeSpec,
   type Injected,
   type Migratable,
   type QueryContext,
@@ -56,10 +58,13 @@ export {
   type ReadonlyTablesOf,
   type RowKey,
   type RowMigration,
+  type TableBuilder,
   type TableIndex,
   type TablePage,
   type TablesOf,
   type TableType,
 } from './tables/table.js';
 export { describeEngine, use } from './use.js';
+export type { EventFilter, Exposure } from './users/exposure.js';
+export { checkIdentity, identity, type Identity, type IdentityType } from './users/identity.js';
 export { TerminalError } from './work/terminal-error.js';

@@ -4,9 +4,10 @@ import { cancelTimer, setActionId } from './actions/action-rows.js';
 import { InvalidCallError, LimitError } from './limit-error.js';
 import type { WriteSet } from './storage/write-set.js';
 import { addTimer } from './timer-queue.js';
+import { isIdentity, type Identity } from './users/identity.js';
 import { readValue, writeValue } from './values.js';
 import type { Handler, Version } from './version.js';
-import { decodeCommand, failure, type Failure } from './wire.js';
+import { decodeCommand, failure, hasIdentity, identityIn, withoutIdentity, type Failure } from './wire.js';
 
 /* How a line becomes a call of a handler, and its result an answer: the same with tables and with `state`. */
 
@@ -27,6 +28,8 @@ export interface Invocation {
   readonly name: string;
   readonly handler: Handler;
   readonly args: unknown[];
+  /** Undefined: the call is for no end user. */
+  readonly auth: Identity | undefined;
 }
 
 /** `lossless` also refuses an argument of which its schema would drop a field. */
@@ -40,11 +43,16 @@ export function resolve(
   validation: Validation,
 ): Invocation | string {
   let name: string, args: unknown[];
+  const auth = authOf(line);
+  if (auth === undefined && hasIdentity(line)) return invalid('the identity cannot be read');
   try {
-    [name, ...args] = readValue(line) as [string, ...unknown[]];
+    [name, ...args] = readValue(withoutIdentity(line)) as [string, ...unknown[]];
   } catch {
     return invalid('the call cannot be read, or is beyond the limits');
   }
+  const title = (): string => `${version.spec.name}.${typeof name === 'string' ? name : '?'}`;
+  if (auth !== undefined && version.exposed?.calls.includes(name) !== true)
+    return forbidden(`${title()} is not exposed to users`);
   try {
     const handler = (kind === 'query' ? version.queries : version.commands).get(name);
     if (handler === undefined)
@@ -56,17 +64,22 @@ export function resolve(
     if (handler.internal && kind === 'command') throw new TypeError('the command is internal');
     if (validation !== 'none' && handler.check !== undefined)
       args = handler.check(args, validation === 'lossless');
-    return { name, handler, args };
+    return { name, handler, args, auth };
   } catch (error) {
-    return invalid(
-      `${version.spec.name}.${typeof name === 'string' ? name : '?'}: ${describe(error).message}`,
-    );
+    return invalid(`${title()}: ${describe(error).message}`);
   }
 }
 
-/** The command or query of a line, which may have an idempotency key. */
+/** Undefined: the line has no identity, or one that is malformed. */
+export function authOf(line: string): Identity | undefined {
+  const text = identityIn(line);
+  const auth = text === undefined ? undefined : attempt(() => readValue(text));
+  return isIdentity(auth) ? auth : undefined;
+}
+
+/** The command or query of a line, which may have an identity and an idempotency key. */
 export function nameOf(line: string): string {
-  return attempt(() => String((readValue(decodeCommand(line).call) as unknown[])[0])) ?? '?';
+  return attempt(() => String((readValue(withoutIdentity(decodeCommand(line).call)) as unknown[])[0])) ?? '?';
 }
 
 /** @throws what the handler throws */
@@ -129,6 +142,10 @@ export function schedule(
 
 export function invalid(message: string): string {
   return failure({ kind: 'INVALID', message });
+}
+
+export function forbidden(message: string): string {
+  return failure({ kind: 'FORBIDDEN', message, rolledBack: true });
 }
 
 /** The answer for what a handler has thrown. */

@@ -1,9 +1,8 @@
 import { attempt } from '../attempt.js';
-import { createAjv } from '../schema-validators.js';
 import type { ArgumentSchema } from './definition.js';
 import { droppedField } from './dropped-fields.js';
-
-let ajv: ReturnType<typeof createAjv> | undefined;
+import { compileSchema } from './json-schemas.js';
+import { toPlainJson } from './plain-json.js';
 
 /** Returns the value that the handler gets. @throws Error with what is wrong */
 type Check = (value: unknown) => unknown;
@@ -45,6 +44,19 @@ export function argumentCheck(schemas: readonly ArgumentSchema[]): ArgumentCheck
   };
 }
 
+/** A JSON Schema describes a result as HTTP has it, and a Standard Schema the value itself. Neither changes it. */
+export function resultCheck(schema: ArgumentSchema): (result: unknown) => void {
+  const check = checkOf(schema);
+  const isJson = schema !== true && !('~standard' in schema);
+  return (result) => {
+    try {
+      check(isJson ? JSON.parse(toPlainJson(result)) : result);
+    } catch (cause) {
+      throw new TypeError(`the result does not fit "returns": ${(cause as Error).message}`, { cause });
+    }
+  };
+}
+
 /** One that takes anything, if the schema's library cannot tell. */
 export function jsonSchemaOf(schema: ArgumentSchema): object {
   if (schema === true) return {};
@@ -52,6 +64,15 @@ export function jsonSchemaOf(schema: ArgumentSchema): object {
   return (
     attempt(() => (schema['~standard'] as StandardJson).jsonSchema?.input({ target: 'draft-2020-12' })) ?? {}
   );
+}
+
+/** As {@link jsonSchemaOf}. In JSON, a result that is undefined becomes null. */
+export function resultSchemaOf(schema: ArgumentSchema): object {
+  const json = jsonSchemaOf(schema);
+  const isOptional = json !== schema && attempt(() => (checkOf(schema)(undefined), true)) === true;
+  if (!isOptional) return json;
+  const { $defs, $schema: _, ...rest } = json as Record<string, unknown>;
+  return { anyOf: [rest, { type: 'null' }], ...($defs !== undefined && { $defs }) };
 }
 
 function checkOf(schema: ArgumentSchema): Check {
@@ -74,11 +95,7 @@ function standardCheck(schema: Standard): Check {
 }
 
 function jsonCheck(schema: object): Check {
-  const validate = (ajv ??= createAjv({
-    strictTypes: false,
-    strictTuples: false,
-    addUsedSchema: false,
-  })).compile(schema);
+  const validate = compileSchema(schema);
   const fallback: unknown = Reflect.get(schema, 'default');
   return (value) => {
     if (value === undefined && fallback !== undefined) return structuredClone(fallback);

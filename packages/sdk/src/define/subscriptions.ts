@@ -6,13 +6,21 @@ import { readValue } from './values.js';
 const MAX_UNREAD_EVENTS = 8192;
 
 type Listener = (payload: unknown) => void;
+/** False: the event is for other users. */
+export type Accepts = (payload: unknown) => boolean;
+
+interface Subscription {
+  readonly accepts: Accepts;
+  readonly listener: Listener;
+  readonly onError: ((error: Error) => void) | undefined;
+}
 
 /** The listeners and loops of a client. */
 export class Subscriptions {
   /** Called when {@link names} or {@link wantsConnection} may have changed. */
   changed: () => void = () => undefined;
   readonly live = new LiveQueries(() => this.changed());
-  private readonly listeners = new Map<string, readonly Listener[]>();
+  private readonly listeners = new Map<string, Set<Subscription>>();
   private readonly resyncs = new Set<() => void>();
   private readonly loops = new Map<EventQueue<unknown>, () => void>();
 
@@ -28,17 +36,12 @@ export class Subscriptions {
     return this.any || this.resyncs.size > 0;
   }
 
-  on(name: string, given: Listener): () => void {
+  on(name: string, accepts: Accepts, listener: Listener, onError?: (error: Error) => void): () => void {
     const { listeners } = this;
-    const listener: Listener = (payload) => given(payload);
-    listeners.set(name, [...(listeners.get(name) ?? []), listener]);
+    const subscription = { accepts, listener, onError };
+    listeners.set(name, (listeners.get(name) ?? new Set<Subscription>()).add(subscription));
     this.changed();
-    return () => {
-      const others = listeners.get(name)?.filter((other) => other !== listener) ?? [];
-      if (others.length > 0) listeners.set(name, others);
-      else listeners.delete(name);
-      this.changed();
-    };
+    return () => this.remove(name, subscription);
   }
 
   onResync(listener: () => void): () => void {
@@ -47,7 +50,7 @@ export class Subscriptions {
     return () => void this.resyncs.delete(listener);
   }
 
-  loop(name: string): EventQueue<unknown> {
+  loop(name: string, accepts: Accepts): EventQueue<unknown> {
     const left = (): void => {
       this.loops.get(queue)?.();
       this.loops.delete(queue);
@@ -55,7 +58,7 @@ export class Subscriptions {
     const queue: EventQueue<unknown> = new EventQueue(MAX_UNREAD_EVENTS, { full: () => undefined, left });
     this.loops.set(
       queue,
-      this.on(name, (payload) => queue.push(payload)),
+      this.on(name, accepts, (payload) => queue.push(payload)),
     );
     return queue;
   }
@@ -63,7 +66,8 @@ export class Subscriptions {
   receive(text: string): void {
     for (const line of text.split('\n')) {
       const [name, payload] = readValue(line) as [string, unknown];
-      for (const listener of this.listeners.get(name) ?? []) safely(listener, payload);
+      for (const { accepts, listener } of [...(this.listeners.get(name) ?? [])])
+        if (accepts(payload)) safely(listener, payload);
     }
   }
 
@@ -81,7 +85,25 @@ export class Subscriptions {
     }
     loops.clear();
     this.live.end(reason);
+    if (reason !== undefined) this.refuseListeners(reason);
     this.changed = changed;
+  }
+
+  /** One without `onError` stays, for a later connection. */
+  private refuseListeners(reason: Error): void {
+    for (const [name, all] of this.listeners)
+      for (const subscription of all) {
+        const { onError } = subscription;
+        if (onError === undefined) continue;
+        this.remove(name, subscription);
+        queueMicrotask(() => onError(reason));
+      }
+  }
+
+  private remove(name: string, subscription: Subscription): void {
+    const all = this.listeners.get(name);
+    if (all?.delete(subscription) === true && all.size === 0) this.listeners.delete(name);
+    this.changed();
   }
 }
 

@@ -1,9 +1,17 @@
 import { actionsOf, type Action, type ActionFunction, type ActionOptions } from './actions/action.js';
 import { scheduleOf, type Schedule } from './cron.js';
-import type { EngineSpec, EventTypes, Handlers, SettingValues, Tokens } from './definition.js';
-import { argumentCheck, type ArgumentCheck } from './schemas.js';
+import type {
+  ArgumentSchema,
+  EngineSpec,
+  EventTypes,
+  Handlers,
+  SettingValues,
+  Tokens,
+} from './definition.js';
+import { argumentCheck, resultCheck, type ArgumentCheck } from './schemas.js';
 import { schemasOf, type TableSchema } from './tables/schema.js';
 import type { TableTypes } from './tables/table.js';
+import { exposureOf, type Exposure } from './users/exposure.js';
 import { DROP_ACTION, MIGRATE, RETRY_ACTION } from './wire.js';
 
 /** An `EngineSpec` or a `TablesSpec` without its types. */
@@ -17,6 +25,8 @@ export interface Spec extends Omit<Untyped, 'gone'> {
   readonly maxAttempts?: Readonly<Record<string, number>>;
   readonly maxBytes?: number;
   readonly queryTimeout?: Readonly<Record<string, number>>;
+  readonly expose?: Partial<Exposure>;
+  readonly returns?: Readonly<Record<string, ArgumentSchema>>;
 }
 type Untyped = EngineSpec<
   object,
@@ -32,6 +42,8 @@ type Untyped = EngineSpec<
 export interface Handler {
   readonly run: Handlers<object>[string];
   readonly check: ArgumentCheck | undefined;
+  /** @throws TypeError for a result that its schema refuses */
+  readonly checkResult: ((result: unknown) => void) | undefined;
   /** True: only timers and actions run it. */
   readonly internal: boolean;
 }
@@ -60,6 +72,8 @@ export interface Version {
   readonly maxAttempts: ReadonlyMap<string, number>;
   /** The milliseconds that each long query may take. */
   readonly queryTimeouts: ReadonlyMap<string, number>;
+  /** Undefined: it has no end users. */
+  readonly exposed: Exposure | undefined;
 }
 
 /** Below the shortest token timeout, that of a member. */
@@ -84,7 +98,16 @@ export function versionOf(
   earlier: Version | undefined,
   modules: readonly string[] = [],
 ): Version {
-  const { name, commands, queries = {}, internal = {}, actions = {}, schemas = {}, upgrade } = spec;
+  const {
+    name,
+    commands,
+    queries = {},
+    internal = {},
+    actions = {},
+    schemas = {},
+    returns = {},
+    upgrade,
+  } = spec;
   const demand = (holds: boolean, otherwise: string): void => {
     if (!holds) throw new TypeError(`defineEngine ${String(name)}: ${otherwise}`);
   };
@@ -95,14 +118,15 @@ export function versionOf(
         demand(isSynchronous(run), `${key} must be a synchronous function`);
         demand(!OF_CLIENTS.includes(key), `every client has a member "${key}": choose another name`);
         const check = Object.hasOwn(schemas, key) ? argumentCheck(schemas[key]!) : undefined;
-        return [key, { run: run.bind(all), check, internal: all === internal }];
+        const checkResult = Object.hasOwn(returns, key) ? resultCheck(returns[key]!) : undefined;
+        return [key, { run: run.bind(all), check, checkResult, internal: all === internal }];
       }),
     );
 
   const named = typeof name === 'string' && /^[a-z][a-z0-9-]{1,39}$/.test(name);
   demand(named, 'a name is a lower-case letter, then 1 to 39 of a-z, 0-9 and -');
   const known =
-    `${spec.tables === undefined ? 'state' : 'tables internal actions actionOptions cron maxAttempts maxBytes queryTimeout'} ${OPTIONS}`.split(
+    `${spec.tables === undefined ? 'state' : 'tables internal actions actionOptions cron maxAttempts maxBytes queryTimeout expose returns'} ${OPTIONS}`.split(
       ' ',
     );
   demand((spec.tables === undefined) !== (spec.state === undefined), 'it needs either "tables" or "state"');
@@ -124,6 +148,8 @@ export function versionOf(
     );
     demand(Array.isArray(list), `the schemas of ${key} must be a list, with one for each argument`);
   }
+  for (const key of Object.keys(returns))
+    demand(Object.hasOwn({ ...commands, ...queries }, key), `"returns" names ${key}, which it lacks`);
   for (const [key, value] of Object.entries(spec.settings ?? {}))
     demand(
       /^(string|number|boolean)$/.test(typeof value),
@@ -149,6 +175,10 @@ export function versionOf(
       demand(!Object.hasOwn({ ...offered, ...internal }, key), `${key} is an action, and a command or query`);
     for (const key of spec.actions === undefined ? [] : OF_ACTIONS)
       demand(!Object.hasOwn(spec.inject ?? {}, key), `the context of an action has a member "${key}"`);
+    demand(
+      spec.expose === undefined || !Object.hasOwn({ ...spec.tables, ...spec.inject }, 'auth'),
+      'with "expose", the context has a member "auth": choose another name, and give a table "storedAs"',
+    );
     demand((spec.maxBytes ?? 1) > 0, '"maxBytes" must be a positive number');
     demand(
       spec.handlerTimeout === Infinity || isWithin(spec.handlerTimeout ?? 10, 10, 60_000),
@@ -212,6 +242,9 @@ export function versionOf(
     cron: new Map(cron),
     maxAttempts,
     queryTimeouts,
+    exposed:
+      spec.expose &&
+      exposureOf(spec.expose, { calls: { ...commands, ...queries }, events: spec.events ?? {} }, demand),
   };
 }
 

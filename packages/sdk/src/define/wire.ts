@@ -7,6 +7,7 @@
 export * from './wire/answers.js';
 export * from './wire/commands.js';
 export * from './wire/events.js';
+export * from './wire/identities.js';
 export * from './wire/lines.js';
 export * from './wire/members.js';
 export * from './wire/repair.js';

@@ -10,6 +10,8 @@ export interface Client {
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
+  /** True: its user may only send requests that are `readOnly`. Absent in earlier releases. */
+  readonly readOnly?: boolean;
   /** The client has 1 MiB or more to read. An engine may refuse requests that would add to it. */
   readonly behind: boolean;
   /** The engine keeps its state for this connection here. */

@@ -182,6 +182,16 @@ const LINES: Readonly<Record<string, () => Promise<void>>> = {
     assert.throws(() => c.use(first, 2).on('rang' as never, () => undefined), /has no event rang/);
   },
 
+  async '`expose`, `returns`'() {
+    const { c, install } = await withRow();
+    await install(withMore({ expose: { calls: ['size'] }, returns: { find: { type: 'string' } } }), [1]);
+    const user = (node: number) => c.use(first, node).withOptions({ auth: { id: 'ada' } });
+    assert.equal(await user(1).size(), 1);
+    await assert.rejects(user(2).size(), { code: 'COTERIE_E_CALL_FORBIDDEN' });
+    await assert.rejects(c.use(first, 1).find('ada'), /does not fit "returns"/);
+    assert.deepEqual(await c.use(first, 2).find('ada'), [1]);
+  },
+
   async '`gone`'() {
     const { c, install } = await withRow();
     const visit = async (): Promise<number> => {

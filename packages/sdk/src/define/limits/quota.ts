@@ -9,6 +9,9 @@ import { usageOf, type Usage } from './usage.js';
 export const DEFAULT_MAX_BYTES = 256 * 1024 * 1024;
 /** The keys of a day at 20 calls a second, with 310 bytes for each. */
 const MAX_KEY_BYTES = 512 * 1024 * 1024;
+/** One end user gets this share of the room for keys, up to a limit. */
+const USER_KEY_SHARE = 1 / 16;
+const MAX_USER_KEY_BYTES = 8 * 1024 * 1024;
 /** Data leaves this share of the memory to bookkeeping. */
 const BOOKKEEPING_SHARE = 1 / 8;
 /** Beyond a limit for data, a command may still set the timer that cleans up. */
@@ -147,6 +150,17 @@ export class Quota {
     return new LimitError(
       'KEYS_FULL',
       `the idempotency keys have used up their ${inMib(this.keys.bytes)}: wait until some expire, or call without a key`,
+    );
+  }
+
+  get userKeyBytes(): number {
+    return Math.min(MAX_USER_KEY_BYTES, this.keys.bytes * USER_KEY_SHARE);
+  }
+
+  userKeysFull(): LimitError {
+    return new LimitError(
+      'KEYS_FULL',
+      "this user's idempotency keys have used up their room: wait until some expire",
     );
   }
 

@@ -2,7 +2,8 @@ import type { SettingValues } from '../definition.js';
 import { failed, nameOf } from '../invocation.js';
 import type { KeyInterval } from '../live/read-set.js';
 import type { Arena } from '../storage/arena.js';
-import type { QueryOutcome } from '../wire.js';
+import { errorForCaller } from '../users/user-errors.js';
+import { withoutIdentity, type QueryOutcome } from '../wire.js';
 
 /** A version of the tables, as queries read it. */
 export interface ReadView {
@@ -58,12 +59,12 @@ export function answered(answer: string): Evaluation {
 /** Reports the error of a query, and returns its answer. */
 export function failedQuery(line: string, error: unknown, report: (report: Report) => void): Evaluation {
   report({ kind: 'threw', where: `query ${queryName(line)}`, error, answered: true });
-  return answered(failed(error, true));
+  return answered(failed(errorForCaller(line, error), true));
 }
 
 const PLAIN_NAME = /^j\["([\w$]*)"/;
 
 /** As `nameOf`, and usually without parsing the arguments. */
 export function queryName(line: string): string {
-  return PLAIN_NAME.exec(line)?.[1] ?? nameOf(line);
+  return PLAIN_NAME.exec(withoutIdentity(line))?.[1] ?? nameOf(line);
 }

@@ -7,7 +7,7 @@ import type { Query } from '../queries.js';
 import { isDebuggerAttached } from '../tables/debugger.js';
 import { readValue, writeValue } from '../values.js';
 import { handlerLimitMs, type Version } from '../version.js';
-import { SUSPECT, success } from '../wire.js';
+import { SUSPECT, identityIn, success, withIdentity, withoutIdentity } from '../wire.js';
 import {
   answered,
   failedQuery,
@@ -139,7 +139,8 @@ export class NodeReads {
 
   private noteSuspect(line: string): boolean {
     try {
-      this.trials.suspect(writeValue((readValue(line) as unknown[]).slice(1)));
+      const call = writeValue((readValue(withoutIdentity(line)) as unknown[]).slice(1));
+      this.trials.suspect(withIdentity(identityIn(line), call));
       return true;
     } catch {
       return false;

@@ -1,6 +1,6 @@
 import type { SettingValues } from '../definition.js';
 import { NO_VALUE } from '../host.js';
-import { failed, invoke, resolve, type HandlerEnvironment } from '../invocation.js';
+import { failed, resolve, type HandlerEnvironment } from '../invocation.js';
 import { MAX_INTERVALS_OF_A_WATCH, ReadSet, cover } from '../live/read-set.js';
 import { STAMP } from '../storage/directory.js';
 import { Prefix, type Keyspace } from '../storage/keyspace.js';
@@ -9,6 +9,7 @@ import { hasDerived, readCatalog, type Catalog } from '../tables/catalog.js';
 import { Runtime } from '../tables/runtime.js';
 import { RealTimeLimit } from '../tables/time-limit.js';
 import { Transaction } from '../tables/transaction.js';
+import { errorForCaller, isConcealedBug } from '../users/user-errors.js';
 import { checkValue } from '../values.js';
 import type { Version } from '../version.js';
 import { queryName, type Evaluation, type ReadView } from './job.js';
@@ -65,8 +66,8 @@ export class QueryRunner {
       answer = typeof invocation === 'string' ? invocation : runtime.answer(invocation);
     } catch (error) {
       if (transaction.blocked === undefined && !this.needsNode)
-        runtime.environment.threw(`query ${queryName(line)}`, error, true);
-      answer = failed(error, true);
+        runtime.environment.threw(`query ${queryName(line)}`, error, !isConcealedBug(line, error));
+      answer = failed(errorForCaller(line, error), true);
     }
     this.end();
     if (this.needsNode) return { outcome: undefined };
@@ -84,7 +85,7 @@ export class QueryRunner {
     try {
       const invocation = resolve(line, runtime.version, 'query', 'lossless');
       if (typeof invocation === 'string') return NO_VALUE;
-      const value = invoke(invocation, runtime.context);
+      const value = runtime.result(invocation);
       checkValue(value);
       return transaction.blocked === undefined && !this.needsNode ? value : NO_VALUE;
     } catch {

@@ -5,6 +5,7 @@ import { Quota, SHORT_ANSWER_CHARS } from '../limits/quota.js';
 import { Prefix } from '../storage/keyspace.js';
 import { WriteSet } from '../storage/write-set.js';
 import { MAX_VALUE_BYTES } from '../values.js';
+import { ANSWER_UNDER_KEY } from '../wire.js';
 import { alterCatalog, hasDerived, noteMaintained, type Catalog, type DerivedIndex } from './catalog.js';
 import { firstPending } from './derived-entries.js';
 import type { TableMachine } from './machine.js';
@@ -91,8 +92,7 @@ export class Batch {
       runtime.timeLimit.begin(job, attempts);
       const answer = body(transaction);
       transaction.close();
-      this.accept(transaction, answer);
-      return answer;
+      return this.accept(transaction, answer);
     } catch (error) {
       return { error, blocked: transaction.blocked };
     } finally {
@@ -133,11 +133,16 @@ export class Batch {
       this.alter((catalog) => all(catalog).forEach((index) => (index.hasPending = hasPending(index))));
   }
 
-  /** @throws LimitError if the transaction exceeds a limit */
-  private accept({ writes, events, hasBriefKey, catalog }: Transaction, answer: string): void {
+  /** Returns the answer for the record. @throws LimitError if the transaction exceeds a limit */
+  private accept(
+    { writes, events, hasBriefKey, storesAnswer, catalog }: Transaction,
+    result: string,
+  ): string {
     let eventBytes = 0;
     for (const [name, line] of events) eventBytes += Buffer.byteLength(JSON.stringify(name) + line) + 2;
-    if (writes.bytes + eventBytes + Buffer.byteLength(answer) > MAX_TRANSACTION_BYTES)
+    const room = MAX_TRANSACTION_BYTES - writes.bytes - eventBytes;
+    const answer = storesAnswer && Buffer.byteLength(result) > room ? ANSWER_UNDER_KEY : result;
+    if (Buffer.byteLength(answer) > room)
       throw new LimitError(
         'TOO_LARGE',
         `its changes, events and answer have more than ${MAX_VALUE_BYTES} bytes`,
@@ -148,5 +153,6 @@ export class Batch {
     this.catalog = catalog;
     for (const event of events) this.events.push(event);
     this.otherBytes += eventBytes;
+    return answer;
   }
 }

@@ -1,11 +1,12 @@
-import { createHash } from 'node:crypto';
 import { failed, invalid } from '../invocation.js';
 import { decodeParts, encodePart, skipParts } from '../storage/keys.js';
 import { Prefix, firstWith, type Keyspace } from '../storage/keyspace.js';
 import { WriteSet } from '../storage/write-set.js';
 import { writeValue } from '../values.js';
-import { failure, isSuccess, type KeyedCommand } from '../wire.js';
+import { failure, isSuccess, withoutIdentity, type KeyedCommand } from '../wire.js';
 import type { Batch } from './batch.js';
+import { DIGEST_CHARS, digestOf, sortedDigestOf } from './call-digest.js';
+import { addKeyRow, bytesOfOwner, keyName, keyRow, sortedName } from './key-rows.js';
 import type { Transaction } from './transaction.js';
 
 const RETENTION_MS = 24 * 3_600_000;
@@ -14,7 +15,6 @@ const EXPIRY_STEP_MS = 60_000;
 const SHORT_EXPIRY_STEP_MS = 1000;
 /** A key that expires within this time, as those of `remote` do, soon returns its room. */
 const BRIEF_MS = 5 * 60_000;
-const DIGEST_CHARS = 22;
 
 /** A transaction or a batch. */
 interface Place {
@@ -23,33 +23,46 @@ interface Place {
 }
 
 interface KeyedCall {
-  readonly key: string;
+  /** The name of its row. */
+  readonly name: string;
   readonly expires: number | undefined;
+  /** Earlier releases compare only this one, so it stays the digest of the call as it was sent. */
   readonly digest: string;
+  readonly sortedDigest: string | undefined;
 }
 
-export function keyedCall({ key, expires, call }: KeyedCommand): KeyedCall {
-  const digest = createHash('sha256').update(call).digest('base64').slice(0, DIGEST_CHARS);
-  return { key: encodePart(key), expires, digest };
+/** Of an identity only the id counts: a new token may have other claims. */
+export function keyedCall({ key, expires, call: line }: KeyedCommand, user?: string): KeyedCall {
+  const call = withoutIdentity(line);
+  return { name: keyName(key, user), expires, digest: digestOf(call), sortedDigest: sortedDigestOf(call) };
 }
 
 /** The answer for a call that must not run. */
-export function recall(
-  { writes, now }: Place,
-  { key, expires = Infinity, digest }: KeyedCall,
-): string | undefined {
-  const known = writes.get(Prefix.idempotency + key);
-  if (known?.startsWith(digest) === true) return known.slice(DIGEST_CHARS);
+export function recall(batch: Batch, call: KeyedCall): string | undefined {
+  const { writes, now } = batch;
+  const { name, expires = Infinity, digest, sortedDigest = digest } = call;
+  const known = keyRow(writes, name);
   if (known !== undefined)
-    return invalid('the idempotency key was used for another command or other arguments');
-  if (now < expires) return undefined;
-  return failure({ kind: 'INVALID', message: 'the idempotency key has expired', data: writeValue({ now }) });
+    return known.startsWith(digest) || (keyRow(writes, sortedName(name)) ?? known).startsWith(sortedDigest)
+      ? known.slice(DIGEST_CHARS)
+      : invalid('the idempotency key was used for another command or other arguments');
+  if (now >= expires)
+    return failure({
+      kind: 'INVALID',
+      message: 'the idempotency key has expired',
+      data: writeValue({ now }),
+    });
+  const usedBytes = bytesOfOwner(writes, name);
+  if (usedBytes === 0 || usedBytes < batch.quota.userKeyBytes) return undefined;
+  // As in `rememberError`, a delayed copy of a call with an expiry may still run.
+  return failed(batch.quota.userKeysFull(), call.expires === undefined);
 }
 
 /** With an expiry a failure counts too: a delayed copy of the call must not succeed after its caller has got an error. */
 export function remember(transaction: Transaction, call: KeyedCall, answer: string): string {
   if (!isSuccess(answer) && call.expires === undefined) return answer;
   transaction.hasBriefKey = isBrief(transaction, call);
+  transaction.storesAnswer = true;
   store(transaction, call, answer);
   return answer;
 }
@@ -72,22 +85,20 @@ function isBrief({ now }: Place, { expires = Infinity }: KeyedCall): boolean {
   return expires <= now + BRIEF_MS;
 }
 
-function store({ writes, now }: Place, { key, expires, digest }: KeyedCall, answer: string): void {
+function store(
+  { writes, now }: Place,
+  { name, expires, digest, sortedDigest }: KeyedCall,
+  answer: string,
+): void {
   const step = expires === undefined ? EXPIRY_STEP_MS : SHORT_EXPIRY_STEP_MS;
   const expiry = Math.ceil(Math.min(expires ?? Infinity, now + RETENTION_MS) / step) * step;
-  writes.set(Prefix.idempotency + key, digest + answer, null);
-  writes.set(Prefix.idempotencyExpiry + encodePart(expiry) + key, '', null);
+  addKeyRow(writes, name, digest + answer, expiry);
+  if (sortedDigest !== undefined) addKeyRow(writes, sortedName(name), sortedDigest, expiry);
 }
 
 export function nextExpiry(keyspace: Keyspace): number {
   const first = firstWith(keyspace, Prefix.idempotencyExpiry);
   return first === undefined ? Infinity : (decodeParts(first[0].slice(1))[0] as number);
-}
-
-export function expireFirst(writes: WriteSet): void {
-  const [entry] = firstWith(writes, Prefix.idempotencyExpiry)!;
-  writes.set(entry, undefined, '');
-  writes.set(Prefix.idempotency + entry.slice(skipParts(entry, 1, 1)), undefined);
 }
 
 /**

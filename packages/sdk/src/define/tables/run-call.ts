@@ -1,9 +1,10 @@
 import { attempt } from '../../attempt.js';
-import { failed, invalid, nameOf, resolve } from '../invocation.js';
+import { authOf, failed, invalid, nameOf, resolve } from '../invocation.js';
 import { enforce, type Trials } from '../isolation/trials.js';
 import type { Peers } from '../peers.js';
+import { errorForCaller, isConcealedBug } from '../users/user-errors.js';
 import { readValue } from '../values.js';
-import { REPAIR, decodeCommand, isSuccess, type Repair } from '../wire.js';
+import { ANSWER_UNDER_KEY, REPAIR, decodeCommand, hasIdentity, isSuccess, type Repair } from '../wire.js';
 import { operate } from '../work/operator-commands.js';
 import type { Batch } from './batch.js';
 import type { RunCall } from './call-queue.js';
@@ -25,10 +26,12 @@ export function runCall(batch: Batch, call: ClientCall, peers: Peers, trials: Tr
   const { runtime } = batch;
   const command = decodeCommand(call.line);
   if (command.kind === 'unreadableKey') return invalid('the idempotency key cannot be read');
-  const keyed = command.kind === 'keyed' ? keyedCall(command) : undefined;
+  const line = command.call;
+  const user = authOf(line)?.id;
+  if (user === undefined && hasIdentity(line)) return invalid('the identity cannot be read');
+  const keyed = command.kind === 'keyed' ? keyedCall(command, user) : undefined;
   const known = keyed && recall(batch, keyed);
   if (known !== undefined) return known;
-  const line = command.call;
   let name: string | undefined;
   const run = (transaction: Transaction): string => {
     enforce(trials.verdict({ kind: 'command', line, caller: call.caller }, call.isSuspect), transaction);
@@ -42,6 +45,7 @@ export function runCall(batch: Batch, call: ClientCall, peers: Peers, trials: Tr
       name = invocation.name;
       return runtime.answer(invocation);
     }
+    if (hasIdentity(line)) return invocation;
     const [builtIn, argument] = [attempt(() => readValue(line))].flat() as unknown[];
     if (builtIn !== REPAIR)
       return operate(transaction, builtIn, argument, (work) => peers.noneRuns(work)) ?? invocation;
@@ -53,8 +57,13 @@ export function runCall(batch: Batch, call: ClientCall, peers: Peers, trials: Tr
   );
   if (typeof result !== 'string' && result.blocked !== undefined) return { blocked: result.blocked };
   name ??= nameOf(line);
-  batch.outcomes.push([name, typeof result !== 'string' || !isSuccess(result), call.arrived]);
+  batch.outcomes.push([
+    name,
+    typeof result !== 'string' || !(isSuccess(result) || result === ANSWER_UNDER_KEY),
+    call.arrived,
+  ]);
   if (typeof result === 'string') return result;
-  batch.errors.push([`command ${name}`, result.error, true]);
-  return keyed === undefined ? failed(result.error, true) : rememberError(batch, keyed, result.error);
+  batch.errors.push([`command ${name}`, result.error, !isConcealedBug(line, result.error)]);
+  const error = errorForCaller(line, result.error);
+  return keyed === undefined ? failed(error, true) : rememberError(batch, keyed, error);
 }

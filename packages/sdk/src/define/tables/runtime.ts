@@ -63,6 +63,9 @@ export class Runtime {
         return running().caller;
       },
     };
+    // Without `expose`, a table or an injected object may have this name.
+    if (version.exposed !== undefined)
+      Object.defineProperty(own, 'auth', { get: () => running().auth, enumerable: true });
     // A spread would call the getters.
     this.context = Object.freeze(
       Object.defineProperties(own, Object.getOwnPropertyDescriptors(environment.injected(version))),
@@ -80,8 +83,16 @@ export class Runtime {
 
   /** @throws what the handler throws */
   answer(invocation: Invocation): string {
+    return success(writeValue(this.result(invocation)));
+  }
+
+  /** As {@link answer}, without serialising. */
+  result(invocation: Invocation): unknown {
+    this.transaction!.auth = invocation.auth;
     const value = invoke(invocation, this.context);
     // An arrow function that ends with `set` returns the table.
-    return value instanceof TableView ? success() : success(writeValue(value));
+    const result = value instanceof TableView ? undefined : value;
+    invocation.handler.checkResult?.(result);
+    return result;
   }
 }

@@ -13,7 +13,8 @@ import { dueOn, explain, recordFailure, recordObstacle } from '../work/failures.
 import { isTerminal } from '../work/terminal-error.js';
 import type { Aborted, Batch } from './batch.js';
 import { CronJobs } from './cron-jobs.js';
-import { expireFirst, nextExpiry } from './idempotency.js';
+import { nextExpiry } from './idempotency.js';
+import { expireFirst } from './key-rows.js';
 import { isTemporary } from './rows.js';
 import { TimeLimitError } from './terminable.js';
 

@@ -35,6 +35,15 @@ export interface TablePage<K, Row> {
 /** A field of the rows, or several for a compound index. A row in which one is null or undefined is not in the index. */
 export type IndexFields<Row> = (keyof Row & string) | readonly (keyof Row & string)[];
 
+/** The fields of each index of a table. This one stands for indexes that the compiler does not know. */
+type AnyIndex = string[];
+/** The fields that have an index of their own. */
+type SingleFields<Indexes> = Indexes extends [infer Field]
+  ? Field
+  : AnyIndex extends Indexes
+    ? string
+    : never;
+
 /** Finds the rows of a table by the values of fields. Rows with equal values come in the order of their keys. */
 export interface TableIndex<Row, K, Value> {
   /** The first row with this value. */
@@ -49,7 +58,7 @@ export interface TableIndex<Row, K, Value> {
 }
 
 /** A table in a query: a `ReadonlyMap` in the order of its keys. */
-export interface ReadonlyEngineTable<Row, K = string> extends Iterable<[K, Row]> {
+export interface ReadonlyEngineTable<Row, K = string, Indexes = AnyIndex> extends Iterable<[K, Row]> {
   readonly size: number;
   get(key: K): Row | undefined;
   has(key: K): boolean;
@@ -62,14 +71,18 @@ export interface ReadonlyEngineTable<Row, K = string> extends Iterable<[K, Row]>
   count(bounds?: KeyBounds<K>): number;
   forEach(visit: (row: Row, key: K) => void): void;
   /** The index on these fields, which the table must declare. */
-  by<F extends keyof Row & string>(field: F): TableIndex<Row, K, NonNullable<Row[F]>>;
-  by<F extends (keyof Row & string)[]>(
+  by<F extends keyof Row & string & SingleFields<Indexes>>(field: F): TableIndex<Row, K, NonNullable<Row[F]>>;
+  by<F extends (keyof Row & string)[] & Indexes>(
     ...fields: F
-  ): TableIndex<Row, K, { [At in keyof F]: NonNullable<Row[F[At]]> }>;
+  ): TableIndex<Row, K, { [At in keyof F]: NonNullable<Row[F[At] & keyof Row]> }>;
 }
 
 /** A table in a command. Changes to a row that it has returned are saved when the command returns. */
-export interface EngineTable<Row, K = string> extends ReadonlyEngineTable<Row, K> {
+export interface EngineTable<Row, K = string, Indexes = AnyIndex> extends ReadonlyEngineTable<
+  Row,
+  K,
+  Indexes
+> {
   set(key: K, row: Row): this;
   delete(key: K): boolean;
   /** After a large table is cleared, calls that use it wait until its rows are deleted. */
@@ -99,27 +112,50 @@ export interface EngineTableOptions<Row> {
 declare const holds: unique symbol;
 
 /** Declares a table with rows `Row` under keys `K`. */
-export interface TableType<Row, K> {
-  readonly [holds]?: readonly [K, Row];
+export interface TableType<Row, K, Indexes = AnyIndex> {
+  readonly [holds]?: readonly [K, Row, Indexes];
   readonly options: object;
 }
 
-/** For `tables` of a definition: `{ users: table<User>({ unique: ['email'] }) }`. */
+/** What `table` returns. Its methods add an index, as the options do. The compiler then refuses `by` for any other. */
+export interface TableBuilder<Row, K, Indexes = AnyIndex> extends TableType<Row, K, Indexes> {
+  index<F extends [keyof Row & string, ...(keyof Row & string)[]]>(
+    ...fields: F
+  ): TableBuilder<Row, K, Indexes | F>;
+  /** No two rows may have the same value when a command returns. */
+  unique<F extends [keyof Row & string, ...(keyof Row & string)[]]>(
+    ...fields: F
+  ): TableBuilder<Row, K, Indexes | F>;
+}
+
+/** For `tables` of a definition: `{ users: table<User>().unique('email') }`. */
 // As in JavaScript, where rows have no declared type.
 // oxlint-disable-next-line typescript/no-explicit-any
 export function table<Row = any, K extends RowKey = string>(
-  options: NoInfer<EngineTableOptions<Row>> = {},
-): TableType<NoInfer<Row>, NoInfer<K>> {
-  return { options };
+  options?: NoInfer<EngineTableOptions<Row>> & { readonly indexes?: never; readonly unique?: never },
+): TableBuilder<NoInfer<Row>, NoInfer<K>, never>;
+/** With indexes in the options. TypeScript infers nothing beside an explicit `Row`, so `by` is then checked only at run time. */
+// oxlint-disable-next-line typescript/no-explicit-any
+export function table<Row = any, K extends RowKey = string>(
+  options?: NoInfer<EngineTableOptions<Row>>,
+): TableBuilder<NoInfer<Row>, NoInfer<K>>;
+export function table(options: EngineTableOptions<Record<string, unknown>> = {}): object {
+  const adding =
+    (list: 'indexes' | 'unique') =>
+    (...fields: string[]): object =>
+      table<Record<string, unknown>>({ ...options, [list]: [...(options[list] ?? []), fields] });
+  return { options, index: adding('indexes'), unique: adding('unique') };
 }
 
 export type TableTypes = Readonly<Record<string, TableType<unknown, unknown>>>;
 export type TablesOf<T> = {
-  readonly [N in keyof T]: T[N] extends TableType<infer Row, infer K> ? EngineTable<Row, K> : never;
+  readonly [N in keyof T]: T[N] extends TableType<infer Row, infer K, infer Indexes>
+    ? EngineTable<Row, K, Indexes>
+    : never;
 };
 export type ReadonlyTablesOf<T> = {
-  readonly [N in keyof T]: T[N] extends TableType<infer Row, infer K>
-    ? ReadonlyEngineTable<Readonly<Row>, K>
+  readonly [N in keyof T]: T[N] extends TableType<infer Row, infer K, infer Indexes>
+    ? ReadonlyEngineTable<Readonly<Row>, K, Indexes>
     : never;
 };
 /** The rows of all tables, as tests see them. */

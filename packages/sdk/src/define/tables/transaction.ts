@@ -2,6 +2,7 @@ import type { Effects, Emitted } from '../invocation.js';
 import { LimitError } from '../limit-error.js';
 import { pairsWith, type Keyspace } from '../storage/keyspace.js';
 import { WriteSet } from '../storage/write-set.js';
+import type { Identity } from '../users/identity.js';
 import { MAX_VALUE_BYTES } from '../values.js';
 import { alterCatalog, indexPrefix, named, type Catalog } from './catalog.js';
 import { OpenTable } from './open-table.js';
@@ -16,6 +17,10 @@ export class Transaction implements Effects {
   blocked: string | undefined;
   /** True: it stores an idempotency key that expires within minutes. */
   hasBriefKey = false;
+  /** True: its writes have its answer, under an idempotency key. */
+  storesAnswer = false;
+  /** The end user for whom it runs. */
+  auth: Identity | undefined;
   private readonly tables: OpenTable[] = [];
 
   /** @param caller undefined for a query */

@@ -13,7 +13,7 @@ function isLimit(kind: unknown): kind is Limit {
 }
 
 export interface Failure {
-  readonly kind: 'FAILED' | 'INVALID' | 'UNANSWERED' | 'FATAL' | Limit;
+  readonly kind: 'FAILED' | 'INVALID' | 'FORBIDDEN' | 'UNANSWERED' | 'FATAL' | Limit;
   readonly message: string;
   /** The name of the error that was thrown. */
   readonly name?: string;
@@ -40,6 +40,12 @@ export function failure(what: Failure): string {
   const limit = isLimit(what.kind) && { kind: 'FAILED', limit: what.kind };
   return FAILURE + JSON.stringify({ ...what, ...limit, message: what.message.slice(0, MAX_MESSAGE_CHARS) });
 }
+
+/** In place of an answer that fits into a record only once, where its idempotency key has it. Clients repeat the call. */
+export const ANSWER_UNDER_KEY = failure({
+  kind: 'UNANSWERED',
+  message: 'it has taken effect: repeat it with its idempotency key to get the answer',
+});
 
 export function isSuccess(answer: string): boolean {
   return answer[0] === VALUE;

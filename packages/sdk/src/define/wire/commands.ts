@@ -1,5 +1,6 @@
 import { attempt } from '../../attempt.js';
 import { isFailure } from './answers.js';
+import { hasIdentity, identityIn, withIdentity, withoutIdentity } from './identities.js';
 
 /* The lines of a batch of commands. */
 
@@ -37,7 +38,14 @@ export function encodeKeyedCommand({ call, key, expires }: Omit<KeyedCommand, 'k
   return `${KEYED}${JSON.stringify(expires === undefined ? key : [key, expires])}\t${call}`;
 }
 
+/** Its `call` keeps the identity. */
 export function decodeCommand(line: string): Command {
+  if (!hasIdentity(line)) return decodeKey(line);
+  const command = decodeKey(withoutIdentity(line));
+  return { ...command, call: withIdentity(identityIn(line), command.call) };
+}
+
+function decodeKey(line: string): Command {
   if (line[0] !== KEYED) return { kind: 'plain', call: line };
   const tab = line.indexOf('\t');
   const call = line.slice(tab + 1);

@@ -1,0 +1,48 @@
+import { createRequire } from 'node:module';
+import type { Ajv, ValidateFunction } from 'ajv';
+
+/** The module of ajv for each dialect. */
+const DIALECTS = { latest: 'ajv/dist/2020.js', draft2019: 'ajv/dist/2019.js', draft7: 'ajv' } as const;
+type Dialect = keyof typeof DIALECTS;
+
+/** OpenAPI and editors add these, and `x-…`. Other unknown keywords are refused, because a misspelt one would check nothing. */
+const ANNOTATIONS = ['example', 'externalDocs', 'xml', 'discriminator', 'markdownDescription'];
+
+const compilers = new Map<Dialect, Ajv>();
+
+/** Compiles an author's JSON Schema in the dialect that it names. @throws Error for an invalid one */
+export function compileSchema({ $schema, ...schema }: { readonly $schema?: unknown }): ValidateFunction {
+  if ($schema !== undefined) return compileAs(dialectOf(String($schema)), schema);
+  try {
+    return compileAs('latest', schema);
+  } catch (error) {
+    // Generators such as TypeBox write the tuples of draft 7 without naming it.
+    if (!JSON.stringify(schema).includes('"items":[')) throw error;
+    return compileAs('draft7', schema);
+  }
+}
+
+function dialectOf(uri: string): Dialect {
+  if (/draft-0[67]/.test(uri)) return 'draft7';
+  if (uri.includes('2019-09')) return 'draft2019';
+  if (uri.includes('2020-12')) return 'latest';
+  throw new TypeError(`the schema's dialect ${uri} is none of draft 6, 7, 2019-09 and 2020-12`);
+}
+
+function compileAs(dialect: Dialect, schema: object): ValidateFunction {
+  const ajv = compilers.get(dialect) ?? createCompiler(dialect);
+  compilers.set(dialect, ajv);
+  for (const [, keyword] of JSON.stringify(schema).matchAll(/"(x-[\w$:-]+)":/g))
+    if (ajv.RULES.keywords[keyword!] !== true) ajv.addKeyword(keyword!);
+  return ajv.compile(schema);
+}
+
+/** Loading ajv takes long, so only engines with JSON Schemas pay for it. */
+function createCompiler(dialect: Dialect): Ajv {
+  const require = createRequire(import.meta.url);
+  const { default: Compiler } = require(DIALECTS[dialect]) as { default: typeof Ajv };
+  const ajv = new Compiler({ strictTypes: false, strictTuples: false, addUsedSchema: false });
+  (require('ajv-formats') as (ajv: Ajv) => void)(ajv);
+  for (const keyword of ANNOTATIONS) if (ajv.RULES.keywords[keyword] !== true) ajv.addKeyword(keyword);
+  return ajv;
+}

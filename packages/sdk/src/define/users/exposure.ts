@@ -1,0 +1,59 @@
+import type { Identity } from './identity.js';
+
+/** Who hears an event: all users, or those for whom each of these fields of the payload matches the named field of their identity. */
+export type EventFilter = true | Readonly<Record<string, string>>;
+
+/** What an engine opens to end users. */
+export interface Exposure {
+  readonly calls: readonly string[];
+  readonly events: Readonly<Record<string, EventFilter>>;
+}
+
+/** Checks the key `expose` of a definition. @param demand throws unless the condition holds */
+export function exposureOf(
+  given: Partial<Exposure>,
+  offered: { readonly calls: object; readonly events: object },
+  demand: (holds: boolean, otherwise: string) => void,
+): Exposure {
+  const { calls = [], events = {} } = given;
+  demand(
+    isRecord(given) && Object.keys(given).every((key) => /^(auth|calls|events)$/.test(key)),
+    '"expose" is an object with auth, calls and events',
+  );
+  demand(Array.isArray(calls), '"expose.calls" is a list of names');
+  for (const name of calls)
+    demand(Object.hasOwn(offered.calls, name), `"expose.calls" names ${name}, which is no command or query`);
+  demand(isRecord(events), '"expose.events" has a filter for each event');
+  for (const [name, filter] of Object.entries(events)) {
+    demand(Object.hasOwn(offered.events, name), `"expose.events" names ${name}, which is no event`);
+    const fields: unknown[] = isRecord(filter) ? Object.values(filter) : [];
+    demand(
+      filter === true || (fields.length > 0 && fields.every((field) => typeof field === 'string')),
+      `the filter of ${name} is true, or pairs fields of the payload and the identity: { owner: 'id' }`,
+    );
+  }
+  return { calls: [...calls], events };
+}
+
+/** Undefined: no user may listen to it. */
+export function filterOf(exposure: Exposure | undefined, event: string): EventFilter | undefined {
+  return exposure !== undefined && Object.hasOwn(exposure.events, event) ? exposure.events[event] : undefined;
+}
+
+/** A list on either side matches by any of its items. A missing field matches nothing. */
+export function hears(filter: EventFilter, auth: Identity, payload: unknown): boolean {
+  if (filter === true) return true;
+  return Object.entries(filter).every(([field, claim]) => {
+    const own = valuesOf(auth, claim);
+    return valuesOf(payload, field).some((value) => own.includes(value));
+  });
+}
+
+function valuesOf(holder: unknown, field: string): unknown[] {
+  if (!isRecord(holder) || !Object.hasOwn(holder, field)) return [];
+  return [holder[field]].flat().filter((value) => value !== undefined && value !== null);
+}
+
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
