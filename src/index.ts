@@ -7,7 +7,8 @@ export * from '@coterie/engine-history/client';
 export * from '@coterie/engine-locks/client';
 export * from '@coterie/engine-quorum/client';
 export * from '@coterie/engine-sam/client';
-export { remote } from '@coterie/http/client';
+export { jwt } from '@coterie/http';
+export { RemoteError, remote } from '@coterie/http/client';
 export * from '@coterie/member';
 export { backup } from '@coterie/store-leveldb/client';
 export { CoterieError, CsError } from '@coterie/sdk';
@@ -16,10 +17,12 @@ export {
   TerminalError,
   defineEngine,
   event,
+  identity,
   table,
   use,
   type EngineClient,
   type EngineTable,
+  type Identity,
   type TransactionContext,
 } from '@coterie/sdk/define';
 export { json } from '@coterie/sdk/json';

@@ -1,9 +1,9 @@
 import type { IncomingMessage } from 'node:http';
-import { parsePlainJson, type CallOptions } from '@coterie/sdk/define';
-import { EXPIRES_HEADER, KEY_HEADER, TYPED_JSON } from './client/protocol.js';
+import { checkIdentity, parsePlainJson, type CallOptions, type Identity } from '@coterie/sdk/define';
+import { EXPIRES_HEADER, KEY_HEADER, TYPED_JSON, type CallEnvelope } from './client/protocol.js';
 import { fromTypedJson } from './client/typed-json.js';
 import { MAX_BODY_BYTES, PEER_TIMEOUT_MS } from './limits.js';
-import { Refusal } from './problem.js';
+import { Refusal, invalidCall } from './problem.js';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
@@ -12,8 +12,10 @@ export async function readBody(
   request: IncomingMessage & { body?: unknown },
   reserve: (bytes: number) => void,
 ): Promise<string> {
-  // A parser of the application has read it.
-  if (request.readableEnded) return request.body === undefined ? '' : JSON.stringify(request.body);
+  if (request.readableEnded) return parsedBody(request);
+  if (request.destroyed) throw new Refusal(400, 'the body is incomplete');
+  if (!/^(identity)?$/i.test(request.headers['content-encoding'] ?? ''))
+    throw new Refusal(415, 'send the body without a Content-Encoding');
   const chunks: Buffer[] = [];
   let bytes = 0;
   let timer: NodeJS.Timeout | undefined;
@@ -21,7 +23,7 @@ export async function readBody(
     const take = (chunk: Buffer): void => {
       try {
         if ((bytes += chunk.length) > MAX_BODY_BYTES)
-          throw new Refusal(413, `a body has ${MAX_BODY_BYTES} bytes at most`);
+          throw invalidCall(413, `a body has ${MAX_BODY_BYTES} bytes at most`);
         reserve(chunk.length);
         chunks.push(chunk);
       } catch (error) {
@@ -46,28 +48,94 @@ export async function readBody(
   }
 }
 
-/** Any content type but the typed client's is read as JSON, because curl and others send that of forms by default. @throws Refusal */
-export function argumentsOf(text: string, { headers }: IncomingMessage): unknown[] {
-  if (text.trim() === '') return [];
-  let args: unknown;
-  try {
-    args = headers['content-type'] === TYPED_JSON ? fromTypedJson(text) : parsePlainJson(text);
-  } catch (error) {
-    throw new Refusal(400, `the arguments cannot be read: ${(error as Error).message}`);
-  }
-  if (!Array.isArray(args)) throw new Refusal(400, 'the arguments are a JSON array, such as ["tea", 2]');
-  return args;
+/** The body that a parser of the application has read. @throws Refusal */
+function parsedBody(request: IncomingMessage & { body?: unknown }): string {
+  if (!hasBody(request)) return '';
+  if (request.body === undefined)
+    throw new Refusal(500, 'the application has consumed the body: mount the handler before what reads it');
+  return JSON.stringify(request.body, (_, value: unknown) => {
+    if (typeof value === 'number' && !Number.isFinite(value))
+      throw new Refusal(400, 'a number is out of range');
+    return value;
+  });
+}
+
+function hasBody({ headers }: IncomingMessage): boolean {
+  return headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
+}
+
+/** Arguments in the wrong place, or under a misspelt name, must not become a call without arguments. @throws Refusal */
+export function argumentsInUrl(request: IncomingMessage, search: string): string {
+  if (hasBody(request)) throw new Refusal(400, 'a GET has no body: use POST, or the parameter args');
+  const [parameter, ...others] = search.split('&').filter((each) => each !== '');
+  if (parameter === undefined) return '';
+  if (others.length > 0 || !/^args(=|$)/.test(parameter))
+    throw new Refusal(400, 'the only parameter is args, a JSON array');
+  return decoded(parameter.slice('args='.length).replaceAll('+', ' '));
 }
 
 /** @throws Refusal */
-export function idempotencyOf({ headers }: IncomingMessage): CallOptions | undefined {
-  const { [KEY_HEADER]: key, [EXPIRES_HEADER]: expires } = headers;
-  if (typeof key !== 'string') return undefined;
-  if (expires !== undefined && !/^\d{1,15}$/.test(String(expires)))
-    throw new Refusal(400, `${EXPIRES_HEADER} is a number of milliseconds since 1970`);
+export function refuseParameters(search: string): void {
+  if (search !== '')
+    throw new Refusal(
+      400,
+      'this request takes no parameters in its URL: a POST has its arguments in the body',
+    );
+}
+
+/** @throws Refusal */
+export function decoded(part: string): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    throw new Refusal(400, 'the URL is not percent-encoded UTF-8');
+  }
+}
+
+/** Any content type but the typed client's is read as JSON, because curl and others send that of forms by default. @throws Refusal */
+export function callOf(text: string, { headers }: IncomingMessage): CallEnvelope {
+  if (text.trim() === '') return { args: [] };
+  const isTyped = headers['content-type']?.split(';')[0]!.trim().toLowerCase() === TYPED_JSON;
+  let value: unknown;
+  try {
+    value = isTyped ? fromTypedJson(text) : parsePlainJson(text);
+  } catch (error) {
+    throw new Refusal(400, `the arguments cannot be read: ${(error as Error).message}`);
+  }
+  if (Array.isArray(value)) return { args: value };
+  const { args, auth, idempotencyKey = '', ...unknown } = (value ?? {}) as Partial<CallEnvelope>;
+  if (
+    !isTyped ||
+    !Array.isArray(args) ||
+    typeof idempotencyKey !== 'string' ||
+    Object.keys(unknown).length > 0
+  )
+    throw new Refusal(400, 'the arguments are a JSON array, such as ["tea", 2]');
+  if (Object.hasOwn(value as object, 'auth')) identityOf(auth);
+  return value as CallEnvelope;
+}
+
+/** @throws Refusal */
+export function identityOf(auth: unknown): Identity {
+  try {
+    checkIdentity(auth);
+    return auth as Identity;
+  } catch (error) {
+    throw invalidCall(400, (error as Error).message);
+  }
+}
+
+/** @param inBody a key that no header can carry @throws Refusal */
+export function idempotencyOf(request: IncomingMessage, inBody: string | undefined): CallOptions | undefined {
+  const { [KEY_HEADER]: header, [EXPIRES_HEADER]: expires } = request.headers;
+  const lines = request.rawHeaders.filter((name, at) => at % 2 === 0 && name.toLowerCase() === KEY_HEADER);
+  if (lines.length + Number(inBody !== undefined) > 1)
+    throw new Refusal(400, 'a call has one idempotency key');
   // The header's specification puts the key in quotes, and most clients do not.
-  return {
-    idempotencyKey: key.replace(/^"(.*)"$/, '$1'),
-    idempotencyExpires: expires === undefined ? undefined : Number(expires),
-  };
+  const key = inBody ?? (header as string | undefined)?.replace(/^"(.*)"$/, '$1');
+  if (expires === undefined) return key === undefined ? undefined : { idempotencyKey: key };
+  if (key === undefined) throw new Refusal(400, `${EXPIRES_HEADER} needs ${KEY_HEADER}`);
+  if (!/^\d{1,15}$/.test(String(expires)))
+    throw invalidCall(400, `${EXPIRES_HEADER} is a number of milliseconds since 1970`);
+  return { idempotencyKey: key, idempotencyExpires: Number(expires) };
 }

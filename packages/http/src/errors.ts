@@ -3,7 +3,7 @@ import { declareErrors } from '@coterie/sdk';
 export const errors = declareErrors({
   COTERIE_E_HTTP_REFUSED: {
     meaning:
-      'A node has refused an HTTP request before it reached the engine: its token, path, method, size or JSON is wrong. Nothing has changed.',
+      'A node has refused an HTTP request before it reached the engine: its credential, origin, path, method, size or JSON is wrong. Nothing has changed.',
     remedy: 'See the message, and the status in "statusCode".',
   },
   COTERIE_E_HTTP_UNAVAILABLE: {
@@ -11,6 +11,16 @@ export const errors = declareErrors({
       'A node cannot serve an HTTP request now: it does not reach the engine, or is at one of its limits.',
     remedy:
       'Repeat the request on another node, with the same idempotency key. The typed client does so by itself.',
+  },
+  COTERIE_W_HTTP_AUTHENTICATE: {
+    meaning:
+      'The function "authenticate" has thrown or has returned no valid identity, or the keys for JWTs cannot be fetched. Requests of end users fail meanwhile.',
+    remedy: 'See the message. To refuse a request, return undefined.',
+  },
+  COTERIE_W_HTTP_CREDENTIALS: {
+    meaning:
+      'A file that the section http names has become unusable. What it no longer lists validly is revoked. A certificate stays in use until a valid one replaces it.',
+    remedy: 'Correct what the message names. The daemon reads the files again by itself.',
   },
   COTERIE_W_HTTP_CLEARTEXT: {
     meaning: 'Other machines can reach the HTTP port, and tokens and data travel without encryption.',

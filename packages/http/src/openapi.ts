@@ -1,10 +1,19 @@
 import type { EngineDescription } from '@coterie/sdk/define';
 import { EVENT_STREAM, PROBLEM_JSON } from './client/protocol.js';
+import { embedded } from './embedded-schema.js';
 
 const JSON_TYPE = 'application/json';
 const STREAM = { [EVENT_STREAM]: { schema: { type: 'string' } } };
-const RESULT = { [JSON_TYPE]: { schema: {} } };
 const FAILURES = { default: { $ref: '#/components/responses/Problem' } };
+
+/** A string, because generated clients would send an array as one parameter for each item, without their types. */
+const ARGS = {
+  name: 'args',
+  in: 'query',
+  description:
+    'The arguments as the text of a JSON array, such as ["tea"]. POST takes them with their types.',
+  schema: { type: 'string', contentMediaType: JSON_TYPE },
+};
 
 const COMPONENTS = {
   securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
@@ -46,29 +55,34 @@ export function openApiOf(engines: readonly EngineDescription[]): object {
   const paths: Record<string, object> = {};
   const schemas: Record<string, object> = {};
   for (const engine of engines) {
-    const { name, commands, queries, events, tables } = engine;
+    const { name, commands, queries, events, tables, resultSchemas = {} } = engine;
     for (const method of [...commands, ...queries]) {
       const id = `${name}.${method.replace(/[^\w]/g, (character) => `-${character.charCodeAt(0)}-`)}`;
       const pointer = `#/components/schemas/${id}`;
       schemas[id] = argumentsSchema(engine, method, pointer);
       const content = { [JSON_TYPE]: { schema: { $ref: pointer } } };
+      const resultPointer = `${pointer}.result`;
+      const returns = Object.hasOwn(resultSchemas, method) ? resultSchemas[method] : undefined;
+      if (returns !== undefined) schemas[`${id}.result`] = embedded(returns, resultPointer);
+      const result = { [JSON_TYPE]: { schema: returns === undefined ? {} : { $ref: resultPointer } } };
       const operation = { operationId: id, tags: [name] };
       const path = `/${name}/${encodeURIComponent(method)}`;
       if (queries.includes(method)) {
         const responses = {
           200: {
-            description: 'The result. As server-sent events: now, and after each change.',
-            content: { ...RESULT, ...STREAM },
+            // With a second content type, generators would make the method a stream.
+            description: `The result. With "Accept: ${EVENT_STREAM}", as server-sent events: now, and after each change.`,
+            content: result,
           },
           ...FAILURES,
         };
         paths[path] = {
-          get: { ...operation, parameters: [{ name: 'args', in: 'query', content }], responses },
+          get: { ...operation, parameters: [ARGS], responses },
           post: { ...operation, operationId: `${id}.post`, requestBody: { content }, responses },
         };
       } else {
         const parameters = tables === undefined ? [] : [{ $ref: '#/components/parameters/IdempotencyKey' }];
-        const responses = { 200: { description: 'The result.', content: RESULT }, ...FAILURES };
+        const responses = { 200: { description: 'The result.', content: result }, ...FAILURES };
         paths[path] = { post: { ...operation, parameters, requestBody: { content }, responses } };
       }
     }
@@ -101,11 +115,4 @@ function argumentsSchema(
   if (given === undefined) return { type: 'array', items: {} };
   const prefixItems = given.map((schema, at) => embedded(schema, `${pointer}/prefixItems/${at}`));
   return { type: 'array', ...(given.length > 0 && { prefixItems }), maxItems: given.length };
-}
-
-/** A schema's references to itself have to lead to its place in the document. */
-function embedded({ $schema: _, ...schema }: { $schema?: unknown }, pointer: string): object {
-  const moved = (key: string, value: unknown): unknown =>
-    key === '$ref' && typeof value === 'string' && /^#(\/|$)/.test(value) ? pointer + value.slice(1) : value;
-  return '$id' in schema ? schema : (JSON.parse(JSON.stringify(schema, moved)) as object);
 }

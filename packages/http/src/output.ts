@@ -19,16 +19,20 @@ export function encode(request: IncomingMessage, value: unknown): string {
 export function problemText(
   request: IncomingMessage,
   error: unknown,
+  isOperator: boolean,
 ): readonly [status: number, text: string] {
-  const problem = problemOf(error);
+  const problem = problemOf(error, isOperator);
   return [problem.status, encode(request, { title: STATUS_CODES[problem.status] ?? 'Error', ...problem })];
 }
 
 /** A peer has yet to take what was written to it. */
 interface Stall {
   readonly written: string;
-  queue: string[];
-  /** Of both. */
+  /** The results by their live query, and each other text by a key of its own. */
+  readonly queue: Map<unknown, string>;
+  /** The part of the queue that no later text replaces. */
+  eventChars: number;
+  /** What is written and queued. */
   chars: number;
   end(): void;
 }
@@ -47,8 +51,8 @@ export class Output {
     });
   }
 
-  problem(response: ServerResponse, error: unknown): void {
-    const [status, text] = problemText(response.req, error);
+  problem(response: ServerResponse, error: unknown, isOperator: boolean): void {
+    const [status, text] = problemText(response.req, error, isOperator);
     const own = error instanceof Refusal ? error.headers : {};
     this.send(response, status, text, {
       'content-type': PROBLEM_JSON,
@@ -62,20 +66,22 @@ export class Output {
     const stall = this.stalls.get(response);
     if (stall === undefined) {
       if (!response.destroyed && !response.write(text)) this.stall(response, text, 'drain');
-    } else if (stall.chars - stall.written.length + text.length > MAX_UNREAD_EVENT_BYTES)
-      this.disconnect(response);
+    } else if ((stall.eventChars += text.length) > MAX_UNREAD_EVENT_BYTES) this.disconnect(response);
     else {
-      stall.queue.push(text);
+      stall.queue.set(Symbol(), text);
       this.charge(stall, text.length);
     }
   }
 
-  /** As {@link write}, for a text that makes the queued ones obsolete. */
-  replace(response: ServerResponse, text: string): void {
+  /** As {@link write}, for a text that makes the queued one with the same key obsolete. */
+  replace(response: ServerResponse, text: string, key = ''): void {
     const stall = this.stalls.get(response);
     if (stall === undefined) return this.write(response, text);
-    stall.queue = stall.written.endsWith(text) ? [] : [text];
-    this.charge(stall, stall.written.length + stall.queue.length * text.length - stall.chars);
+    const obsolete = stall.queue.get(key) ?? '';
+    const next = stall.written.endsWith(text) ? '' : text;
+    if (next === '') stall.queue.delete(key);
+    else stall.queue.set(key, next);
+    this.charge(stall, next.length - obsolete.length);
   }
 
   private send(response: ServerResponse, status: number, text: string, headers: OutgoingHttpHeaders): void {
@@ -90,7 +96,8 @@ export class Output {
     const timer = setTimeout(() => this.disconnect(response), PEER_TIMEOUT_MS);
     const resume = (): void => {
       stall.end();
-      if (stall.queue.length > 0 && !response.writableEnded) this.write(response, stall.queue.join(''));
+      if (stall.queue.size > 0 && !response.writableEnded)
+        this.write(response, [...stall.queue.values()].join(''));
     };
     const end = (): void => {
       clearTimeout(timer);
@@ -98,7 +105,7 @@ export class Output {
       this.stalls.delete(response);
       this.unreadChars -= stall.chars;
     };
-    const stall: Stall = { written, queue: [], chars: 0, end };
+    const stall: Stall = { written, queue: new Map(), eventChars: 0, chars: 0, end };
     response.on(event, resume).on('close', end);
     this.stalls.set(response, stall);
     this.charge(stall, written.length);

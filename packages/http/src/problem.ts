@@ -1,6 +1,6 @@
 import type { OutgoingHttpHeaders } from 'node:http';
 import { mayHaveTakenEffect } from '@coterie/sdk/client';
-import type { Problem } from './client/protocol.js';
+import { UNAVAILABLE, type Problem } from './client/protocol.js';
 
 /** An answer that the engine had no part in. */
 export class Refusal extends Error {
@@ -8,17 +8,28 @@ export class Refusal extends Error {
     readonly status: number,
     message: string,
     readonly headers: OutgoingHttpHeaders = {},
+    readonly code: string = status === 503 ? UNAVAILABLE : 'COTERIE_E_HTTP_REFUSED',
   ) {
     super(message);
   }
 }
 
+/** A refusal with the code that a local client gives for the same mistake. */
+export function invalidCall(status: number, message: string): Refusal {
+  return new Refusal(status, message, {}, 'COTERIE_E_CALL_INVALID');
+}
+
+export function stopping(): Refusal {
+  return new Refusal(503, 'the node is stopping', { connection: 'close' });
+}
+
 /** What JavaScript throws for a bug in a handler. */
 const BUGS: readonly unknown[] = ['TypeError', 'ReferenceError', 'RangeError'];
 
-/** None is 503: another node would answer the same. */
+/** The statuses of limits and rights. None is 503: another node would answer the same. */
 const LIMIT_STATUSES: ReadonlyMap<unknown, number> = new Map([
   ['COTERIE_E_CALL_FATAL', 500],
+  ['COTERIE_E_CALL_FORBIDDEN', 403],
   ['COTERIE_E_CALL_FULL', 507],
   ['COTERIE_E_CALL_KEYS_FULL', 429],
   ['COTERIE_E_CALL_MEMORY', 507],
@@ -26,11 +37,16 @@ const LIMIT_STATUSES: ReadonlyMap<unknown, number> = new Map([
   ['COTERIE_E_CALL_TOO_LARGE', 413],
 ]);
 
-export function problemOf(error: unknown): Problem {
-  if (error instanceof Refusal) {
-    const code = error.status === 503 ? 'COTERIE_E_HTTP_UNAVAILABLE' : 'COTERIE_E_HTTP_REFUSED';
-    return { status: error.status, code, detail: error.message, mayHaveTakenEffect: false };
-  }
+/** @param isOperator false: it does not learn why a node is unavailable, which may name sockets and hosts */
+export function problemOf(error: unknown, isOperator: boolean): Problem {
+  const problem = fullProblemOf(error);
+  const isConcealed = !isOperator && problem.code === UNAVAILABLE && problem.status >= 500;
+  return isConcealed ? { ...problem, detail: 'the node cannot serve the request now' } : problem;
+}
+
+function fullProblemOf(error: unknown): Problem {
+  if (error instanceof Refusal)
+    return { status: error.status, code: error.code, detail: error.message, mayHaveTakenEffect: false };
   const { code, message: detail, cause } = error as Error & { code?: string };
   const effect = mayHaveTakenEffect(error);
   const problem = { detail, mayHaveTakenEffect: effect };
@@ -39,7 +55,7 @@ export function problemOf(error: unknown): Problem {
     const data: Record<string, unknown> = { ...(cause as object | undefined) };
     return { status: code === 'COTERIE_E_CALL_INVALID' ? 400 : statusOf(data), code, ...problem, data };
   }
-  return { status: effect ? 504 : 503, code: 'COTERIE_E_HTTP_UNAVAILABLE', ...problem, suspect: true };
+  return { status: effect ? 504 : 503, code: UNAVAILABLE, ...problem, suspect: true };
 }
 
 function statusOf({ statusCode, name }: Record<string, unknown>): number {

@@ -1,5 +1,10 @@
 import type { DaemonOptions } from '@coterie/sdk/client';
-import { describeEngine, type EngineDescription, type Watchable } from '@coterie/sdk/define';
+import {
+  describeEngine,
+  type EngineClient,
+  type EngineDescription,
+  type Identity,
+} from '@coterie/sdk/define';
 import { Refusal } from './problem.js';
 import { SharedClient } from './shared-client.js';
 
@@ -46,14 +51,16 @@ export class ServedEngine {
     }
   }
 
-  watch(query: string, args: readonly unknown[]): AsyncIterableIterator<unknown, undefined> {
-    return (Reflect.get(this.queries.prompt, query) as Watchable).watch(...args);
+  /** The client for live queries and events. */
+  subscriber(auth: Identity | undefined): EngineClient {
+    return auth === undefined ? this.queries.prompt : this.queries.prompt.withOptions({ auth });
   }
 
   /** @throws Refusal */
-  async suspect(method: string, args: readonly unknown[]): Promise<void> {
+  async suspect(method: string, args: readonly unknown[], auth: Identity | undefined): Promise<void> {
+    if (this.description.tables === undefined) return;
     await this.queries
-      .call(SUSPECT, [method, ...args], { linearizable: false })
+      .call(SUSPECT, [method, ...args], { linearizable: false, ...(auth && { auth }) })
       .catch((error: Error & { code?: string }) => {
         if (error.code !== 'COTERIE_E_CALL_INVALID') throw new Refusal(503, error.message);
       });

@@ -9,6 +9,7 @@ const MAX_UNREAD_EVENTS = 8192;
 export class Inbox implements AsyncIterableIterator<unknown, undefined> {
   private unread: string[] = [];
   private lastRead: string | undefined;
+  private isLatestOnly = false;
   private ending: { reason: unknown } | undefined;
   private readonly readers: (() => void)[] = [];
 
@@ -25,11 +26,13 @@ export class Inbox implements AsyncIterableIterator<unknown, undefined> {
 
   /** For a result: only the latest counts, and only if it differs. */
   replace(text: string): void {
+    this.isLatestOnly = true;
     this.unread = text === this.lastRead ? [] : [text];
     this.wake();
   }
 
   end(reason?: unknown): void {
+    if (this.isLatestOnly) this.unread = [];
     this.ending ??= { reason };
     this.left();
     this.wake();

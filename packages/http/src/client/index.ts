@@ -1,13 +1,28 @@
-import type { CallOptions, ClientBase, EngineClient, EngineDescription } from '@coterie/sdk/define';
-import { follow } from './follow.js';
+import type { CallOptions, ClientBase, EngineClient, EngineDescription, Identity } from '@coterie/sdk/define';
 import { Inbox } from './inbox.js';
 import { Nodes, type RemoteOptions } from './nodes.js';
-import { RemoteCalls, serialised } from './remote-calls.js';
-import { RemoteError } from './remote-error.js';
+import type { Topic } from './protocol.js';
+import { RemoteCalls } from './remote-calls.js';
+import { RemoteError, aborted, closed } from './remote-error.js';
+import { onAbort, sleep } from './signals.js';
+import { Subscription } from './subscription.js';
+import { Subscriptions } from './subscriptions.js';
+import { fromTypedJson, toTypedJson } from './typed-json.js';
 
 export { RemoteError, type RemoteOptions };
 
-const CALL_OPTIONS = ['timeout', 'signal', 'idempotencyKey', 'linearizable'];
+/** Every query over HTTP is linearizable, and none is inline. */
+const CALL_OPTIONS = [
+  'auth',
+  'timeout',
+  'signal',
+  'idempotencyKey',
+  'idempotencyExpires',
+  'linearizable',
+  'inline',
+];
+/** For so long calls wait until a new listener is in place, so that it hears their events. */
+const MAX_LISTEN_WAIT_MS = 2000;
 
 /**
  * The typed client of an engine, for a program on any machine. It fails over between the nodes, and its commands take effect once.
@@ -20,77 +35,99 @@ export function remote<D extends EngineDescription = EngineDescription>(
   options: RemoteOptions,
 ): EngineClient<D> {
   const nodes = new Nodes(options);
-  const calls = new RemoteCalls(nodes);
-  const inboxes = new Set<Inbox>();
+  const closing = new AbortController();
+  const calls = new RemoteCalls(nodes, closing.signal);
+  const subscriptions = new Subscriptions(nodes, closing.signal);
   const resyncs = new Set<() => void>();
-  let closed = false;
+  const newListeners = new Set<Promise<void>>();
+  let isResyncDue = false;
 
-  /** Without a body it is for events. */
-  const open = (path: string, body?: string, signal?: AbortSignal): Inbox => {
-    const stream = new AbortController();
-    const abort = (): void =>
-      inbox.end(
-        new RemoteError('COTERIE_E_CALL_ABORTED', `${path}: the watch was aborted`, false, signal!.reason),
-      );
-    const inbox: Inbox = new Inbox(() => {
-      inboxes.delete(inbox);
-      signal?.removeEventListener('abort', abort);
-      stream.abort();
+  /** All listeners of a stream miss events together. */
+  const resync = (): void => {
+    if (isResyncDue) return;
+    isResyncDue = true;
+    setTimeout(() => {
+      isResyncDue = false;
+      resyncs.forEach((each) => queueMicrotask(each));
     });
-    inboxes.add(inbox);
-    signal?.addEventListener('abort', abort);
-    if (signal?.aborted) abort();
-    if (closed) inbox.end();
-    const listener =
-      body === undefined
-        ? {
-            data: (text: string) => inbox.add(text),
-            resync: () => resyncs.forEach((each) => queueMicrotask(each)),
-          }
-        : { data: (text: string) => inbox.replace(text), resync: () => undefined };
-    follow(nodes, path, body, listener, stream.signal).catch((error: unknown) => inbox.end(error));
+  };
+  const subscribe = (topic: Topic, { auth, signal }: CallOptions): Inbox => {
+    const placed = new AbortController();
+    const inbox = new Inbox(() => {
+      stop();
+      placed.abort(null);
+      subscriptions.remove(subscription);
+    });
+    const subscription = new Subscription(topic, auth, inbox, { answered: () => placed.abort(null), resync });
+    const stop =
+      'query' in topic ? onAbort(signal, () => inbox.end(aborted(topic.query, signal!))) : () => undefined;
+    if ('event' in topic) {
+      const wait: Promise<void> = sleep(MAX_LISTEN_WAIT_MS, placed.signal).then(
+        () => void newListeners.delete(wait),
+      );
+      newListeners.add(wait);
+    }
+    if (closing.signal.aborted) inbox.end();
+    else subscriptions.add(subscription);
     return inbox;
   };
-  const events = (name: string): Inbox => open(`events/${encodeURIComponent(name)}`);
-  const close = (): Promise<void> => {
-    closed = true;
-    calls.close();
-    for (const inbox of inboxes) inbox.end();
-    return Promise.resolve();
-  };
-  const base: Omit<ClientBase, 'call' | 'withOptions'> = {
-    events,
-    on(name, listener) {
-      const inbox = events(name);
-      // A refusal for good has nobody to go to, and must not be silent: it is an unhandled rejection.
-      void (async () => {
-        for await (const payload of inbox) queueMicrotask(() => listener(payload));
-      })();
-      return () => void inbox.return();
-    },
-    onResync: (listener) => (resyncs.add(listener), () => void resyncs.delete(listener)),
-    close,
-    [Symbol.asyncDispose]: close,
-  };
+  const close = (): Promise<void> => Promise.resolve(closing.abort());
 
   const clientWith = (own: CallOptions): object => {
     const timeout = own.timeout ?? options.timeout ?? 30_000;
-    const unknown = Object.keys(own).find((key) => !CALL_OPTIONS.includes(key));
-    if (unknown !== undefined) throw new TypeError(`"${unknown}" is not one of ${CALL_OPTIONS.join(', ')}`);
-    if (!(timeout > 0)) throw new TypeError(`a timeout of ${timeout} ms`);
-    const call = (name: string, ...args: unknown[]): Promise<unknown> =>
-      calls.call(name, args, { ...own, timeout });
-    const members = { ...base, call, withOptions: (more: CallOptions) => clientWith({ ...own, ...more }) };
+    if (!(timeout > 0)) throw new RangeError(`a timeout of ${timeout} ms`);
+    const members: ClientBase = {
+      call: (name, ...args) =>
+        calls.call(
+          name,
+          args,
+          { ...own, timeout },
+          newListeners.size > 0 ? Promise.all(newListeners) : undefined,
+        ),
+      withOptions: (more) => clientWith({ ...own, ...checked(more) }) as ClientBase,
+      events: (event) => subscribe({ event }, own),
+      on(event, listener, onError = warn) {
+        const inbox = subscribe({ event }, own);
+        (async () => {
+          for await (const payload of inbox) queueMicrotask(() => listener(payload));
+        })().catch((error: Error) => queueMicrotask(() => onError(error)));
+        return () => void inbox.return();
+      },
+      onResync: (listener) => (resyncs.add(listener), () => void resyncs.delete(listener)),
+      close,
+      [Symbol.asyncDispose]: close,
+    };
+    const watch = (query: string, args: unknown[]): Inbox => {
+      if (closing.signal.aborted) throw closed();
+      if (own.signal?.aborted === true) throw aborted(query, own.signal);
+      return subscribe({ query, args }, own);
+    };
     // The client knows only the type of the engine, so any other name is a method.
     return new Proxy(members, {
       get: (target, name): unknown =>
         typeof name === 'symbol' || name === 'then' || name === 'toJSON' || name in target
           ? Reflect.get(target, name)
-          : Object.assign((...args: unknown[]) => call(name, ...args), {
-              watch: (...args: unknown[]) =>
-                open(encodeURIComponent(name), serialised(name, args), own.signal),
+          : Object.assign((...args: unknown[]) => members.call(name, ...args), {
+              watch: (...args: unknown[]) => watch(name, args),
             }),
     });
   };
   return clientWith({}) as EngineClient<D>;
+}
+
+/** A misspelt option would silently lose its guarantee, and a missing user would get the rights of the token. */
+function checked(options: CallOptions): CallOptions {
+  const unknown = Object.keys(options).find((key) => !CALL_OPTIONS.includes(key));
+  if (unknown !== undefined) throw new TypeError(`"${unknown}" is not one of ${CALL_OPTIONS.join(', ')}`);
+  if (!('auth' in options)) return options;
+  if (typeof options.auth?.id !== 'string' || options.auth.id === '')
+    throw new TypeError('an identity is an object whose "id" is a string of 1 to 255 characters');
+  return { ...options, auth: fromTypedJson(toTypedJson(options.auth)) as Identity };
+}
+
+/** A listener that is refused must not be silent, and must not end the program. */
+function warn(error: Error): void {
+  const host = globalThis as { process?: Partial<NodeJS.Process>; reportError?(error: Error): void };
+  if (host.process?.emitWarning === undefined) host.reportError?.(error);
+  else host.process.emitWarning(error);
 }

@@ -1,23 +1,33 @@
-import { TYPED_JSON } from './protocol.js';
+import { REFUSED, TYPED_JSON, UNAVAILABLE } from './protocol.js';
+import { RemoteError, failureOf } from './remote-error.js';
+import { sleep, unlessAborted } from './signals.js';
 
 export interface RemoteOptions {
   /** The name of the engine. */
   readonly engine: string;
   /** Where nodes serve HTTP, each with its prefix: `https://node-1:8406`, `https://shop.example/api`. */
   readonly urls: readonly string[];
-  readonly token: string;
+  /** A bearer token, or a function that returns a current one. It is asked for each request. */
+  readonly token?: string | (() => string | Promise<string>);
+  /** In place of a token, a page sends its cookies: to its own site, or with `include` also to others. */
+  readonly credentials?: 'same-origin' | 'include';
   /** Milliseconds for which a call tries the nodes. Default 30,000. */
   readonly timeout?: number;
   /** In place of the global one, for example with a private certificate authority. */
   readonly fetch?: typeof fetch;
 }
 
-const PAUSE_MS = 200;
+/** The pause after a round of failures on all nodes. It doubles with each round. */
+const FIRST_PAUSE_MS = 200;
+const MAX_PAUSE_MS = 4000;
+const MAX_RETRY_AFTER_MS = 3_600_000;
 
 /** The nodes of a client. It stays with one until that fails. */
 export class Nodes {
   readonly urls: readonly string[];
   private at: number;
+  /** By URL: the monotonic time until which a node has asked to be left alone. */
+  private readonly busyUntil = new Map<string, number>();
 
   constructor(private readonly options: RemoteOptions) {
     if (!Array.isArray(options.urls) || options.urls.length === 0)
@@ -29,8 +39,8 @@ export class Nodes {
     );
     if (!this.urls.every((url) => /^https?:/.test(url)))
       throw new TypeError('each of "urls" begins with http:// or https://');
-    if (!/^[!-~]+$/.test(options.token?.trim() ?? ''))
-      throw new TypeError('"token" is missing, or is not printable ASCII');
+    const { token, credentials } = options;
+    if (typeof token !== 'function' && (token !== undefined || credentials === undefined)) bearer(token);
     this.at = Math.floor(Math.random() * this.urls.length);
   }
 
@@ -39,29 +49,75 @@ export class Nodes {
   }
 
   /** Goes to the next node, unless another call has. After each round of `failures` it pauses. */
-  async failOver(url: string, failures: number): Promise<void> {
-    if (url === this.current) this.at = (this.at + 1) % this.urls.length;
-    if (failures % this.urls.length === 0)
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS * (0.5 + Math.random())));
+  async failOver(url: string, failures: number, signal: AbortSignal): Promise<void> {
+    const { length } = this.urls;
+    if (url === this.current) this.at = (this.at + 1) % length;
+    if (failures % length !== 0) return;
+    const pause = Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (failures / length - 1));
+    await sleep(pause * (0.5 + Math.random()), signal);
   }
 
-  /** Without a body it is a GET. */
-  request(
+  /** The first node from the current one on that has not sent `Retry-After`. If all have, it waits for one. */
+  async choose(signal: AbortSignal): Promise<string> {
+    const { urls, busyUntil } = this;
+    while (busyUntil.size > 0 && !signal.aborted) {
+      const now = performance.now();
+      for (const [url, until] of busyUntil) if (until <= now) busyUntil.delete(url);
+      if (urls.some((url) => !busyUntil.has(url))) {
+        while (busyUntil.has(this.current)) this.at = (this.at + 1) % urls.length;
+        break;
+      }
+      // All clients have got the same time.
+      await sleep(Math.min(...busyUntil.values()) - now + FIRST_PAUSE_MS * Math.random(), signal);
+    }
+    return this.current;
+  }
+
+  /** Without a body it is a GET. @throws RemoteError for a status other than 2xx, and what `fetch` throws */
+  async request(
     url: string,
+    path: string,
     body: string | undefined,
     headers: Record<string, string>,
     signal: AbortSignal,
   ): Promise<Response> {
-    const { token, fetch: send = fetch } = this.options;
-    return send(url, {
+    const { credentials, fetch: send = fetch } = this.options;
+    const authorization = await this.authorization(signal);
+    const response = await send(url + path, {
       ...(body !== undefined && { method: 'POST', body }),
+      ...(credentials && { credentials }),
       headers: {
-        authorization: `Bearer ${token.trim()}`,
+        ...(authorization && { authorization }),
         'content-type': TYPED_JSON,
         accept: TYPED_JSON,
         ...headers,
       },
       signal,
     });
+    if (response.ok) return response;
+    const delay = delayOf(response.headers.get('retry-after') ?? '');
+    if (delay > 0) this.busyUntil.set(url, performance.now() + Math.min(delay, MAX_RETRY_AFTER_MS));
+    throw await failureOf(response);
   }
+
+  private async authorization(signal: AbortSignal): Promise<string | undefined> {
+    const { token } = this.options;
+    if (typeof token !== 'function') return token && bearer(token);
+    try {
+      return bearer(await unlessAborted(Promise.resolve(token()), signal));
+    } catch (cause) {
+      const code = signal.aborted ? UNAVAILABLE : REFUSED;
+      throw new RemoteError(code, `there is no token: ${(cause as Error | null)?.message}`, false, cause);
+    }
+  }
+}
+
+function bearer(token: unknown): string {
+  if (typeof token === 'string' && /^[!-~]+$/.test(token.trim())) return `Bearer ${token.trim()}`;
+  throw new TypeError('"token" is missing, or is not printable ASCII');
+}
+
+/** `Retry-After` has seconds or a date. */
+function delayOf(header: string): number {
+  return /^\d+$/.test(header) ? 1000 * Number(header) : Date.parse(header) - Date.now();
 }

@@ -7,6 +7,34 @@ export const KEY_HEADER = 'idempotency-key';
 export const EXPIRES_HEADER = 'idempotency-expires';
 /** Says that a node has stopped answering while it had this request. The request may be the cause. */
 export const SUSPECT_HEADER = 'coterie-suspect';
+export const UNAVAILABLE = 'COTERIE_E_HTTP_UNAVAILABLE';
+export const REFUSED = 'COTERIE_E_HTTP_REFUSED';
+/** A POST to `ENGINE/streams/new` opens a shared stream, and one to `ENGINE/streams/ID` changes it. */
+export const STREAMS = 'streams';
+export const NEW_STREAM = 'new';
+
+/** In place of the array of arguments, in typed JSON. Earlier releases refuse it, where they would ignore a header. */
+export interface CallEnvelope {
+  readonly args: unknown[];
+  /** The user for whom a full token calls. */
+  readonly auth?: { readonly id: string };
+  /** A key that is not printable ASCII. */
+  readonly idempotencyKey?: string;
+}
+
+export type Topic =
+  | { readonly query: string; readonly args: readonly unknown[] }
+  | { readonly event: string };
+
+/** `topic` is a {@link Topic} in typed JSON, which may have `auth` as an envelope does. */
+export type Addition = readonly [number: number, topic: unknown, isSuspect: boolean];
+
+/** Adds and removes subscriptions of one client on a shared stream. */
+export interface StreamChange {
+  readonly client: string;
+  readonly add: readonly Addition[];
+  readonly remove: readonly number[] | 'all';
+}
 
 /** The body of a failure, as in RFC 9457. */
 export interface Problem {

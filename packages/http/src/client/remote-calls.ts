@@ -1,16 +1,33 @@
 import type { CallOptions } from '@coterie/sdk/define';
 import type { Nodes } from './nodes.js';
-import { EXPIRES_HEADER, KEY_HEADER, SUSPECT_HEADER } from './protocol.js';
-import { RemoteError, UNAVAILABLE, failureOf, isSuspect, unreachable } from './remote-error.js';
-import { fromTypedJson, toTypedJson } from './typed-json.js';
+import { EXPIRES_HEADER, KEY_HEADER, SUSPECT_HEADER, UNAVAILABLE } from './protocol.js';
+import { randomId } from './random-id.js';
+import { RemoteError, aborted, closed, invalid, isSuspect, serialised, unreachable } from './remote-error.js';
+import { onAbort, unlessAborted, withController } from './signals.js';
+import { Slots } from './slots.js';
+import { fromTypedJson } from './typed-json.js';
 
 /** A node that has not answered by then is left for the next one. It doubles with each round. */
 const ATTEMPT_TIMEOUT_MS = 2000;
 /** The key of a call outlasts its timeout by so much, for clocks that differ. */
 const EXPIRY_MARGIN_MS = 30_000;
-/** A timer may fire early by less than this, which is no time for a retry. */
-const TIMER_SLACK_MS = 5;
 const MAX_TIMEOUT_MS = 12 * 3_600_000;
+/** Further calls wait in the client, where their attempts cannot time out. A browser has only six connections for them. */
+const MAX_IN_FLIGHT = 'document' in globalThis ? 12 : 64;
+const MAX_PENDING_CALLS = 100_000;
+
+interface Call {
+  readonly name: string;
+  readonly body: string;
+  /** Undefined: the client makes the key. */
+  readonly ownKey: Record<string, string> | undefined;
+  readonly timeout: number;
+  /** Aborts when nobody waits for the call any more. */
+  readonly signal: AbortSignal;
+  /** True: an attempt may have taken effect. */
+  inDoubt: boolean;
+  lastFailure: string;
+}
 
 /**
  * Makes calls take effect once. Each has a random idempotency key, and goes from node to node with it. The key expires soon after
@@ -19,122 +36,141 @@ const MAX_TIMEOUT_MS = 12 * 3_600_000;
 export class RemoteCalls {
   /** From this machine's clock to the engine's. */
   private clockOffset = 0;
-  private readonly attempts = new Set<AbortController>();
-  private closed = false;
+  private pending = 0;
+  private readonly slots = new Slots(MAX_IN_FLIGHT);
 
-  constructor(private readonly nodes: Nodes) {}
+  constructor(
+    private readonly nodes: Nodes,
+    private readonly closing: AbortSignal,
+  ) {}
 
+  /** @param after the call is sent when this has resolved */
   async call(
     name: string,
     args: readonly unknown[],
     options: CallOptions & { timeout: number },
+    after: Promise<unknown> | undefined,
   ): Promise<unknown> {
-    const { nodes } = this;
-    const { signal, idempotencyKey } = options;
+    if (this.pending >= MAX_PENDING_CALLS)
+      throw new RemoteError('COTERIE_E_CLIENT_OVERFLOW', `${MAX_PENDING_CALLS} calls wait already`, false);
     const timeout = Math.min(options.timeout, MAX_TIMEOUT_MS);
-    const body = serialised(name, args);
-    const deadline = performance.now() + timeout;
-    let headers = this.headersOf(idempotencyKey, timeout);
-    let inDoubt = false;
-    let last = '';
+    const controller = new AbortController();
+    const { signal } = controller;
+    const call: Call = {
+      name,
+      ...requestOf(name, args, options),
+      timeout,
+      signal,
+      inDoubt: false,
+      lastFailure: 'it was not sent',
+    };
+    const end = (): void => controller.abort(new Error('it has not answered'));
+    const timer = setTimeout(end, timeout);
+    const stops = [onAbort(options.signal, end), onAbort(this.closing, end)];
+    this.pending++;
+    try {
+      if (after !== undefined) await unlessAborted(after, signal);
+      await this.slots.take(signal);
+      return await this.attempts(call).finally(() => this.slots.release());
+    } catch (error) {
+      if (!signal.aborted || error !== signal.reason) throw error;
+      if (this.closing.aborted) throw closed(call.inDoubt);
+      if (options.signal?.aborted === true) throw aborted(name, options.signal, call.inDoubt);
+      const message = `${name}: no answer within ${timeout / 1000} s: ${call.lastFailure}`;
+      throw new RemoteError('COTERIE_E_CALL_TIMEOUT', message, call.inDoubt);
+    } finally {
+      this.pending--;
+      clearTimeout(timer);
+      for (const stop of stops) stop();
+    }
+  }
+
+  /** @throws RemoteError, or the reason of the call's signal */
+  private async attempts(call: Call): Promise<unknown> {
+    const { nodes } = this;
+    const { name, ownKey, signal } = call;
+    let headers = ownKey ?? this.newKey(call);
     for (let failures = 0; ;) {
-      const left = deadline - performance.now();
-      if (this.closed) throw new RemoteError('COTERIE_E_CLIENT_CLOSED', 'the client was closed', inDoubt);
-      if (signal?.aborted)
-        throw new RemoteError(
-          'COTERIE_E_CALL_ABORTED',
-          `${name}: the call was aborted`,
-          inDoubt,
-          signal.reason,
-        );
-      if (left <= (failures > 0 ? TIMER_SLACK_MS : 0))
-        throw new RemoteError(
-          'COTERIE_E_CALL_TIMEOUT',
-          `${name}: no answer within ${timeout / 1000} s: ${last}`,
-          inDoubt,
-        );
-      const url = nodes.current;
-      const limit = Math.min(left, ATTEMPT_TIMEOUT_MS * 2 ** Math.floor(failures / nodes.urls.length));
+      const url = await nodes.choose(signal);
+      signal.throwIfAborted();
+      const limit = Math.min(
+        MAX_TIMEOUT_MS,
+        ATTEMPT_TIMEOUT_MS * 2 ** Math.floor(failures / nodes.urls.length),
+      );
       try {
-        return await this.attempt(url + encodeURIComponent(name), body, headers, limit, signal);
+        return await this.attempt(url, call, headers, limit);
       } catch (thrown) {
         const error = unreachable(url, thrown);
         const { now } = error as { now?: unknown };
-        if (error.code === 'COTERIE_E_CALL_INVALID' && typeof now === 'number') {
+        if (ownKey === undefined && error.code === 'COTERIE_E_CALL_INVALID' && typeof now === 'number') {
           this.clockOffset = now - Date.now();
-          if (inDoubt)
+          if (call.inDoubt)
             throw new RemoteError(
               'COTERIE_E_CALL_UNANSWERED',
               `${name}: its key has expired before its answer came`,
               true,
             );
-          headers = this.headersOf(idempotencyKey, timeout);
+          headers = this.newKey(call);
         } else if (error.code === UNAVAILABLE) {
-          inDoubt ||= error.mayHaveTakenEffect;
+          call.inDoubt ||= error.mayHaveTakenEffect;
           if (isSuspect(error)) headers = { ...headers, [SUSPECT_HEADER]: '1' };
-          last = error.message;
-          if (!signal?.aborted) await nodes.failOver(url, ++failures);
+          call.lastFailure = error.message;
+          if (!signal.aborted) await nodes.failOver(url, ++failures, signal);
         } else {
-          // Only the engine's answer to an expiring key settles the earlier attempts.
-          const settles = idempotencyKey === undefined && error.code !== 'COTERIE_E_HTTP_REFUSED';
-          throw Object.assign(error, {
-            mayHaveTakenEffect: error.mayHaveTakenEffect || (inDoubt && !settles),
-          });
+          const mayHaveTakenEffect =
+            error.mayHaveTakenEffect || (call.inDoubt && !(ownKey === undefined && isOfEngine(error)));
+          throw Object.assign(error, { mayHaveTakenEffect });
         }
       }
     }
   }
 
-  close(): void {
-    this.closed = true;
-    for (const attempt of this.attempts) attempt.abort();
+  private newKey({ timeout }: Call): Record<string, string> {
+    const expires = Math.ceil(Date.now() + this.clockOffset + timeout + EXPIRY_MARGIN_MS);
+    return { [KEY_HEADER]: randomId(), [EXPIRES_HEADER]: `${expires}` };
   }
 
-  private headersOf(key: string | undefined, timeout: number): Record<string, string> {
-    if (key === undefined) {
-      const random = btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(15))));
-      return {
-        [KEY_HEADER]: random,
-        [EXPIRES_HEADER]: `${Math.ceil(Date.now() + this.clockOffset + timeout + EXPIRY_MARGIN_MS)}`,
-      };
-    }
-    if (/^[ -~]{1,255}$/.test(key)) return { [KEY_HEADER]: `"${key}"` };
-    throw new RemoteError(
-      'COTERIE_E_CALL_INVALID',
-      'an idempotency key has 1 to 255 printable ASCII characters',
-      false,
-    );
-  }
-
-  private async attempt(
+  private attempt(
     url: string,
-    body: string,
+    call: Call,
     headers: Record<string, string>,
     limitMs: number,
-    signal: AbortSignal | undefined,
   ): Promise<unknown> {
-    const controller = new AbortController();
-    const abort = (): void => controller.abort(new Error('it has not answered'));
-    const timer = setTimeout(abort, limitMs);
-    signal?.addEventListener('abort', abort);
-    this.attempts.add(controller);
-    try {
-      const response = await this.nodes.request(url, body, headers, controller.signal);
-      if (!response.ok) throw await failureOf(response);
-      return fromTypedJson(await response.text());
-    } finally {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', abort);
-      this.attempts.delete(controller);
-    }
+    return withController(call.signal, async (controller) => {
+      const timer = setTimeout(() => controller.abort(new Error('it has not answered')), limitMs);
+      try {
+        const path = encodeURIComponent(call.name);
+        const response = await this.nodes.request(url, path, call.body, headers, controller.signal);
+        return fromTypedJson(await response.text());
+      } finally {
+        clearTimeout(timer);
+      }
+    });
   }
 }
 
+/** Only the engine's answer to an expiring key settles the earlier attempts. A gateway refuses names and rights by itself. */
+function isOfEngine(error: RemoteError): boolean {
+  if (error.code === 'COTERIE_E_CALL_INVALID') return error.cause !== undefined;
+  return error.code !== 'COTERIE_E_HTTP_REFUSED' && error.code !== 'COTERIE_E_CALL_FORBIDDEN';
+}
+
 /** @throws RemoteError COTERIE_E_CALL_INVALID */
-export function serialised(name: string, args: readonly unknown[]): string {
-  try {
-    return toTypedJson(args);
-  } catch (cause) {
-    throw new RemoteError('COTERIE_E_CALL_INVALID', `${name}: ${(cause as Error).message}`, false, cause);
-  }
+function requestOf(
+  name: string,
+  args: readonly unknown[],
+  options: CallOptions,
+): Pick<Call, 'body' | 'ownKey'> {
+  const { auth, idempotencyKey: key, idempotencyExpires: expires } = options;
+  if (key !== undefined && !(typeof key === 'string' && key.length > 0 && key.length <= 255))
+    throw invalid(`${name}: an idempotency key has 1 to 255 characters`);
+  const inBody = key !== undefined && !/^[ -~]+$/.test(key);
+  const envelope = { args, ...(auth && { auth }), ...(inBody && { idempotencyKey: key }) };
+  const body = serialised(name, auth !== undefined || inBody ? envelope : args);
+  if (key === undefined) return { body, ownKey: undefined };
+  const ownKey = {
+    ...(!inBody && { [KEY_HEADER]: `"${key}"` }),
+    ...(expires !== undefined && { [EXPIRES_HEADER]: `${expires}` }),
+  };
+  return { body, ownKey };
 }

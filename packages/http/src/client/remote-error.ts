@@ -1,5 +1,8 @@
-import { PROBLEM_JSON, type Problem } from './protocol.js';
-import { fromTypedJson } from './typed-json.js';
+import { PROBLEM_JSON, REFUSED, UNAVAILABLE, type Problem } from './protocol.js';
+import { fromTypedJson, toTypedJson } from './typed-json.js';
+
+/** By this the SDK knows its errors, so `instanceof CoterieError` holds. */
+const BRAND = Symbol.for('@coterie/sdk/CoterieError@1');
 
 /** A failure of a remote call. It has the codes of a local client's errors, and the data fields of the one that a handler has thrown. */
 export class RemoteError extends Error {
@@ -12,10 +15,9 @@ export class RemoteError extends Error {
     cause?: unknown,
   ) {
     super(message, cause === undefined ? undefined : { cause });
+    Object.defineProperty(this, BRAND, { value: true });
   }
 }
-
-export const UNAVAILABLE = 'COTERIE_E_HTTP_UNAVAILABLE';
 
 const suspects = new WeakSet<RemoteError>();
 
@@ -45,10 +47,41 @@ export async function failureOf(response: Response): Promise<RemoteError> {
   const detail = `${url} has answered ${status} ${text.slice(0, 200)}`.trim();
   return errorOf({
     status,
-    code: passes ? UNAVAILABLE : 'COTERIE_E_HTTP_REFUSED',
+    code: passes ? UNAVAILABLE : REFUSED,
     detail,
     mayHaveTakenEffect: status >= 500,
   });
+}
+
+/** True: the node does not accept the credential, or no longer does. */
+export function isUnauthorised(error: RemoteError): boolean {
+  return error.code === REFUSED && Reflect.get(error, 'statusCode') === 401;
+}
+
+export function invalid(message: string, cause?: unknown): RemoteError {
+  return new RemoteError('COTERIE_E_CALL_INVALID', message, false, cause);
+}
+
+export function closed(mayHaveTakenEffect = false): RemoteError {
+  return new RemoteError('COTERIE_E_CLIENT_CLOSED', 'the client was closed', mayHaveTakenEffect);
+}
+
+export function aborted(name: string, { reason }: AbortSignal, mayHaveTakenEffect = false): RemoteError {
+  return new RemoteError(
+    'COTERIE_E_CALL_ABORTED',
+    `${name}: the call was aborted`,
+    mayHaveTakenEffect,
+    reason,
+  );
+}
+
+/** @throws RemoteError COTERIE_E_CALL_INVALID */
+export function serialised(name: string, value: unknown): string {
+  try {
+    return toTypedJson(value);
+  } catch (cause) {
+    throw invalid(`${name}: ${(cause as Error).message}`, cause);
+  }
 }
 
 /** What `fetch` has thrown. */

@@ -48,13 +48,14 @@ function decode(value: unknown, depth: number): unknown {
   if (type === 'undefined') return undefined;
   if (Array.isArray(v)) {
     if (type === 'Set') return new Set(v.map(part));
-    if (type === 'Map')
+    if (type === 'Map' && v.every((pair) => Array.isArray(pair) && pair.length === 2))
       return new Map((v as [unknown, unknown][]).map(([key, item]) => [part(key), part(item)]));
   } else if (typeof v === 'string') {
-    if (type === 'number') return Number(v);
-    if (type === 'bigint' && v.length <= MAX_BIGINT_DIGITS) return BigInt(v);
-    if (type === 'Date') return new Date(Number(v));
-    if (type === 'Buffer' && typeof Buffer === 'function') return Buffer.from(v, 'base64');
+    if (type === 'number' && /^(NaN|-?Infinity|-0)$/.test(v)) return Number(v);
+    if (type === 'bigint' && v.length <= MAX_BIGINT_DIGITS && /^-?\d+$/.test(v)) return BigInt(v);
+    if (type === 'Date' && /^(NaN|-?\d{1,16})$/.test(v)) return new Date(Number(v));
+    // `atob` refuses what is not base64, which a Buffer would skip.
+    if (type === 'Buffer' && typeof Buffer === 'function') return Buffer.from(atob(v), 'latin1');
     if (type === 'Buffer' || type === 'Uint8Array')
       return Uint8Array.from(atob(v), (character) => character.charCodeAt(0));
   } else if (type === 'object' && typeof v === 'object' && v !== null) return mapFields(v, part);

@@ -1,37 +1,81 @@
+import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import type { TokenLists } from '../tokens.js';
+import { createSecureContext } from 'node:tls';
+import type { Authenticate, Credentials } from '../access/authenticator.js';
+import { jwt } from '../access/jwt.js';
+import { Tokens } from '../access/tokens.js';
 import type { Section } from './settings.js';
-
-export interface Credentials {
-  readonly tokens: TokenLists;
-  readonly tls: { readonly cert: string; readonly key: string } | undefined;
-}
+import { tokensIn } from './token-file.js';
 
 type FileSetting = Extract<keyof Section, `${string}_file`>;
 
-/** Secrets are in files, because every client of the daemon can read its settings. @throws Error that names the setting */
-export async function readCredentials(section: Section): Promise<Credentials> {
-  const read = async (setting: FileSetting): Promise<string | undefined> => {
+const FILES = ['token_file', 'read_token_file', 'jwt_key_file', 'tls_cert_file', 'tls_key_file'] as const;
+
+/** Secrets are in files, because every client of the daemon can read its settings. */
+export interface Files {
+  readonly texts: Partial<Record<FileSetting, string>>;
+  /** Why the others cannot be read. */
+  readonly faults: readonly string[];
+}
+
+/** All that is valid in the files. Each file counts by itself, so a fault in one never keeps a revocation in another from working. */
+export interface Secrets extends Credentials {
+  /** Undefined: there is no certificate, or it is unusable. */
+  readonly tls: { readonly cert: string; readonly key: string } | undefined;
+  readonly faults: readonly string[];
+}
+
+export async function readFiles(section: Section): Promise<Files> {
+  const texts: Files['texts'] = {};
+  const faults: string[] = [];
+  for (const setting of FILES) {
     const file = section[setting];
-    if (file === undefined) return undefined;
-    const bytes = await readFile(file).catch((cause: Error) => {
-      throw new Error(`${setting}: ${cause.message}`, { cause });
-    });
-    // Some editors on Windows save UTF-16. The decoder drops a byte order mark.
-    return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8').decode(bytes);
+    try {
+      if (file !== undefined) texts[setting] = decode(await readFile(file));
+    } catch (error) {
+      faults.push(`${setting}: ${(error as Error).message}`);
+    }
+  }
+  return { texts, faults };
+}
+
+export function secretsOf(section: Section, { texts, faults: unread }: Files): Secrets {
+  const faults = [...unread];
+  const attempt = <T>(setting: FileSetting, parse: (text: string) => T): T | undefined => {
+    try {
+      return texts[setting] === undefined ? undefined : parse(texts[setting]);
+    } catch (error) {
+      return void faults.push(`${setting}: ${(error as Error).message}`);
+    }
   };
-  const tokensIn = async (setting: FileSetting): Promise<string[]> =>
-    ((await read(setting)) ?? '')
-      .split(/[\r\n]+/)
-      .map((line) => line.trim())
-      .filter((line) => line !== '' && !line.startsWith('#'));
-  if (section.token_file === undefined && section.read_token_file === undefined)
-    throw new Error('set token_file or read_token_file');
-  const [cert, key] = [await read('tls_cert_file'), await read('tls_key_file')];
-  if ((cert === undefined) !== (key === undefined))
-    throw new Error('set both tls_cert_file and tls_key_file');
-  return {
-    tokens: { full: await tokensIn('token_file'), read: await tokensIn('read_token_file') },
-    tls: cert === undefined ? undefined : { cert, key: key! },
-  };
+  const seen = new Set<string>();
+  // The lesser right first, which a token in both files keeps.
+  const [read, full] = (['read_token_file', 'token_file'] as const).map((setting) =>
+    attempt(setting, (text) => tokensIn(text, seen, (fault) => faults.push(`${setting}: ${fault}`))),
+  );
+  const { jwt_issuer: issuer = '', jwt_audience: audience = '' } = section;
+  const authenticate: Authenticate | undefined = attempt('jwt_key_file', (key) =>
+    jwt({ key, issuer, audience }),
+  );
+  const tls = attempt('tls_cert_file', (cert) => checkedPair(cert, texts.tls_key_file ?? ''));
+  if ((section.tls_cert_file === undefined) !== (section.tls_key_file === undefined))
+    faults.unshift('set both tls_cert_file and tls_key_file');
+  if (faults.length === 0 && seen.size === 0 && authenticate === undefined)
+    faults.push('there is no token: set token_file, read_token_file or jwt_key_file, and fill the file');
+  return { tokens: new Tokens({ full, read }), authenticate, tls, faults };
+}
+
+/** Node.js takes an empty certificate, and then fails every handshake. */
+function checkedPair(cert: string, key: string): Secrets['tls'] {
+  if (!cert.includes('BEGIN CERTIFICATE')) throw new Error('it has no certificate in PEM');
+  if (!key.includes('PRIVATE KEY') || !new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
+    throw new Error('tls_key_file does not have its private key');
+  createSecureContext({ cert, key });
+  return { cert, key };
+}
+
+/** Some editors on Windows save UTF-16. The decoder drops a byte order mark. */
+function decode(bytes: Buffer): string {
+  if (bytes[0] === 0xfe && bytes[1] === 0xff) bytes.swap16();
+  return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8').decode(bytes);
 }

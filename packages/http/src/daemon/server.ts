@@ -6,15 +6,16 @@ import { Server as TlsServer } from 'node:https';
 import { getPriority, setPriority } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { parentPort, workerData } from 'node:worker_threads';
-import { httpHandler } from '../handler.js';
+import { Gateway } from '../gateway.js';
 import { MAX_CONNECTIONS, PEER_TIMEOUT_MS } from '../limits.js';
-import { readCredentials } from './credentials.js';
+import { readFiles, secretsOf } from './credentials.js';
 import type { ServerData, ServerNote } from './settings.js';
 
 const HEADERS_TIMEOUT_MS = 10_000;
 /** Above the minute after which load balancers close an idle connection. */
 const KEEP_ALIVE_MS = 65_000;
 const REREAD_MS = 5000;
+const MAX_LOGGED_FAULTS = 10;
 
 const { section, engines, path } = workerData as ServerData;
 const tell = (note: ServerNote): void => parentPort!.postMessage(note);
@@ -22,8 +23,12 @@ const tell = (note: ServerNote): void => parentPort!.postMessage(note);
 // On Linux this changes only the calling thread, which has inherited the daemon's priority.
 if (process.platform === 'linux' && getPriority() < 0) setPriority(0);
 
-let credentials = await readCredentials(section);
-let handler = httpHandler({ engines, tokens: credentials.tokens }, { path });
+const warn = (text: string): void => tell({ kind: 'warning', text });
+let files = await readFiles(section);
+const secrets = secretsOf(section, files);
+if (secrets.faults.length > 0) throw new Error(secrets.faults[0]);
+const origins = section.origins?.match(/[^\s,]+/g) ?? [];
+const gateway = new Gateway({ engines, origins }, secrets, { path }, warn);
 const limits = {
   headersTimeout: HEADERS_TIMEOUT_MS,
   handshakeTimeout: HEADERS_TIMEOUT_MS,
@@ -32,8 +37,8 @@ const limits = {
   connectionsCheckingInterval: 1000,
 };
 const server =
-  credentials.tls === undefined ? createServer(limits) : new TlsServer({ ...limits, ...credentials.tls });
-server.on('request', (request, response) => handler(request, response));
+  secrets.tls === undefined ? createServer(limits) : new TlsServer({ ...limits, ...secrets.tls });
+server.on('request', (request, response) => gateway.handle(request, response));
 server.maxConnections = Math.min(MAX_CONNECTIONS, Math.floor((await descriptorLimit()) / 2));
 const colon = section.listen.lastIndexOf(':');
 server.listen(
@@ -43,36 +48,22 @@ server.listen(
 await once(server, 'listening');
 tell({ kind: 'listening' });
 
-let fault = '';
-setInterval(() => {
-  reread().then(
-    () => (fault = ''),
-    ({ message }: Error) => {
-      if (message !== fault)
-        tell({ kind: 'warning', text: `keeps the earlier tokens and certificate: ${message}` });
-      fault = message;
-    },
-  );
-}, REREAD_MS);
+setInterval(() => void reread(), REREAD_MS);
 
 await once(parentPort!, 'message');
 server.close();
-await handler.close();
+await gateway.close();
 process.exit();
 
-/** Tokens and certificates are rotated without a change of the configuration. */
+/** Tokens, keys and certificates are rotated without a change of the configuration. */
 async function reread(): Promise<void> {
-  const next = await readCredentials(section);
-  if (!isDeepStrictEqual(next.tokens, credentials.tokens)) {
-    const earlier = handler;
-    handler = httpHandler({ engines, tokens: next.tokens }, { path });
-    credentials = { ...credentials, tokens: next.tokens };
-    // That ends the streams of a revoked token too.
-    void earlier.close();
-  }
-  if (server instanceof TlsServer && !isDeepStrictEqual(next.tls, credentials.tls))
-    server.setSecureContext(next.tls!);
-  credentials = next;
+  const next = await readFiles(section);
+  if (isDeepStrictEqual(next, files)) return;
+  files = next;
+  const { tls, faults, ...credentials } = secretsOf(section, next);
+  for (const fault of faults.slice(0, MAX_LOGGED_FAULTS)) warn(`COTERIE_W_HTTP_CREDENTIALS: ${fault}`);
+  if (server instanceof TlsServer && tls !== undefined) server.setSecureContext(tls);
+  await gateway.reauthenticate(credentials);
 }
 
 /** The daemon needs descriptors for its store and its other clients. */

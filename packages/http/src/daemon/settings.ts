@@ -6,6 +6,10 @@ export interface Section {
   readonly listen: string;
   readonly token_file?: string;
   readonly read_token_file?: string;
+  readonly jwt_key_file?: string;
+  readonly jwt_issuer?: string;
+  readonly jwt_audience?: string;
+  readonly origins?: string;
   readonly tls_cert_file?: string;
   readonly tls_key_file?: string;
 }

@@ -105,9 +105,9 @@ describe('the remote client', function () {
   });
 
   it('leaves a stream that has gone silent', async () => {
-    faults.push((_serve, _, response) => response.write(': heartbeat 10\n\ndata: -1\n\n'));
+    faults.push((_serve, _, response) => response.write(': heartbeat 10\n\n'));
     const results = connect().sum.watch('none');
-    assert.deepEqual([(await results.next()).value, (await results.next()).value], [-1, 0]);
+    assert.deepEqual([(await results.next()).value, faults], [0, []]);
   });
 
   it('follows a live query and events when its node leaves, and never goes back', async () => {

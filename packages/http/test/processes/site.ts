@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { join, type Member } from '@coterie/member';
 import { defineEngine, event, table } from '@coterie/sdk/define';
 import { z } from 'zod';
+import { notes } from './notes.js';
 
 export const FULL = 'full-token-0123456789';
 export const READ = 'read-token-0123456789';
@@ -50,7 +51,7 @@ export class Site {
 
   static async start(count: number): Promise<Site> {
     const settings = { quorum: { handover_timeout: 100 } };
-    const members = await join.local(count, { engines: [counter], settings, log: () => undefined });
+    const members = await join.local(count, { engines: [counter, notes], settings, log: () => undefined });
     await Promise.all(members.map(({ ready }) => ready));
     return new Site(members);
   }

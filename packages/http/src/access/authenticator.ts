@@ -1,0 +1,105 @@
+import type { IncomingMessage } from 'node:http';
+import { checkIdentity, type Identity } from '@coterie/sdk/define';
+import { CALL_TIMEOUT_MS } from '../limits.js';
+import { Refusal } from '../problem.js';
+import type { Origins } from './origins.js';
+import type { Principal } from './principal.js';
+import type { Tokens } from './tokens.js';
+
+/** The identity of a user. Handlers get all its fields but `expires`. */
+export interface Authenticated extends Identity {
+  /** When the credential ends, in milliseconds since 1970. Its streams end then. */
+  readonly expires?: number | undefined;
+}
+
+type Verdict = Authenticated | undefined | null;
+
+/**
+ * Tells which end user has sent a request, or returns undefined to refuse it. If it throws, the client tries again, unless the error
+ * has the `statusCode` 401. While a stream is open, it is asked again every 10 s.
+ */
+export type Authenticate = (request: IncomingMessage) => Verdict | Promise<Verdict>;
+
+export interface Credentials {
+  readonly tokens: Tokens;
+  readonly authenticate: Authenticate | undefined;
+}
+
+const WARNING_INTERVAL_MS = 60_000;
+
+/** Finds the principal of a request. */
+export class Authenticator {
+  private warnedAt = -Infinity;
+
+  constructor(
+    public credentials: Credentials,
+    private readonly origins: Origins,
+    private readonly warn: (text: string) => void,
+  ) {}
+
+  /** @throws Refusal */
+  async check(request: IncomingMessage): Promise<Principal> {
+    const { tokens, authenticate } = this.credentials;
+    const token = bearerOf(request);
+    const operator = token === undefined ? undefined : tokens.find(token);
+    if (operator !== undefined) return operator;
+    if (authenticate !== undefined) {
+      if (token === undefined || request.headers.cookie !== undefined) this.origins.refuseForgery(request);
+      const user = await this.ask(authenticate, request);
+      if (user !== undefined && user !== null) return this.principalOf(user);
+    }
+    if (token !== undefined) throw unauthorised('the token is not known');
+    throw unauthorised(
+      `${authenticate ? 'log in, or ' : ''}send a token in the header "Authorization: Bearer TOKEN"`,
+    );
+  }
+
+  private async ask(authenticate: Authenticate, request: IncomingMessage): Promise<Verdict> {
+    let timer: NodeJS.Timeout | undefined;
+    const late = new Promise<never>((_, reject) => {
+      timer = setTimeout(() => reject(new Error(`no answer within ${CALL_TIMEOUT_MS} ms`)), CALL_TIMEOUT_MS);
+    });
+    try {
+      return await Promise.race([authenticate(request), late]);
+    } catch (error) {
+      if ((error as { statusCode?: unknown } | undefined)?.statusCode === 401)
+        throw unauthorised(String((error as Error).message));
+      throw this.failed(503, error);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  private principalOf({ expires = Infinity, ...auth }: Authenticated): Principal {
+    try {
+      checkIdentity(auth);
+      if (typeof expires !== 'number')
+        throw new TypeError('"expires" is a number of milliseconds since 1970');
+    } catch (error) {
+      throw this.failed(500, error);
+    }
+    if (!(expires > Date.now())) throw expired();
+    return { access: 'user', auth, expires };
+  }
+
+  /** The cause is for the application's author. It may quote the request. */
+  private failed(status: number, error: unknown): Refusal {
+    if (performance.now() >= this.warnedAt + WARNING_INTERVAL_MS) {
+      this.warnedAt = performance.now();
+      this.warn(`COTERIE_W_HTTP_AUTHENTICATE: ${String(error).replace(/[\p{C}\p{Zl}\p{Zp}]/gu, ' ')}`);
+    }
+    return new Refusal(status, 'the credential cannot be checked');
+  }
+}
+
+export function bearerOf({ headers }: IncomingMessage): string | undefined {
+  return /^Bearer +(\S+)$/i.exec(headers.authorization ?? '')?.[1];
+}
+
+export function unauthorised(why: string): Refusal {
+  return new Refusal(401, why, { 'www-authenticate': 'Bearer', connection: 'close' });
+}
+
+export function expired(): Refusal {
+  return unauthorised('the credential has expired');
+}

@@ -1,0 +1,49 @@
+import type { EngineDescription, Identity } from '@coterie/sdk/define';
+import { Refusal, invalidCall } from '../problem.js';
+
+/** Who has sent a request: the holder of an operator's token, or an end user. */
+export interface Principal {
+  readonly access: 'full' | 'read' | 'user';
+  /** All that a token may use: `shop.order`, `shop.events.settled`. Absent: it is not limited by names. */
+  readonly only?: ReadonlySet<string>;
+  readonly auth?: Identity;
+  /** Milliseconds since 1970. */
+  readonly expires?: number;
+}
+
+export type Kind = 'command' | 'query' | 'event';
+
+/** Why the principal cannot use this name of the engine. Undefined: it can. */
+export function refusalFor(
+  { access, only }: Principal,
+  { name: engine, commands, queries, events, exposed }: EngineDescription,
+  kind: Kind,
+  name: string,
+): Refusal | undefined {
+  const title = kind === 'event' ? `${engine}.events.${name}` : `${engine}.${name}`;
+  // A user does not learn which other names there are.
+  const open = kind === 'event' ? Object.keys(exposed?.events ?? {}) : (exposed?.calls ?? []);
+  if (access === 'user' && !open.includes(name))
+    return new Refusal(403, `${title} is not exposed to users`, {}, 'COTERIE_E_CALL_FORBIDDEN');
+  if (!{ command: commands, query: queries, event: events }[kind].includes(name))
+    return invalidCall(
+      404,
+      `${engine} has no such ${kind === 'command' ? 'command or query' : kind}: see openapi.json`,
+    );
+  if (access === 'read' && kind === 'command') return new Refusal(403, 'the token is read-only');
+  if (only?.has(title) === false) return new Refusal(403, `the token is not for ${title}`);
+  return undefined;
+}
+
+/** @throws Refusal */
+export function permit(...request: Parameters<typeof refusalFor>): void {
+  const refusal = refusalFor(...request);
+  if (refusal !== undefined) throw refusal;
+}
+
+/** The user whom a request names, or else its sender. @throws Refusal */
+export function onBehalfOf(sender: Principal, auth: Identity | undefined): Principal {
+  if (auth === undefined) return sender;
+  if (sender.access === 'full' && sender.only === undefined) return { access: 'user', auth };
+  throw new Refusal(403, 'only a full token may call for a user', {}, 'COTERIE_E_CALL_FORBIDDEN');
+}

@@ -1,0 +1,60 @@
+import { hash } from 'node:crypto';
+import type { Principal } from './principal.js';
+
+/** A token, or one that may use only some names: `shop.order`, `shop.events.settled`. */
+export type Token = string | { readonly token: string; readonly only: readonly string[] };
+
+export interface TokenLists {
+  /** They may call commands and queries. */
+  readonly full?: Token | readonly Token[] | undefined;
+  /** They may only call queries and listen. */
+  readonly read?: Token | readonly Token[] | undefined;
+}
+
+/** The bearer tokens of operators. Only their digests are compared, so the time of a lookup says nothing about them. */
+export class Tokens {
+  private readonly principals = new Map<string, Principal>();
+
+  /** @throws TypeError for a token that is invalid, or is listed with different rights */
+  constructor(lists: TokenLists) {
+    for (const access of ['full', 'read'] as const)
+      for (const entry of [lists[access] ?? []].flat()) {
+        const fault = faultOf(entry);
+        if (fault !== undefined) throw new TypeError(fault);
+        const earlier = this.find(textOf(entry));
+        if (earlier !== undefined && earlier.access !== access)
+          throw new TypeError('a token is both read-only and full');
+        if (earlier !== undefined && (earlier.only !== undefined || typeof entry !== 'string'))
+          throw new TypeError('a token with names is listed twice');
+        const limit = typeof entry !== 'string' && { only: new Set(entry.only) };
+        this.principals.set(digestOf(textOf(entry)), { access, ...limit });
+      }
+  }
+
+  get size(): number {
+    return this.principals.size;
+  }
+
+  find(token: string): Principal | undefined {
+    return this.principals.get(digestOf(token));
+  }
+}
+
+function textOf(entry: Token): string {
+  return typeof entry === 'string' ? entry : entry?.token;
+}
+
+/** Undefined: it is valid. */
+export function faultOf(entry: Token): string | undefined {
+  if (!/^[!-~]{16,}$/.test(textOf(entry) ?? ''))
+    return 'a token has at least 16 printable ASCII characters, and no blanks';
+  if (typeof entry === 'string') return undefined;
+  const isName = (name: string): boolean => /^[a-z][a-z0-9-]+\.\S+$/.test(name);
+  return Array.isArray(entry.only) && entry.only.every(isName)
+    ? undefined
+    : 'the names of a token are ENGINE.METHOD or ENGINE.events.EVENT';
+}
+
+function digestOf(token: string): string {
+  return hash('sha256', token, 'base64');
+}

@@ -1,0 +1,214 @@
+import type { Nodes } from './nodes.js';
+import { REFUSED, STREAMS, SUSPECT_HEADER, UNAVAILABLE } from './protocol.js';
+import { randomId } from './random-id.js';
+import { RemoteError, isSuspect, isUnauthorised, unreachable } from './remote-error.js';
+import { SILENCE_MS, errorIn, readEvents, type ServerEvent } from './server-events.js';
+import { sleep, withController } from './signals.js';
+import type { Subscription } from './subscription.js';
+
+/** For one request. A larger subscription has a request of its own. */
+const MAX_CHANGE_CHARS = 200_000;
+const MAX_ADDED = 500;
+/** Behind a load balancer, a change may reach the stream's node only after some attempts. */
+const MAX_MISSES = 16;
+const MISS_PAUSE_MS = 10;
+
+/** Where a stream is. Without an id, the node is of an earlier release, which has a stream for each subscription. */
+export interface StreamAddress {
+  readonly url: string;
+  readonly id: string | undefined;
+}
+
+/** The stream exists, but requests do not reach its node. */
+export class Unroutable extends Error {}
+
+interface Sent {
+  readonly subscription: Subscription;
+  isAnswered: boolean;
+  /** Ends a stream of its own. */
+  stop?: AbortController;
+}
+
+/** The subscriptions of a client on one stream. It sends their changes, one request at a time. */
+export class Attachment {
+  readonly client: string = randomId();
+  private readonly unsent: Set<Subscription>;
+  private readonly sent = new Map<number, Sent>();
+  private readonly numbers = new Map<Subscription, number>();
+  private removed: number[] = [];
+  private last = 0;
+  private address: StreamAddress | undefined;
+  private isFlushing = false;
+
+  /** @param session it is aborted, with the reason, when the attachment has to be replaced */
+  constructor(
+    private readonly nodes: Nodes,
+    subscriptions: Iterable<Subscription>,
+    private readonly session: AbortController,
+  ) {
+    this.unsent = new Set(subscriptions);
+  }
+
+  add(subscription: Subscription): void {
+    this.unsent.add(subscription);
+    void this.flush();
+  }
+
+  remove(subscription: Subscription): void {
+    this.unsent.delete(subscription);
+    const number = this.forget(subscription);
+    if (number === undefined) return;
+    this.removed.push(number);
+    void this.flush();
+  }
+
+  /** The stream is open. */
+  attach(address: StreamAddress): void {
+    this.address = address;
+    if (address.id === undefined)
+      for (const subscription of [...this.numbers.keys()]) this.resend(subscription);
+    void this.flush();
+  }
+
+  /** The body of the next request, and the subscriptions that it adds. */
+  takeChange(): { readonly body: string; readonly added: readonly Subscription[] } {
+    const added: Subscription[] = [];
+    const additions: string[] = [];
+    let chars = 0;
+    for (const subscription of this.unsent) {
+      chars += subscription.text.length;
+      if (added.length === MAX_ADDED || (added.length > 0 && chars > MAX_CHANGE_CHARS)) break;
+      added.push(subscription);
+      additions.push(`[${this.number(subscription)},${subscription.text},${subscription.isSuspect}]`);
+    }
+    const remove = JSON.stringify(this.removed.splice(0, 10 * MAX_ADDED));
+    return { body: `{"client":"${this.client}","add":[${additions.join()}],"remove":${remove}}`, added };
+  }
+
+  /** Takes an event of the stream, and ignores those of other clients. */
+  receive(event: ServerEvent): void {
+    const [client, number] = event.id.split('.');
+    const sent = client === this.client ? this.sent.get(Number(number)) : undefined;
+    if (sent === undefined) return;
+    if (event.kind === 'error') this.failed(sent, errorIn(event));
+    else this.deliver(sent, event);
+  }
+
+  /** The stream has broken. */
+  suspectUnanswered(): void {
+    for (const { subscription } of this.sent.values()) subscription.suspect();
+  }
+
+  /** Removes all subscriptions of another client, whose page is gone. */
+  async evict(client: string): Promise<void> {
+    await this.post(JSON.stringify({ client, add: [], remove: 'all' })).catch(() => undefined);
+  }
+
+  private deliver(sent: Sent, event: ServerEvent): void {
+    const isFirst = !sent.isAnswered;
+    sent.isAnswered = true;
+    sent.subscription.receive(event, isFirst);
+  }
+
+  private failed({ subscription, isAnswered }: Sent, error: RemoteError): void {
+    if (error.code === UNAVAILABLE) return this.session.abort(error);
+    // The client may have a newer credential. If it has not, the request is refused.
+    if (isUnauthorised(error) && (isAnswered || this.address?.id !== undefined))
+      return this.resend(subscription);
+    this.forget(subscription);
+    subscription.inbox.end(error);
+  }
+
+  private resend(subscription: Subscription): void {
+    this.forget(subscription);
+    this.add(subscription);
+  }
+
+  private number(subscription: Subscription): number {
+    this.unsent.delete(subscription);
+    this.numbers.set(subscription, ++this.last);
+    this.sent.set(this.last, { subscription, isAnswered: false });
+    return this.last;
+  }
+
+  private forget(subscription: Subscription): number | undefined {
+    const number = this.numbers.get(subscription);
+    if (number === undefined) return undefined;
+    this.sent.get(number)!.stop?.abort();
+    this.sent.delete(number);
+    this.numbers.delete(subscription);
+    return number;
+  }
+
+  private async flush(): Promise<void> {
+    const { address, session } = this;
+    if (address === undefined || this.isFlushing) return;
+    this.isFlushing = true;
+    // The changes of this turn share a request.
+    await Promise.resolve();
+    if (address.id === undefined) {
+      this.removed = [];
+      for (const subscription of this.unsent) void this.readSingle(address.url, subscription);
+    }
+    while (this.unsent.size + this.removed.length > 0 && !session.signal.aborted) {
+      const { body, added } = this.takeChange();
+      await this.post(body).catch((error: unknown) => {
+        if (!(error instanceof RemoteError) || error.code === UNAVAILABLE) return session.abort(error);
+        for (const subscription of added) {
+          this.forget(subscription);
+          subscription.inbox.end(error);
+        }
+      });
+    }
+    this.isFlushing = false;
+  }
+
+  /** @throws RemoteError or Unroutable */
+  private async post(body: string): Promise<void> {
+    const { url, id } = this.address!;
+    for (let misses = 0; misses < MAX_MISSES; misses++) {
+      const isFound = await withController(this.session.signal, async (controller) => {
+        const timer = setTimeout(() => controller.abort(new Error('it has not answered')), SILENCE_MS);
+        try {
+          const response = await this.nodes.request(url, `${STREAMS}/${id}`, body, {}, controller.signal);
+          return (await response.text()) === 'true';
+        } catch (thrown) {
+          const error = unreachable(url, thrown);
+          if (isOfEarlierRelease(error)) return false;
+          throw error;
+        } finally {
+          clearTimeout(timer);
+        }
+      });
+      if (isFound) return;
+      await sleep(MISS_PAUSE_MS * Math.random(), this.session.signal);
+    }
+    throw new Unroutable();
+  }
+
+  private async readSingle(url: string, subscription: Subscription): Promise<void> {
+    const { single } = subscription;
+    const sent = this.sent.get(this.number(subscription))!;
+    if (single === undefined)
+      return this.failed(sent, new RemoteError(REFUSED, `${url} is of a release without end users`, false));
+    await withController(this.session.signal, async (stop) => {
+      sent.stop = stop;
+      const headers = subscription.isSuspect ? { [SUSPECT_HEADER]: '1' } : {};
+      await readEvents(
+        this.nodes,
+        { url, ...single, headers },
+        (event) => this.deliver(sent, event),
+        stop.signal,
+      ).catch((error: RemoteError) => {
+        if (stop.signal.aborted) return;
+        if (isSuspect(error)) subscription.suspect();
+        this.failed(sent, error);
+      });
+    });
+  }
+}
+
+/** Such a node has no route for shared streams. */
+export function isOfEarlierRelease(error: RemoteError): boolean {
+  return error.code === REFUSED && Reflect.get(error, 'statusCode') === 404;
+}

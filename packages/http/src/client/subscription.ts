@@ -1,0 +1,48 @@
+import type { CallOptions } from '@coterie/sdk/define';
+import type { Inbox } from './inbox.js';
+import type { Topic } from './protocol.js';
+import { serialised } from './remote-error.js';
+import type { ServerEvent } from './server-events.js';
+
+/** A live query or a listener of a client. It outlasts the streams that carry it. */
+export class Subscription {
+  /** What a shared stream gets of it. */
+  readonly text: string;
+  /** The request for a stream of its own. */
+  readonly single: { readonly path: string; readonly body: string | undefined } | undefined;
+  /** True: a node has stopped answering before its first result. */
+  isSuspect = false;
+  private wasAnswered = false;
+
+  /** @throws RemoteError COTERIE_E_CALL_INVALID */
+  constructor(
+    private readonly topic: Topic,
+    auth: CallOptions['auth'],
+    readonly inbox: Inbox,
+    private readonly hooks: { answered(): void; resync(): void },
+  ) {
+    const name = 'event' in topic ? topic.event : topic.query;
+    const path = `${'event' in topic ? 'events/' : ''}${encodeURIComponent(name)}`;
+    this.text = serialised(name, { ...topic, ...(auth && { auth }) });
+    // Such a request cannot name a user.
+    if (auth === undefined)
+      this.single = { path, body: 'event' in topic ? undefined : serialised(name, topic.args) };
+  }
+
+  /** @param isFirst true for its first event since it was sent */
+  receive({ kind, data }: ServerEvent, isFirst: boolean): void {
+    const isListener = 'event' in this.topic;
+    if (isListener && (kind === 'resync' || (isFirst && this.wasAnswered))) this.hooks.resync();
+    if (!this.wasAnswered) this.hooks.answered();
+    this.wasAnswered = true;
+    this.isSuspect = false;
+    if (kind !== '') return;
+    if (isListener) this.inbox.add(data);
+    else this.inbox.replace(data);
+  }
+
+  /** The node that had it has stopped answering. */
+  suspect(): void {
+    this.isSuspect = !this.wasAnswered;
+  }
+}

@@ -1,0 +1,226 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { DaemonOptions } from '@coterie/sdk/client';
+import { Authenticator, type Credentials } from './access/authenticator.js';
+import { Grants } from './access/grants.js';
+import { Origins } from './access/origins.js';
+import { onBehalfOf, permit, refusalFor, type Principal } from './access/principal.js';
+import {
+  argumentsInUrl,
+  callOf,
+  decoded,
+  idempotencyOf,
+  readBody,
+  refuseParameters,
+} from './call-request.js';
+import { EVENT_STREAM, NEW_STREAM, STREAMS, SUSPECT_HEADER } from './client/protocol.js';
+import { openApiOf } from './openapi.js';
+import { Output } from './output.js';
+import { Refusal, stopping } from './problem.js';
+import { ServedEngine, type EngineAddress } from './served-engine.js';
+import { changeOf } from './streams/stream-change.js';
+import { Streams } from './streams/streams.js';
+import { Usage } from './usage.js';
+
+export interface Routes {
+  readonly engines: readonly EngineAddress[];
+  readonly origins?: readonly string[] | undefined;
+  readonly prefix?: string;
+}
+
+interface Served {
+  readonly engine: ServedEngine;
+  readonly streams: Streams;
+}
+
+/** A request whose sender is known. */
+interface Exchange {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly search: string;
+  readonly sender: Principal;
+}
+
+const OPENAPI = 'openapi.json';
+
+/** Routes requests to the engines. */
+export class Gateway {
+  private readonly prefix: string;
+  private readonly addresses: ReadonlyMap<string, EngineAddress>;
+  private readonly origins: Origins;
+  private readonly authenticator: Authenticator;
+  private readonly grants: Grants;
+  private readonly served = new Map<string, Promise<Served>>();
+  private readonly output = new Output();
+  private readonly usage = new Usage();
+  private closing: Promise<void> | undefined;
+  private idle: (() => void) | undefined;
+
+  constructor(
+    { engines, origins, prefix = '' }: Routes,
+    credentials: Credentials,
+    private readonly daemon: DaemonOptions,
+    warn: (text: string) => void,
+  ) {
+    this.prefix = `/${prefix}/`.replace(/\/+/g, '/');
+    this.addresses = new Map(engines.map((engine) => [engine.name, engine]));
+    this.origins = new Origins(origins);
+    this.authenticator = new Authenticator(credentials, this.origins, warn);
+    this.grants = new Grants(this.authenticator);
+  }
+
+  owns(request: IncomingMessage): boolean {
+    const [first = ''] = this.parse(request).steps;
+    return first === OPENAPI || this.addresses.has(first);
+  }
+
+  handle(request: IncomingMessage, response: ServerResponse): void {
+    if (this.origins.applyCors(request, response)) return;
+    const { steps, search } = this.parse(request);
+    let isOperator = false;
+    this.authenticator
+      .check(request)
+      .then((sender) => {
+        isOperator = sender.access !== 'user';
+        return this.route({ request, response, search, sender }, steps.map(decoded));
+      })
+      .catch((error: unknown) =>
+        response.headersSent ? response.destroy() : this.output.problem(response, error, isOperator),
+      );
+  }
+
+  /** Ends the streams whose credentials no longer hold. */
+  reauthenticate(credentials = this.authenticator.credentials): Promise<void> {
+    this.authenticator.credentials = credentials;
+    return this.grants.recheck();
+  }
+
+  close(): Promise<void> {
+    return (this.closing ??= (async () => {
+      const all = (await Promise.allSettled(this.served.values())).flatMap((each) =>
+        each.status === 'fulfilled' ? each.value : [],
+      );
+      for (const { streams } of all) streams.close();
+      if (this.usage.of('calls') > 0) await new Promise<void>((resolve) => (this.idle = resolve));
+      await Promise.all(all.map(({ engine }) => engine.close()));
+    })());
+  }
+
+  private parse({ url = '' }: IncomingMessage): { steps: string[]; search: string } {
+    const [path = '', ...search] = url.split('?');
+    const steps = path.startsWith(this.prefix) ? path.slice(this.prefix.length).split('/') : [''];
+    return { steps, search: search.join('?') };
+  }
+
+  private async route(exchange: Exchange, steps: readonly string[]): Promise<void> {
+    const [first = '', second = '', third = ''] = steps;
+    if (first === OPENAPI && steps.length === 1) return this.describe(exchange);
+    const served = await this.open(first);
+    if (this.closing !== undefined) throw stopping();
+    if (steps.length === 2) return this.call(exchange, served, second);
+    if (steps.length === 3 && second === 'events') return this.listen(exchange, served, third);
+    if (steps.length === 3 && second === STREAMS) return this.share(exchange, served, third);
+    throw new Refusal(404, `${first} has no such command, query or event: see ${OPENAPI}`);
+  }
+
+  private async describe({ request, response, sender }: Exchange): Promise<void> {
+    allow(request, ['GET']);
+    const all = await Promise.all(Array.from(this.addresses.keys(), (name) => this.open(name)));
+    const usable = all.map(({ engine: { description } }) => {
+      // A read-only token has always been shown the commands.
+      const reader: Principal = sender.access === 'read' ? { ...sender, access: 'full' } : sender;
+      return {
+        ...description,
+        commands: description.commands.filter((name) => !refusalFor(reader, description, 'command', name)),
+        queries: description.queries.filter((name) => !refusalFor(reader, description, 'query', name)),
+        events: description.events.filter((name) => !refusalFor(reader, description, 'event', name)),
+      };
+    });
+    this.output.value(response, openApiOf(usable));
+  }
+
+  private async call(exchange: Exchange, { engine, streams }: Served, method: string): Promise<void> {
+    const { request, response, sender } = exchange;
+    const { name, queries, tables } = engine.description;
+    const isQuery = queries.includes(method);
+    permit(sender, engine.description, isQuery ? 'query' : 'command', method);
+    allow(request, isQuery ? ['GET', 'POST'] : ['POST']);
+    const { accept = '' } = request.headers;
+    const isLive = accept.includes(EVENT_STREAM) && (isQuery || !/application\/json|\*\/\*/.test(accept));
+    if (isLive && !isQuery) throw new Refusal(406, `${method} is a command: only a query can be watched`);
+    const live = await this.withText(exchange, async (text) => {
+      const { args, auth: named, idempotencyKey } = callOf(text, request);
+      const principal = onBehalfOf(sender, named);
+      if (isLive) return { principal, args };
+      const { auth } = principal;
+      const idempotency = isQuery ? undefined : idempotencyOf(request, idempotencyKey);
+      if (idempotency !== undefined && tables === undefined)
+        throw new Refusal(400, `${name} has a "state": only an engine with tables takes idempotency keys`);
+      if (SUSPECT_HEADER in request.headers) await engine.suspect(method, args, auth);
+      const client = isQuery ? engine.queries : engine.commands;
+      return this.output.value(
+        response,
+        await client.call(method, args, auth ? { ...idempotency, auth } : idempotency),
+      );
+    });
+    if (live) await streams.openSingle(response, sender, live.principal, { query: method, args: live.args });
+  }
+
+  private listen(
+    { request, response, search, sender }: Exchange,
+    { streams }: Served,
+    event: string,
+  ): Promise<void> {
+    allow(request, ['GET']);
+    refuseParameters(search);
+    return streams.openSingle(response, sender, sender, { event });
+  }
+
+  private async share(exchange: Exchange, { streams }: Served, id: string): Promise<void> {
+    const { request, response, sender } = exchange;
+    allow(request, ['POST']);
+    const change = await this.withText(exchange, (text) => Promise.resolve(changeOf(text)));
+    if (id === NEW_STREAM) await streams.openShared(response, sender, change);
+    else this.output.value(response, streams.change(id, request, sender, change));
+  }
+
+  /** Reads the arguments and runs `work`, within the limits for calls. */
+  private async withText<T>(
+    { request, search, sender }: Exchange,
+    work: (text: string) => Promise<T>,
+  ): Promise<T> {
+    const { usage } = this;
+    const user = sender.auth?.id;
+    const releases = [usage.take('calls', user)];
+    try {
+      if (request.method === 'GET') return await work(argumentsInUrl(request, search));
+      refuseParameters(search);
+      return await work(
+        await readBody(request, (bytes) => releases.push(usage.take('bodyBytes', user, bytes))),
+      );
+    } finally {
+      for (const release of releases) release();
+      if (usage.of('calls') === 0) this.idle?.();
+    }
+  }
+
+  private open(name: string): Promise<Served> {
+    const address = this.addresses.get(name);
+    if (address === undefined)
+      throw new Refusal(404, `this node serves ${[...this.addresses.keys()].join(', ')}`);
+    if (this.closing !== undefined) throw stopping();
+    if (!this.served.has(name)) {
+      const opened = ServedEngine.open(address, this.daemon).then((engine) => ({
+        engine,
+        streams: new Streams(engine, this.output, this.usage, this.grants),
+      }));
+      opened.catch(() => this.served.delete(name));
+      this.served.set(name, opened);
+    }
+    return this.served.get(name)!;
+  }
+}
+
+function allow({ method = '' }: IncomingMessage, methods: readonly string[]): void {
+  if (!methods.includes(method))
+    throw new Refusal(405, `use ${methods.join(' or ')}`, { allow: methods.join(', ') });
+}

@@ -1,0 +1,77 @@
+import type { Identity, Watchable } from '@coterie/sdk/define';
+import { permit, type Principal } from '../access/principal.js';
+import type { Topic } from '../client/protocol.js';
+import { toTypedJson } from '../client/typed-json.js';
+import type { ServedEngine } from '../served-engine.js';
+import type { Usage } from '../usage.js';
+
+/** Gets what a subscription yields, but never before `subscribe` has returned. */
+export interface Sink {
+  result(value: unknown): void;
+  event(payload: unknown): void;
+  /** The listener misses no later event. */
+  ready(): void;
+  resync(): void;
+  /** The subscription is over, and has to be cancelled. */
+  failed(error: unknown): void;
+}
+
+/**
+ * Starts a live query or a listener, within the rights and limits of its principal. Returns the function that cancels it.
+ * @param isSuspect true: the query may have ended another node
+ * @throws Refusal
+ */
+export function subscribe(
+  engine: ServedEngine,
+  usage: Usage,
+  principal: Principal,
+  topic: Topic,
+  isSuspect: boolean,
+  sink: Sink,
+): () => void {
+  const { auth } = principal;
+  if ('event' in topic) permit(principal, engine.description, 'event', topic.event);
+  else permit(principal, engine.description, 'query', topic.query);
+  const releases = [usage.take('subscriptions', auth?.id)];
+  const cancel = (): void => releases.splice(0).forEach((release) => release());
+  const failed = (error: unknown): void => void (releases.length > 0 && sink.failed(error));
+  const start = async (): Promise<void> => {
+    if ('query' in topic && isSuspect) await engine.suspect(topic.query, topic.args, auth);
+    if (releases.length === 0) return;
+    if ('query' in topic) return watch(engine, auth, topic, sink, releases);
+    const client = engine.subscriber(auth);
+    releases.push(
+      client.on(topic.event, (payload) => sink.event(payload), failed),
+      client.onResync(() => sink.resync()),
+    );
+    // After the ping the node knows of the listener.
+    await engine.ping();
+    if (releases.length > 0) sink.ready();
+  };
+  try {
+    if ('query' in topic && auth !== undefined)
+      releases.push(usage.take('watchChars', auth.id, toTypedJson([auth, ...topic.args]).length));
+  } catch (error) {
+    cancel();
+    throw error;
+  }
+  start().catch(failed);
+  return cancel;
+}
+
+async function watch(
+  engine: ServedEngine,
+  auth: Identity | undefined,
+  { query, args }: Extract<Topic, { query: string }>,
+  sink: Sink,
+  releases: (() => void)[],
+): Promise<void> {
+  const results = (Reflect.get(engine.subscriber(auth), query) as Watchable).watch(...args);
+  releases.push(() => void results.return!());
+  // Each result goes to the output at once, where it counts. A variable of the loop would keep it until the next one.
+  const forward = ({ done, value }: IteratorResult<unknown>): boolean => {
+    if (done !== true && releases.length > 0) sink.result(value);
+    return done !== true;
+  };
+  while (await results.next().then(forward));
+}

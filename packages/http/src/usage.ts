@@ -1,0 +1,41 @@
+import { SHARED_LIMITS } from './limits.js';
+import { Refusal } from './problem.js';
+
+type Resource = keyof typeof SHARED_LIMITS;
+
+/** Calls end within seconds, so a client waits for them. Streams may stay for good, and their refusal is final. */
+const BRIEF: readonly Resource[] = ['calls', 'bodyBytes'];
+
+/** Counts what callers hold on this node, so that no end user takes it all. */
+export class Usage {
+  /** By resource, and by resource and user. */
+  private readonly held = new Map<string, number>();
+
+  of(resource: Resource): number {
+    return this.held.get(resource) ?? 0;
+  }
+
+  /** Returns the function that gives it back, to be called once. @throws Refusal */
+  take(resource: Resource, user: string | undefined, amount = 1): () => void {
+    const limit = SHARED_LIMITS[resource];
+    const own = user === undefined ? undefined : `${resource} ${user}`;
+    if (own !== undefined && (this.held.get(own) ?? 0) + amount > limit.user) {
+      const code = BRIEF.includes(resource) ? 'COTERIE_E_HTTP_UNAVAILABLE' : 'COTERIE_E_HTTP_REFUSED';
+      throw new Refusal(429, `a user may have ${limit.user} ${limit.what}`, { 'retry-after': '1' }, code);
+    }
+    if (this.of(resource) + amount > limit.node)
+      throw new Refusal(503, `a node takes ${limit.node} ${limit.what}`);
+    const change = (by: number): void => {
+      this.add(resource, by);
+      if (own !== undefined) this.add(own, by);
+    };
+    change(amount);
+    return () => change(-amount);
+  }
+
+  private add(key: string, amount: number): void {
+    const sum = (this.held.get(key) ?? 0) + amount;
+    if (sum === 0) this.held.delete(key);
+    else this.held.set(key, sum);
+  }
+}
