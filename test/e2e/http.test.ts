@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { connect } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { shop } from '@acme/shop';
+import { remote } from '@coterie/http/client';
 import { use } from '@coterie/sdk/define';
-import { describeWith, freeTcpPort, program, temporaryFolder, until } from '@coterie/test-support';
+import { describeWith, freeTcpPort, program, root, temporaryFolder, until } from '@coterie/test-support';
+import { SignJWT } from 'jose';
 import { DaemonFolder } from '../author/daemon-folder.js';
 import type { Cluster } from '../interop/cluster.js';
 import { project } from '../interop/nodes.js';
@@ -17,12 +19,15 @@ import { startRing } from './with-ring.js';
 
 const CLI = join(project, 'packages/cli/bin/coterie.js');
 const TOKEN = 'token-of-the-test-daemon';
+const SECRET = 'a-secret-for-the-jwts-of-the-test';
+const PAGE = 'https://shop.example';
+const READER = 65_534;
 const HOSTILE = '<img src=x onerror="document.title=1">\u001b[2J\u202e';
 const PATIENCE_MS = 60_000;
 const run = promisify(execFile);
 
 describeWith(
-  [browser, ...['setpriv', 'curl', 'python3', 'openssl'].map(program)],
+  [browser, root, ...['setpriv', 'curl', 'python3', 'openssl'].map(program)],
   'the example shop in daemons with HTTP',
   function () {
     this.timeout(4 * PATIENCE_MS);
@@ -63,6 +68,7 @@ describeWith(
       payments.listen(paymentPort, '127.0.0.1');
       // As an editor on Windows saves it.
       writeFileSync(file('tokens'), `\ufeff# the test\r\n${TOKEN}\r\n`);
+      writeFileSync(file('jwt'), `\ufeff${SECRET}\r\n`);
       const certificate = [
         '-subj',
         '/CN=test',
@@ -82,7 +88,9 @@ describeWith(
         [
           `shop {\npayment_url: http://127.0.0.1:${paymentPort}/\n}`,
           node === 1 ? `metrics {\nlisten: 127.0.0.1:${ports.metrics}\n}` : '',
+          `readers {\nuid: ${READER}\n}`,
           `http {\nengines: shop\nlisten: 127.0.0.1:${ports.http[node - 1]}\ntoken_file: ${file(node === 2 ? 'later' : 'tokens')}`,
+          `jwt_key_file: ${file('jwt')}\njwt_issuer: login\njwt_audience: shop\norigins: ${PAGE}`,
           node === 3 ? `tls_cert_file: ${file('cert')}\ntls_key_file: ${file('key')}\n}` : '}',
         ].join('\n');
       cluster = await startRing({ nodes: 3, project: () => daemon.folder, sections });
@@ -116,9 +124,20 @@ describeWith(
       );
     });
 
-    it('speaks TLS with a certificate', async () => {
+    it('speaks TLS with a certificate, and keeps it when its file is emptied', async () => {
       await logged(3, /serves shop at https:/);
-      const curl = ['-s', '--noproxy', '*', '--cacert', file('cert'), '-H', `Authorization: Bearer ${TOKEN}`];
+      writeFileSync(file('cert.kept'), readFileSync(file('cert')));
+      writeFileSync(file('cert'), '');
+      await logged(3, /COTERIE_W_HTTP_CREDENTIALS.*tls_cert_file/);
+      const curl = [
+        '-s',
+        '--noproxy',
+        '*',
+        '--cacert',
+        file('cert.kept'),
+        '-H',
+        `Authorization: Bearer ${TOKEN}`,
+      ];
       assert.match(
         (await run('curl', [...curl, `${url(3).replace('http', 'https')}/shop/stock`])).stdout,
         /coffee/,
@@ -131,9 +150,54 @@ describeWith(
       writeFileSync(file('later'), TOKEN);
       await logged(2, /serves shop at/);
       assert.equal((await post(2, 'stock', '')).status, 200);
-      writeFileSync(file('later'), `${TOKEN}-2`);
-      await until(async () => (await post(2, 'stock', '')).status === 401, 'the revocation', PATIENCE_MS);
-      assert.equal((await post(2, 'stock', '', `${TOKEN}-2`)).status, 200);
+      const becomes = (status: number, token: string): Promise<void> =>
+        until(
+          async () => (await post(2, 'stock', '', token)).status === status,
+          `${status} for ${token}`,
+          PATIENCE_MS,
+        );
+      const headers = { authorization: `Bearer ${TOKEN}`, accept: 'text/event-stream' };
+      const stream = await fetch(`${url(2)}/shop/stock`, { headers });
+      writeFileSync(file('later'), `${TOKEN}\n${TOKEN}-1 shop.stock`);
+      await becomes(200, `${TOKEN}-1`);
+      assert.equal((await post(2, 'latest', '', `${TOKEN}-1`)).status, 403);
+      writeFileSync(file('later'), `short\n${TOKEN}-2 # billing`);
+      await becomes(401, TOKEN);
+      await becomes(200, `${TOKEN}-2`);
+      // The added token has not ended the stream, which would have had another status.
+      assert.match(await stream.text(), /^event: error\ndata: .*"status":401/m);
+      rmSync(file('later'));
+      await becomes(401, `${TOKEN}-2`);
+    });
+
+    it('serves the holder of a JWT on another origin, until the key is removed', async () => {
+      const token = await new SignJWT({ sub: 'ada', iss: 'login', aud: 'shop' })
+        .setProtectedHeader({ alg: 'HS256' })
+        .setExpirationTime('1h')
+        .sign(Buffer.from(SECRET));
+      const headers = { origin: PAGE, 'access-control-request-method': 'POST' };
+      const preflight = await fetch(`${url(1)}/shop/mine`, { method: 'OPTIONS', headers });
+      assert.equal(preflight.headers.get('access-control-allow-origin'), PAGE);
+      await using client = remote<typeof shop>({ engine: 'shop', urls: [url(1)], token });
+      await assert.rejects(client.latest(), { code: 'COTERIE_E_CALL_FORBIDDEN' });
+      const results = client.mine.watch();
+      assert.deepEqual((await results.next()).value, []);
+      rmSync(file('jwt'));
+      await assert.rejects(results.next(), { statusCode: 401 });
+    });
+
+    it('lets no program that may only read name a user', async () => {
+      const { runDir } = cluster.node(1);
+      for (let each = runDir; each.startsWith(cluster.folder); each = dirname(each)) chmodSync(each, 0o755);
+      const script = `import { shop } from '@acme/shop'; import { use } from '@coterie/sdk/define';
+        const client = use(shop, { runDir: process.argv[1] }), user = client.withOptions({ auth: { id: 'ada' } });
+        for (const call of [() => client.mine(), () => user.mine(), () => user.mine.watch().next()])
+          console.log(await call().then(() => 'answered', ({ code }) => code));`;
+      const asReader = ['--reuid', `${READER}`, '--regid', `${READER}`, '--clear-groups', process.execPath];
+      const { stdout } = await run('setpriv', [...asReader, '--input-type=module', '-e', script, runDir], {
+        cwd: project,
+      });
+      assert.equal(stdout, `answered\n${'COTERIE_E_CALL_FORBIDDEN\n'.repeat(2)}`);
     });
 
     it('keeps its ring under a flood of calls, large bodies and idle connections', async () => {

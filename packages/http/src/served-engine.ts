@@ -25,17 +25,22 @@ export class ServedEngine {
   /** A client of its own, because a query waits for the earlier commands of its client. Any node may get a caller's next request. */
   readonly queries: SharedClient;
 
+  /** What the client for queries knows of the engine. */
+  private readonly pinged: EngineDescription;
+  /** Undefined: the node may have restarted with other code since it has told its filters. */
+  private filtersKnown: Promise<void> | undefined;
+
   private constructor(
     readonly description: EngineDescription,
-    daemon: DaemonOptions,
+    private readonly daemon: DaemonOptions,
   ) {
     this.commands = new SharedClient(description, daemon);
-    const pinged: EngineDescription = {
+    this.pinged = {
       ...description,
       commands: [],
       queries: [...description.queries, PING, SUSPECT],
     };
-    this.queries = new SharedClient(pinged, daemon, { linearizable: true });
+    this.queries = new SharedClient(this.pinged, daemon, { linearizable: true });
   }
 
   /** @throws Refusal */
@@ -49,6 +54,23 @@ export class ServedEngine {
         `${engine.name}: ${code === 'COTERIE_E_CLIENT_REQUEST' ? 'it was not made by defineEngine' : message}`,
       );
     }
+  }
+
+  /** Calls are checked by the node, but events are filtered here. Resolves when the filters are those of the node's present code. */
+  learnFilters(): Promise<void> {
+    if (this.filtersKnown !== undefined) return this.filtersKnown;
+    const forget = (): void => {
+      stop();
+      this.filtersKnown = undefined;
+    };
+    const stop = this.queries.prompt.onResync(forget);
+    return (this.filtersKnown = describeEngine(this.description, { ...this.daemon, wait: 0 }).then(
+      ({ exposed }) => void Object.assign(this.pinged, { exposed }),
+      (error: Error) => {
+        forget();
+        throw new Refusal(503, error.message);
+      },
+    ));
   }
 
   /** The client for live queries and events. */

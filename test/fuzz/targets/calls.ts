@@ -78,6 +78,7 @@ const withTables = defineEngine({
   name: 'with-tables',
   tables: { rows: table<{ rank: number }>({ indexes: ['rank'] }) },
   events: { changed: event<string>() },
+  expose: { calls: ['put', 'get'] },
   internal: { expire: ({ rows }, key: string) => rows.delete(key) },
   commands: {
     put({ rows, emit }, key: string, row: { rank: number }) {
@@ -95,6 +96,8 @@ const commands = [
   puts.join('\n'),
   `@"once"\t${puts[0]}`,
   `@["until",1800000000000]\t${puts[0]}`,
+  `%j{"id":"ada"}\t${puts[0]}`,
+  `%j{"id":"ada"}\t@"once"\t${puts[0]}`,
   'j["later",5,"key"]',
   'j["migrate"]',
   'j["$retry",1]',
@@ -108,6 +111,7 @@ const requests: readonly (readonly [id: number, text: string])[] = [
   [RequestId.query, 'j["get","key"]'],
   [RequestId.query, '^j["get","key"]'],
   [RequestId.watch, 'j["get","key"]'],
+  [RequestId.watch, '%j{"id":"ada"}\tj["get","key"]'],
   [RequestId.listen, 'changed'],
   [RequestId.scan, '\t"key"'],
   [RequestId.inspect, 'j{"kind":"find","table":"rows","where":{"key":1},"limit":2}'],

@@ -2,6 +2,7 @@ import type { Identity, Watchable } from '@coterie/sdk/define';
 import { permit, type Principal } from '../access/principal.js';
 import type { Topic } from '../client/protocol.js';
 import { toTypedJson } from '../client/typed-json.js';
+import { Refusal } from '../problem.js';
 import type { ServedEngine } from '../served-engine.js';
 import type { Usage } from '../usage.js';
 
@@ -37,12 +38,16 @@ export function subscribe(
   const failed = (error: unknown): void => void (releases.length > 0 && sink.failed(error));
   const start = async (): Promise<void> => {
     if ('query' in topic && isSuspect) await engine.suspect(topic.query, topic.args, auth);
+    if ('event' in topic && auth !== undefined) await engine.learnFilters();
     if (releases.length === 0) return;
     if ('query' in topic) return watch(engine, auth, topic, sink, releases);
     const client = engine.subscriber(auth);
     releases.push(
       client.on(topic.event, (payload) => sink.event(payload), failed),
-      client.onResync(() => sink.resync()),
+      // A user has to subscribe again, because the filter may have changed with the node's code.
+      client.onResync(() =>
+        auth === undefined ? sink.resync() : failed(new Refusal(503, 'events were missed')),
+      ),
     );
     // After the ping the node knows of the listener.
     await engine.ping();

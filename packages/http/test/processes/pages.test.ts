@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { request, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
 import { httpHandler, jwt, type HttpHandler, type HttpOptions } from '@coterie/http';
 import { remote, type RemoteOptions } from '@coterie/http/client';
+import { join, type Member } from '@coterie/member';
 import type { EngineClient } from '@coterie/sdk/define';
 import { until } from '@coterie/test-support';
 import cors from '@fastify/cors';
@@ -12,6 +13,8 @@ import express from 'express';
 import fastify from 'fastify';
 import { SignJWT } from 'jose';
 import createClient from 'openapi-fetch';
+import { filtered } from './news-filtered.js';
+import { open } from './news-open.js';
 import { notes } from './notes.js';
 import { FULL, READ, Site } from './site.js';
 
@@ -188,6 +191,39 @@ describe('the HTTP handler for pages', function () {
         'access-control-allow-origin'
       ];
     assert.deepEqual([await allowed(FRIEND), await allowed('https://other.example')], [FRIEND, undefined]);
+  });
+
+  it('filters events by the code that its node has after a restart', async () => {
+    const start = async (engine: typeof open): Promise<Member> =>
+      (await join.local(1, { engines: [engine], log: () => undefined }))[0]!;
+    let node = await start(open);
+    const handler = httpHandler({ ...options, engines: [open] }, { open: (...args) => node.open(...args) });
+    await using client = remote<typeof open>({
+      engine: 'news',
+      urls: [await site.serve(handler)],
+      token: await signed('ada'),
+    });
+    try {
+      const events = client.events('shared');
+      let resyncs = 0;
+      client.onResync(() => resyncs++);
+      const heard = events.next();
+      let isHeard = false;
+      void heard.then(() => (isHeard = true));
+      await until(async () => (await node.use(open).share('first'), isHeard));
+      const earlier = node;
+      node = await start(filtered);
+      await earlier.close();
+      await until(() => resyncs > 0);
+      for (const team of ['bob', 'ada']) await node.use(filtered).share(team);
+      for await (const { team } of events) {
+        assert.notEqual(team, 'bob');
+        if (team === 'ada') break;
+      }
+    } finally {
+      await handler.close();
+      await node.close();
+    }
   });
 
   it('tells a user no path of an absent daemon', async () => {
