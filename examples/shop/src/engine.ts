@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
-import { defineEngine, table } from '@coterie/sdk/define';
+import { defineEngine, event, table } from '@coterie/sdk/define';
 
 interface Order {
+  readonly customer?: string;
   readonly item: string;
   readonly count: number;
   readonly placed: number;
@@ -15,19 +16,23 @@ export const shop = defineEngine({
   name: 'shop',
   durable: true,
   settings: { payment_url: 'http://payments/charge', reservation_ms: 600_000 },
-  tables: { stock: table<number>(), orders: table<Order>({ indexes: ['placed'] }) },
+  tables: { stock: table<number>(), orders: table<Order>().index('placed').index('customer', 'placed') },
+  events: { settled: event<Order & { number: string }>() },
+  expose: { calls: ['order', 'stock', 'mine', 'status'], events: { settled: { customer: 'id' } } },
   internal: {
-    expire({ stock, orders }, number: string) {
+    expire({ stock, orders, emit }, number: string) {
       const order = orders.get(number)!;
       if (order.status !== 'reserved') return;
       order.status = 'expired';
       stock.set(order.item, stock.get(order.item)! + order.count);
+      emit('settled', { ...order, number });
     },
-    paid({ orders }, number: string) {
+    paid({ orders, emit }, number: string) {
       const order = orders.get(number)!;
+      if (order.status !== 'reserved' && order.status !== 'expired') return;
       // The goods of an expired reservation may be sold already.
-      if (order.status === 'expired') order.status = 'refund due';
-      if (order.status === 'reserved') order.status = 'paid';
+      order.status = order.status === 'expired' ? 'refund due' : 'paid';
+      emit('settled', { ...order, number });
     },
   },
   actions: {
@@ -48,12 +53,18 @@ export const shop = defineEngine({
   schemas: { restock: [Item, Count], order: [Item, Count], status: [{ type: 'string', maxLength: 100 }] },
   commands: {
     restock: ({ stock }, item: string, count: number) => stock.set(item, (stock.get(item) ?? 0) + count),
-    order({ stock, orders, after, now, settings }, item: string, count: number) {
+    order({ stock, orders, after, now, settings, auth }, item: string, count: number) {
       const left = stock.get(item) ?? 0;
       if (left < count) throw Object.assign(new Error(`only ${left} left`), { statusCode: 409, left });
       const number = randomUUID();
       stock.set(item, left - count);
-      orders.set(number, { item, count, placed: now, status: 'reserved' });
+      orders.set(number, {
+        item,
+        count,
+        placed: now,
+        status: 'reserved',
+        ...(auth && { customer: auth.id }),
+      });
       after(0, 'charge', number, item, count);
       after(settings.reservation_ms, 'expire', number);
       return number;
@@ -62,6 +73,12 @@ export const shop = defineEngine({
   queries: {
     stock: ({ stock }) => [...stock.entries({ limit: 100 })],
     latest: ({ orders }) => [...orders.by('placed').range({ reverse: true, limit: 20 })],
-    status: ({ orders }, number: string) => orders.get(number)?.status,
+    mine: ({ orders, auth }) => [
+      ...orders.by('customer', 'placed').range({ prefix: [auth?.id ?? ''], reverse: true, limit: 20 }),
+    ],
+    status({ orders, auth }, number: string) {
+      const order = orders.get(number);
+      return auth === undefined || auth.id === order?.customer ? order?.status : undefined;
+    },
   },
 });

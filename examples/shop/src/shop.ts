@@ -1,6 +1,7 @@
 /** One replica of the shop. README.md lists the environment variables. */
+import { hash, randomUUID } from 'node:crypto';
 import { readFileSync, readdirSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage } from 'node:http';
 import { join } from '@coterie/member';
 import { shop } from './engine.js';
 
@@ -22,7 +23,13 @@ const member = await join({
   engines: [shop],
   settings: { shop: { payment_url: SHOP_PAYMENT_URL, reservation_ms: SHOP_RESERVATION_MS } },
 });
-const api = member.http({ engines: [shop], tokens: { full: SHOP_TOKEN }, prefix: '/api' });
+
+/** A customer is a guest with a secret cookie. A shop with accounts would look up its session here. */
+function authenticate({ headers }: IncomingMessage): { id: string } | undefined {
+  const [, secret] = /(?:^|; )customer=([\w-]{36})/.exec(headers.cookie ?? '') ?? [];
+  return secret === undefined ? undefined : { id: hash('sha256', secret, 'base64url') };
+}
+const api = member.http({ engines: [shop], tokens: { full: SHOP_TOKEN }, authenticate, prefix: '/api' });
 
 // The page, and the typed client that it imports.
 const client = new URL('.', import.meta.resolve('@coterie/http/client'));
@@ -42,6 +49,8 @@ async function answer(path: string): Promise<[status: number, type: string, body
 
 const server = createServer((request, response) =>
   api(request, response, () => {
+    if (request.url === '/' && authenticate(request) === undefined)
+      response.setHeader('set-cookie', `customer=${randomUUID()}; HttpOnly; SameSite=Lax; Max-Age=31536000`);
     answer(request.url!).then(
       ([status, type, body]) => response.writeHead(status, { 'content-type': type }).end(body),
       (error: unknown) => response.writeHead(503).end(String(error)),
