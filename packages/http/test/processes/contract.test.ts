@@ -108,6 +108,8 @@ for (const kind of ['use', 'remote'] as const)
         [await as('ada', 'red').me(), await book.me()],
         [{ id: 'ada', teams: ['red'] }, undefined],
       );
+      for (const id of ['ada', 'bob'])
+        assert.equal((await as(id).withOptions({ inline: true }).me())?.id, id);
       for (const name of ['purge', 'size', 'migrate', '$drop', 'unknown'])
         await assert.rejects(as('ada').call(name), {
           code: /^COTERIE_E_CALL_(FORBIDDEN|INVALID)$/,

@@ -159,11 +159,13 @@ describe('the HTTP handler for pages', function () {
     const client = connect({ token: () => signed('ada', 1.5, { teams: [`${++tokens}`] }) });
     for await (const me of client.me.watch()) if (me!.teams![0] !== '1') break;
 
-    sessions.add('bob');
-    const stream = await send('GET /notes/events/written', { cookie: 'bob' });
-    sessions.delete('bob');
-    await api.reauthenticate();
-    assert.match(await textOf(stream), /^event: error\ndata: .*"status":401/m);
+    for (const notice of [() => api.reauthenticate(), () => undefined]) {
+      sessions.add('bob');
+      const stream = await send('GET /notes/events/written', { cookie: 'bob' });
+      sessions.delete('bob');
+      await notice();
+      assert.match(await textOf(stream), /^event: error\ndata: .*"status":401/m);
+    }
   });
 
   it('warns of a refused listener, and does not end the program', async () => {
