@@ -1,4 +1,5 @@
 import type { CallOptions } from '@coterie/sdk/define';
+import { AttemptTimer } from './attempt-timer.js';
 import type { Nodes } from './nodes.js';
 import { EXPIRES_HEADER, KEY_HEADER, SUSPECT_HEADER, UNAVAILABLE } from './protocol.js';
 import { randomId } from './random-id.js';
@@ -7,8 +8,6 @@ import { onAbort, unlessAborted, withController } from './signals.js';
 import { Slots } from './slots.js';
 import { fromTypedJson } from './typed-json.js';
 
-/** A node that has not answered by then is left for the next one. It doubles with each round. */
-const ATTEMPT_TIMEOUT_MS = 2000;
 /** The key of a call outlasts its timeout by so much, for clocks that differ. */
 const EXPIRY_MARGIN_MS = 30_000;
 const MAX_TIMEOUT_MS = 12 * 3_600_000;
@@ -37,6 +36,7 @@ export class RemoteCalls {
   /** From this machine's clock to the engine's. */
   private clockOffset = 0;
   private pending = 0;
+  private readonly timer = new AttemptTimer();
   private readonly slots = new Slots(MAX_IN_FLIGHT);
 
   constructor(
@@ -93,12 +93,8 @@ export class RemoteCalls {
     for (let failures = 0; ;) {
       const url = await nodes.choose(signal);
       signal.throwIfAborted();
-      const limit = Math.min(
-        MAX_TIMEOUT_MS,
-        ATTEMPT_TIMEOUT_MS * 2 ** Math.floor(failures / nodes.urls.length),
-      );
       try {
-        return await this.attempt(url, call, headers, limit);
+        return await this.attempt(url, call, headers, Math.floor(failures / nodes.urls.length));
       } catch (thrown) {
         const error = unreachable(url, thrown);
         const { now } = error as { now?: unknown };
@@ -130,21 +126,14 @@ export class RemoteCalls {
     return { [KEY_HEADER]: randomId(), [EXPIRES_HEADER]: `${expires}` };
   }
 
-  private attempt(
-    url: string,
-    call: Call,
-    headers: Record<string, string>,
-    limitMs: number,
-  ): Promise<unknown> {
-    return withController(call.signal, async (controller) => {
-      const timer = setTimeout(() => controller.abort(new Error('it has not answered')), limitMs);
-      try {
+  private attempt(url: string, call: Call, headers: Record<string, string>, round: number): Promise<unknown> {
+    return withController(call.signal, (controller) => {
+      const send = async (): Promise<unknown> => {
         const path = encodeURIComponent(call.name);
         const response = await this.nodes.request(url, path, call.body, headers, controller.signal);
         return fromTypedJson(await response.text());
-      } finally {
-        clearTimeout(timer);
-      }
+      };
+      return this.timer.time(round, send, () => controller.abort(new Error('it has not answered')));
     });
   }
 }

@@ -300,10 +300,28 @@ describe('the HTTP handler for pages', function () {
     );
   });
 
-  it('sends 3,000 calls at once as 3,000 requests', async () => {
-    const client = connect({ token: await signed('busy'), timeout: 80_000 });
+  it('keeps 64 of 3,000 calls in flight, and hardly repeats one', async () => {
+    const tally = { requests: 0, open: 0, peak: 0 };
+    const counting: typeof fetch = (...args) => {
+      tally.requests++;
+      tally.peak = Math.max(tally.peak, ++tally.open);
+      return fetch(...args).finally(() => tally.open--);
+    };
+    const client = connect({ token: await signed('busy'), timeout: 300_000, fetch: counting });
     await Promise.all(Array.from({ length: 3000 }, () => client.share({})));
-    assert.equal(paths.length, 3000);
+    // A pause of the machine may repeat those that are in flight.
+    assert.ok(tally.peak === 64 && tally.requests <= 3000 + 2 * 64, JSON.stringify(tally));
+  }).timeout(300_000);
+
+  it('waits longer for a node whose answers have become slow', async () => {
+    const delays = [1000, 2500];
+    const slow = await site.serve((incoming, response) => {
+      paths.push(incoming.url!);
+      setTimeout(() => api(incoming, response), delays.shift());
+    });
+    const client = connect({ urls: [slow] });
+    for (const _ of [1, 2]) await client.size();
+    assert.equal(paths.length, 2);
   });
 
   it('follows Retry-After, and backs off without it', async () => {
