@@ -58,13 +58,7 @@ export const shop = defineEngine({
       if (left < count) throw Object.assign(new Error(`only ${left} left`), { statusCode: 409, left });
       const number = randomUUID();
       stock.set(item, left - count);
-      orders.set(number, {
-        item,
-        count,
-        placed: now,
-        status: 'reserved',
-        ...(auth && { customer: auth.id }),
-      });
+      orders.set(number, { item, count, placed: now, status: 'reserved', customer: auth?.id ?? '' });
       after(0, 'charge', number, item, count);
       after(settings.reservation_ms, 'expire', number);
       return number;

@@ -23,7 +23,6 @@ const member = await join({
   engines: [shop],
   settings: { shop: { payment_url: SHOP_PAYMENT_URL, reservation_ms: SHOP_RESERVATION_MS } },
 });
-
 /** A customer is a guest with a secret cookie. A shop with accounts would look up its session here. */
 function authenticate({ headers }: IncomingMessage): { id: string } | undefined {
   const [, secret] = /(?:^|; )customer=([\w-]{36})/.exec(headers.cookie ?? '') ?? [];
