@@ -43,6 +43,8 @@ export const FIXED_PART = [
   { path: 'test/e2e/durable.test.ts' },
   { path: 'test/e2e/force.test.ts' },
   { path: 'test/e2e/http.test.ts' },
+  { path: 'test/e2e/http-pages.test.ts' },
+  { path: 'test/e2e/http-react.test.ts' },
   { path: 'test/e2e/locks.test.ts' },
   { path: 'test/e2e/manual.test.ts' },
   { path: 'test/e2e/repair.test.ts' },

@@ -104,7 +104,7 @@ for (const host of HOSTS)
         heapOf(256),
       ));
 
-    it('back a full engine up, and stop a migration that would outgrow the heap until there is room', () =>
+    it('back a full engine up, and refuse a migration that would outgrow the heap until there is room', () =>
       Deployment.of(
         host,
         sourceOf(),
@@ -122,7 +122,7 @@ for (const host of HOSTS)
           let last = '';
           const migrates = (pattern: RegExp) => async () =>
             pattern.test((last = await client.call('migrate').then(String, String)));
-          await until(migrates(/for which node \d has memory/), () => last, PATIENCE_MS);
+          await until(migrates(/the rows would grow by \d+ bytes/), () => last, PATIENCE_MS);
           const size = Number(await client.call('size'));
           const removed = Array.from({ length: Math.ceil(0.9 * size) }, (_, key) =>
             client.call('remove', key),

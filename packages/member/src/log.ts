@@ -1,5 +1,5 @@
 import type { Logger } from '@coterie/sdk';
-import { loggerOf } from '@coterie/sdk/internal';
+import { loggerOf, oneLine } from '@coterie/sdk/internal';
 
 export type LogLevel = 'error' | 'warn' | 'info';
 
@@ -24,6 +24,6 @@ export function logsTo(
   return (subsystem) =>
     loggerOf((level, message, fields) => {
       const line = `${subsystem}: ${message}${fields === undefined ? '' : ` ${JSON.stringify(fields)}`}`;
-      log(level, line, { subsystem, code: fields?.['code'] });
+      log(level, oneLine(line), { subsystem, code: fields?.['code'] });
     });
 }

@@ -3,6 +3,7 @@ export { AgreedClock } from './time/agreed-clock.js';
 export { Alarm } from './time/alarm.js';
 export { attempt } from './attempt.js';
 export { isAdministrator } from './is-administrator.js';
+export { oneLine } from './one-line.js';
 export { loggerOf } from './ports/runtime.js';
 export { type CodeOrigin, codeOrigin, refuseExit } from './stray-errors.js';
 export { makeFolder, makeFolderSync } from './make-folder.js';

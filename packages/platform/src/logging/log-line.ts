@@ -1,12 +1,13 @@
 import { inspect } from 'node:util';
 import type { LoggingSettings } from '@coterie/config';
+import { oneLine } from '@coterie/sdk/internal';
 
 /** Listed here, because Intl takes 8 MB of memory to name them. */
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
 /** A message with its subsystem, on one line. */
 export function logText(tag: string, message: string, fields?: Record<string, unknown>): string {
-  return printable(`[${tag.padEnd(6)}] ${message}${describe(fields)}`);
+  return oneLine(`[${tag.padEnd(6)}] ${message}${describe(fields)}`);
 }
 
 /** A line in corosync's format: the time if it is wanted, the level, and the {@link logText}. */
@@ -31,11 +32,4 @@ function describe(fields: Record<string, unknown> = {}): string {
         ` ${key}=${typeof value === 'string' ? value : inspect(value, { breakLength: Infinity, compact: true })}`,
     )
     .join('');
-}
-
-/** Keeps the message on one line, whatever a peer or a client has put into it. */
-function printable(text: string): string {
-  return text.replace(/[\u0000-\u001f\u007f]/g, (character) =>
-    character === '\n' ? '\\n' : `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`,
-  );
 }

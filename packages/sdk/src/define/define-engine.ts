@@ -1,7 +1,6 @@
 import { ServiceEngine } from '../plugin/engine.js';
 import { inject } from '../plugin/inject.js';
 import { definePlugin, type Injectable } from '../plugin/plugin.js';
-import { Logger } from '../ports/runtime.js';
 import type {
   CallsOf,
   CommandContext,
@@ -22,7 +21,6 @@ import type {
 } from './definition.js';
 import { DefinedEngine } from './engine.js';
 import { callingModules, noteDefinition } from './isolation/source.js';
-import { printableLogger } from './printable-logger.js';
 import { OPTIONAL_PORTS, PORTS, type Ports } from './ports.js';
 import type { MapsOf, TableTypes } from './tables/table.js';
 import type { Identity } from './users/identity.js';
@@ -161,10 +159,7 @@ function classOf(description: EngineDescription, versions: readonly Version[]): 
 
   @ServiceEngine({ name, service, onFailure, ...(handlerTimeout !== undefined && { handlerTimeout }) })
   class Defined extends DefinedEngine {
-    constructor(...given: unknown[]) {
-      const values = given.map((value, at) =>
-        tokens[at] === Logger ? printableLogger(value as Logger) : value,
-      );
+    constructor(...values: unknown[]) {
       const injected = new Map(versions.map((version) => [version, pick(version.spec.inject ?? {}, values)]));
       super(description, versions, pick({ ...PORTS, ...OPTIONAL_PORTS }, values) as Ports, (version) =>
         injected.get(version)!,

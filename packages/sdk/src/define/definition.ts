@@ -146,6 +146,8 @@ export interface ActionContext<P = Record<never, never>, T = unknown, Names exte
     name: K,
     ...args: K extends keyof P ? ArgumentsOf<P[K]> : unknown[]
   ): Promise<unknown>;
+  /** The same, for a name that is only known at run time. */
+  call<S extends string>(name: string extends S ? S : never, ...args: unknown[]): Promise<unknown>;
   /** The client of another engine on this node. */
   readonly use: <Calls>(engine: EngineDefinition<unknown, Calls>) => Calls & OptionsOf<Calls>;
 }

@@ -20,6 +20,7 @@ import { ThreadWatchdog } from './thread-watchdog.js';
 
 const MAX_BATCH_JOBS = 256;
 const START_TIMEOUT_MS = 30_000;
+const EXIT_TIMEOUT_MS = 20_000;
 /** For the thread of long queries. The other one stays, because its start would delay a read. */
 const IDLE_MS = 5 * 60_000;
 /** Commands and short queries get the CPU first. */
@@ -63,8 +64,10 @@ export class QueryThread implements Lane {
     private readonly owner: ThreadOwner,
     private readonly isLong: boolean,
   ) {
-    this.watchdog = new ThreadWatchdog(owner.timers, (running) =>
-      this.fail(running, ({ limitMs }) => timeLimitExceeded(limitMs, isLong ? 'queryTimeout' : undefined)),
+    const errorOf = ({ limitMs }: Job): Error =>
+      timeLimitExceeded(limitMs, isLong ? 'queryTimeout' : undefined);
+    this.watchdog = new ThreadWatchdog(owner.timers, (running, isComputing) =>
+      this.fail(running, errorOf, isComputing ? this.thread!.worker : undefined),
     );
     this.deadline = owner.timers.timer(() =>
       this.thread!.isReady ? this.terminate() : this.giveUp('its import does not end'),
@@ -147,16 +150,34 @@ export class QueryThread implements Lane {
     results.forEach((result, at) => jobs[at]!.done(typeof result === 'string' ? answered(result) : result));
   }
 
-  /** Ends the thread, and fails the job that it was running. The others run again. */
-  private fail(running: number, errorOf: (job: Job) => Error): void {
+  /**
+   * Ends the thread, and fails the job that it was running. The others run again.
+   * @param computing its exit precedes the answer. A builtin that cannot be interrupted may yet end the process, and only a caller
+   * without an answer has the other nodes try the query first.
+   */
+  private fail(running: number, errorOf: (job: Job) => Error, computing?: Worker): void {
     const isBlamed =
       this.underway !== undefined && (running > 0 || ++this.blamelessEnds >= MAX_BLAMELESS_ENDS);
     this.terminate();
     if (isBlamed) {
       const job = this.queue.splice(Math.max(0, running - 1), 1)[0]!;
-      job.done(failedQuery(job.line, errorOf(job), (report) => this.owner.report(report)));
+      const answer = (): void =>
+        job.done(failedQuery(job.line, errorOf(job), (report) => this.owner.report(report)));
+      if (computing === undefined) answer();
+      else this.afterExit(computing, answer);
     }
     this.proceed();
+  }
+
+  private afterExit(worker: Worker, then: () => void): void {
+    const once = (): void => {
+      patience.stop();
+      worker.off('exit', once);
+      then();
+    };
+    const patience = this.owner.timers.timer(once);
+    patience.start(EXIT_TIMEOUT_MS);
+    worker.once('exit', once);
   }
 
   private giveUp(reason: string): void {

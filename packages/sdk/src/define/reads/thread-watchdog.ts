@@ -22,7 +22,7 @@ export class ThreadWatchdog {
   /** @param exceeded gets the value of `RUNNING` */
   constructor(
     timers: Timers,
-    private readonly exceeded: (job: number) => void,
+    private readonly exceeded: (job: number, isComputing: boolean) => void,
   ) {
     this.timer = timers.timer(() => this.tick());
   }
@@ -46,8 +46,8 @@ export class ThreadWatchdog {
     const { since } = this.seen;
     const limitMs = this.limitOf(job);
     const blockedMs = TICK_MS * this.seen.ticks++ - (usage[1] - since[1]);
-    if (usage[0] - since[0] >= limitMs * EXCEEDED_SHARE || blockedMs >= limitMs * MAX_BLOCKED_FACTOR)
-      this.exceeded(job);
+    const isComputing = usage[0] - since[0] >= limitMs * EXCEEDED_SHARE;
+    if (isComputing || blockedMs >= limitMs * MAX_BLOCKED_FACTOR) this.exceeded(job, isComputing);
     else this.timer.start(TICK_MS);
   }
 }
