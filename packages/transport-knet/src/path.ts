@@ -18,7 +18,7 @@ const SEGMENT = 1280;
 /** A smaller MTU is certain after so many answered pings in a row: lost probes alone do not tell it from packet loss. */
 const CERTAIN = 6;
 
-/** A path without much traffic is probed with at most one ping in this time: the probes are a thousand times as large. */
+/** The MTU of a path without much traffic is verified at most so often: a probe can be as large as 600 pings. */
 const IDLE_PROBE_INTERVAL_MS = 3000;
 
 /** The transport, as its paths see it. */
@@ -158,7 +158,7 @@ export class Path implements Candidate {
     if (mtu.size < size) this.sinceShrink = 0;
     if (pinging && !mtu.isSearching && !this.loss.recent)
       this.mtuReport.settled(mtu.size, configured !== 0 && mtu.isLimited ? configured : undefined, now);
-    this.segmentation.beat(probing || (pinging && this.segmentation.isInDoubt));
+    this.segmentation.beat(pinging);
     return Math.min(next, mtu.due, this.loss.due);
   }
 

@@ -60,10 +60,6 @@ export class Segmentation {
     this.apply();
   }
 
-  hasFailedTo(node: NodeId): boolean {
-    return this.failing.has(node);
-  }
-
   private apply(): void {
     this.socket()?.setSegmentation?.(this.failing.size === 0);
   }
@@ -83,11 +79,6 @@ export class SegmentationCheck {
     private readonly segmentation: Segmentation,
     private readonly sendRound: () => void,
   ) {}
-
-  /** True: it has yet to pass so many rounds in a row that segmented sends are in use. */
-  get isInDoubt(): boolean {
-    return this.state !== 'passed' || this.segmentation.hasFailedTo(this.node);
-  }
 
   /** Starts a round if `regular`, or if the last one has raised a suspicion. */
   beat(regular: boolean): void {

@@ -68,7 +68,8 @@ export class StoredText {
     versions.retire(address, born);
   }
 
-  private leaveArena(): void {
+  /** Its block is about to be freed. */
+  leaveArena(): void {
     if (this.loans > 0) this.copy = this.toString();
     this.versions = undefined;
   }

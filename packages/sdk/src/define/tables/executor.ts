@@ -24,7 +24,9 @@ import { continueShift } from './time-shift.js';
  * Every member pays for each record, and little for each call in it. So, as in Nagle's algorithm, calls wait while this node's last
  * record is not safe yet, but only for so long after it: a slow disk or network keeps its pipeline.
  */
-const MAX_GATHER_MS = 8;
+const MAX_GATHER_MS = 25;
+/** After a record with fewer calls, the load is light, and latency counts more. */
+const MIN_CALLS_TO_GATHER = 3;
 
 /** What runs beside the transactions on this node. */
 export interface ExecutorDependencies {
@@ -200,7 +202,7 @@ export class Executor {
     this.commit(batch.record());
     calls.sent(taken);
     this.records++;
-    if (taken.length > 0 && batch.hasRoom) this.gathering.start(MAX_GATHER_MS);
+    if (batch.outcomes.length >= MIN_CALLS_TO_GATHER && batch.hasRoom) this.gathering.start(MAX_GATHER_MS);
   }
 
   private commit(record: CommitRecord): void {

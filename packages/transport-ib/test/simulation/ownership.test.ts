@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describeWith, file, program } from '@coterie/test-support';
 
-const folder = fileURLToPath(new URL('..', import.meta.url));
+const folder = fileURLToPath(new URL('../..', import.meta.url));
 
 const needs = [program('g++'), file('/usr/include/infiniband/verbs.h'), file('/usr/include/rdma/rdma_cma.h')];
 

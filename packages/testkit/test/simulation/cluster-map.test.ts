@@ -7,7 +7,7 @@ import {
   type SimulatedCluster,
   type SimulatedNode,
 } from '@coterie/testkit';
-import { MapMember, contents, disorder, stamp } from './map-member.js';
+import { MapMember, contents, disorder, stamp } from '../map-member.js';
 
 async function started(nodes: number, config: SectionSettings = {}, seed = 1): Promise<SimulatedCluster> {
   const c = cluster({ nodes, seed, config });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { defineEngine, table, type EngineTableOptions, type Migratable } from '@coterie/sdk/define';
 import { engineConformance, type SimulatedCluster } from '@coterie/testkit';
-import { agreed, deployed, logged, schemaOf } from './defined-engines.js';
+import { agreed, deployed, logged, schemaOf } from '../defined-engines.js';
 
 type Row = Record<string, string | number>;
 
