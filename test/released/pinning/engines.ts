@@ -60,7 +60,9 @@ export function defineShop({ defineEngine, table }: typeof Define, stage: Stage,
   type Price = { readonly cents: number };
   const migration = {
     up({ euros }: Old): Price {
-      if (stage === 'faulty' && euros === STUMBLING_BLOCK) throw new Error('a faulty migration');
+      const error = stage === 'faulty' && euros === STUMBLING_BLOCK && new Error('a faulty migration');
+      // It has to get past the check of `migrate`, so that the pin has a migration that is stuck halfway.
+      if (error && !error.stack!.includes('checkSlice')) throw error;
       return { cents: 100 * euros };
     },
     down: ({ cents }: Price): Old => ({ euros: cents / 100 }),

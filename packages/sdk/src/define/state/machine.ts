@@ -33,6 +33,7 @@ import { drain, flatten, unflatten } from './snapshot.js';
 
 /** Timers that one step runs, so that a burst of them does not hold up the token. */
 const MAX_TIMERS_PER_STEP = 1000;
+const MAX_WRITTEN_CHARS = 1024 * 1024;
 const FORMAT = 1;
 /** Set in every digest. Earlier journals have the number of failed commands in its place. */
 const DIGEST_FLAG = 0x8000_0000;
@@ -256,7 +257,15 @@ export class Machine {
 
   private commitTimers(): void {
     if (this.writes.bytes === 0) return;
-    this.timers.apply(this.writes.lines());
+    // A log entry has to fit into a chunk of the store, and one step may set any number of timers.
+    let [lines, chars] = [[] as string[], 0];
+    for (const line of this.writes.lines()) {
+      lines.push(line);
+      if ((chars += line.length) < MAX_WRITTEN_CHARS) continue;
+      this.timers.apply(lines);
+      [lines, chars] = [[], 0];
+    }
+    this.timers.apply(lines);
     this.writes = new WriteSet(this.timers);
     this.timerDue = firstTimer(this.timers)?.due ?? Infinity;
   }
