@@ -122,7 +122,7 @@ for (const host of HOSTS)
           let last = '';
           const migrates = (pattern: RegExp) => async () =>
             pattern.test((last = await client.call('migrate').then(String, String)));
-          await until(migrates(/the rows would grow by \d+ bytes/), () => last, PATIENCE_MS);
+          await until(migrates(/has not begun: .*for which node \d has memory/), () => last, PATIENCE_MS);
           const size = Number(await client.call('size'));
           const removed = Array.from({ length: Math.ceil(0.9 * size) }, (_, key) =>
             client.call('remove', key),
