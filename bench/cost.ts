@@ -15,6 +15,8 @@ import { httpProducts } from './http/products.js';
 const WARM_UP_WRITES = 6000;
 const WARM_UP_WRITERS = 3;
 const SETTLE_MS = 3000;
+/** V8 collects and shrinks its heaps some seconds after the last work. */
+const BEFORE_REST_MS = 25_000;
 /** Neither the ring's representative, nor in most runs etcd's leader. */
 const NODE = 2;
 
@@ -85,7 +87,7 @@ for (const [name, product] of Object.entries(await httpProducts()).filter(([each
   );
   await sleep(SETTLE_MS);
   table[`${name}: a write, at ${rate} a second`] = await spent(cluster, seconds * rate, () => paced(cluster));
-  await sleep(SETTLE_MS);
+  await sleep(BEFORE_REST_MS);
   table[`${name}: a second at rest`] = await spent(cluster, seconds, () => sleep(1000 * seconds));
 }
 console.log(`${cpus().length} x ${cpus()[0]!.model}, Node ${process.version}; sums of three nodes`);
