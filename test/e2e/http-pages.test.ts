@@ -139,6 +139,8 @@ describeWith([browser, program('nginx')], 'the page of the example shop, behind 
       [ada, 'tea', 0],
       [bob, 'coffee', 1],
     ] as const) {
+      // Events are lost while a listener reconnects. A later subscription of its client is answered only after it.
+      await page.evaluate('(async () => { for await (const _ of shop.stock.watch()) break; })()');
       const earlier = await page.evaluate<number>('heard.length');
       await order(page, item, 5);
       await page.waitForFunction(`heard.length > ${earlier}`);
@@ -169,6 +171,8 @@ describeWith([browser, program('nginx')], 'the page of the example shop, behind 
     );
     const [response] = await Promise.all([page.waitForResponse(/order/), page.getByRole('button').click()]);
     assert.deepEqual([response.status(), 'cookie' in (await response.request().allHeaders())], [403, true]);
+    // Chromium ignores a close while it commits a navigation.
+    await page.waitForURL(/order$/);
     await page.close();
   });
 
