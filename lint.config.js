@@ -53,6 +53,17 @@ const sdkLayers = {
   history: [],
   'transport-parts': [],
 };
+/** The folders of `define`, and which of the others each may import. The first three run anywhere, and only `ring` in the ring's thread. */
+const sharedByAll = ['wire', 'storage', 'definition'];
+const defineLayers = {
+  wire: ['storage'],
+  storage: ['wire'],
+  definition: sharedByAll,
+  handlers: sharedByAll,
+  client: [...sharedByAll, 'handlers', 'workers'],
+  workers: [...sharedByAll, 'handlers', 'client'],
+  ring: [...sharedByAll, 'handlers', 'client', 'workers'],
+};
 /** These gather the exports of several layers. */
 const sdkEntryPoints = 'packages/sdk/src/{index,internal}.ts';
 
@@ -61,6 +72,15 @@ function onlyLayers(allowed) {
   return {
     regex: `^(?:\\.\\.?/)+(?:(?:${refused.join('|')})/|(?:index|internal)\\.js$)`,
     message: `This layer of the SDK may import only ${['the contract', ...allowed].join(', ')}, and no entry point.`,
+  };
+}
+
+/** The folder `client` is exempt, because the SDK has another one of that name. */
+function onlyDefineLayers(allowed) {
+  const refused = Object.keys(defineLayers).filter((layer) => ![...allowed, 'client'].includes(layer));
+  return {
+    regex: `^(?:\\.\\./)+(?:define-engine\\.js$|(?:${refused.join('|')})/)`,
+    message: `This folder of define may import only ${allowed.join(', ')}.`,
   };
 }
 
@@ -236,6 +256,15 @@ export default defineConfig({
     ...Object.entries(sdkLayers).map(([layer, allowed]) => ({
       files: [`packages/sdk/src/${layer}/**/*.ts`],
       rules: imports(outsideOwnPackage, onlyOurs(arrows.sdk), onlyLayers([layer, ...allowed])),
+    })),
+    ...Object.entries(defineLayers).map(([layer, allowed]) => ({
+      files: [`packages/sdk/src/define/${layer}/**/*.ts`],
+      rules: imports(
+        outsideOwnPackage,
+        onlyOurs(arrows.sdk),
+        onlyLayers(['define', ...sdkLayers.define]),
+        onlyDefineLayers([layer, ...allowed]),
+      ),
     })),
     {
       // The views across engines are their clients. All other commands come with their plugins.

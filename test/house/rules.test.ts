@@ -59,7 +59,11 @@ const layers: readonly (readonly [folder: string, allowed: string[], refused: st
   ['ports', ['../codec/a'], ['../client/a', '../replication/a', '../history/a', '../transport-parts/a']],
   ['client', ['../ports/a'], ['../replication/a', '../define/a', '../index']],
   ['replication', ['../ports/a'], ['../client/a', '../define/a', '../internal']],
-  ['define/tables', ['../../ports/a', '../../client/a', '../../replication/a'], ['../../history/a']],
+  ['define/ring', ['../../client/a', '../../replication/a', '../workers/a'], ['../../history/a']],
+  ['define/client', ['../handlers/a', '../wire/a'], ['../ring/a', '../define-engine']],
+  ['define/workers', ['../handlers/a'], ['../ring/a']],
+  ['define/handlers', ['../storage/a'], ['../ring/a', '../workers/a']],
+  ['define/storage', ['../wire/a'], ['../definition/a', '../handlers/a']],
 ];
 const unprivileged = [
   ...['engine-cfg', 'store-leveldb', 'transport-udp', 'ipc-qb', 'metrics', 'http', 'udp-sockets'].map(

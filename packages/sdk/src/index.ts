@@ -165,7 +165,7 @@ export {
 export { message, packed, struct, type StructValue } from './codec/struct.js';
 
 // State that all members share
-export { BySession } from './by-session.js';
+export { BySession } from './plugin/by-session.js';
 export { type DiskHealth } from './replication/durable-state.js';
 export { type ReplicationOptions, type StateSynchroniser } from './replication/durably.js';
 export { HybridClock, type HybridClockOptions } from './replication/hybrid-clock.js';
@@ -175,20 +175,20 @@ export { replicateEntries, type ReplicatedEntries } from './replication/replicat
 export { type StateCodec } from './replication/state-codec.js';
 
 // For plugins that administer a node
-export { isAdministrator } from './is-administrator.js';
-export { withRemovalMark } from './removal-mark.js';
+export { isAdministrator } from './system/is-administrator.js';
+export { withRemovalMark } from './configuration/removal-mark.js';
 export { mayHaveWrites } from './replication/epoch-file.js';
-export { listedNodes, settingDifferences } from './setting-differences.js';
+export { listedNodes, settingDifferences } from './configuration/setting-differences.js';
 
 // Words that all of these use
-export { attempt } from './attempt.js';
-export { Complaints } from './complaints.js';
-export { CoterieError } from './coterie-error.js';
-export { PROBLEM_KEYS, reportProblem, type Problem } from './problems.js';
-export { CsError, csErrorName } from './cs-error.js';
-export { declareErrors, describeError, type ErrorText } from './declared-errors.js';
-export { type DeclaredErrors, type ErrorCode, errors } from './errors.js';
-export type { GatherReason, GatherRequest, LinkDownReason, ShutdownReason } from './reasons.js';
+export { attempt } from './diagnostics/attempt.js';
+export { Complaints } from './diagnostics/complaints.js';
+export { CoterieError } from './diagnostics/coterie-error.js';
+export { PROBLEM_KEYS, reportProblem, type Problem } from './diagnostics/problems.js';
+export { CsError, csErrorName } from './diagnostics/cs-error.js';
+export { declareErrors, describeError, type ErrorText } from './diagnostics/declared-errors.js';
+export { type DeclaredErrors, type ErrorCode, errors } from './diagnostics/errors.js';
+export type { GatherReason, GatherRequest, LinkDownReason, ShutdownReason } from './diagnostics/reasons.js';
 export {
   formatRing,
   MAX_NODES,

@@ -1,6 +1,6 @@
 import type { Ajv2020, ErrorObject } from 'ajv/dist/2020.js';
 import { type Field, Fault, bytesOf, field } from './codec/field.js';
-import { createAjv, precompiled } from './schema-validators.js';
+import { createAjv, precompiled } from './plugin/schema-validators.js';
 
 /**
  * JSON text (UTF-8), for values of tables and for engines whose clients are not written in C. It takes all remaining bytes.

@@ -1,12 +1,12 @@
 import type { ErrorObject, ValidateFunction } from 'ajv/dist/2020.js';
-import { createAjv, precompiled } from './schema-validators.js';
+import { createAjv, precompiled } from './plugin/schema-validators.js';
 import {
   capabilitiesSchema,
   capabilityConflicts,
   type TransportCapabilities,
-} from './transport-capabilities.js';
+} from './plugin/transport-capabilities.js';
 
-export type { TransportCapabilities, TransportKeys } from './transport-capabilities.js';
+export type { TransportCapabilities, TransportKeys } from './plugin/transport-capabilities.js';
 
 /** A service engine of a plugin, and the versions of its messages that it understands. */
 export interface ManifestService {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import { canHold, capacityOf } from '../dist/define/limits/memory-model.js';
-import { DEFAULT_MAX_BYTES, Quota } from '../dist/define/limits/quota.js';
-import { memoryLimitsOf } from '../dist/define/limits/system-memory.js';
+import { canHold, capacityOf } from '../dist/define/storage/memory-model.js';
+import { DEFAULT_MAX_BYTES, Quota } from '../dist/define/storage/quota.js';
+import { memoryLimitsOf } from '../dist/define/ring/limits/system-memory.js';
 import { writeLine } from '../dist/define/storage/keyspace.js';
 import { PagedStore } from '../dist/define/storage/paged-store.js';
-import { keyedCall, remember } from '../dist/define/tables/idempotency.js';
-import { Transaction } from '../dist/define/tables/transaction.js';
-import { readCatalog } from '../dist/define/tables/catalog.js';
-import { decodeAnswer, failure, success } from '../dist/define/wire.js';
+import { keyedCall, remember } from '../dist/define/ring/tables/idempotency.js';
+import { Transaction } from '../dist/define/handlers/transaction.js';
+import { readCatalog } from '../dist/define/definition/catalog.js';
+import { decodeAnswer, failure, success } from '../dist/define/wire/index.js';
 
 const MIB = 1024 * 1024;
 

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { Watches } from '../dist/define/live/watches.js';
-import type { Ports } from '../dist/define/ports.js';
-import type { Watcher } from '../dist/define/queries.js';
-import { Allocator } from '../dist/define/storage/allocator.js';
-import { Arena, contentOffset } from '../dist/define/storage/arena.js';
+import { Watches } from '../dist/define/ring/live/watches.js';
+import type { Ports } from '../dist/define/ring/ports.js';
+import type { Watcher } from '../dist/define/ring/queries.js';
+import { Allocator } from '../dist/define/storage/memory/allocator.js';
+import { Arena, contentOffset } from '../dist/define/storage/memory/arena.js';
 import { writeLine, type Cursor, type Pair } from '../dist/define/storage/keyspace.js';
 import { PagedStore } from '../dist/define/storage/paged-store.js';
 import { Snapshot } from '../dist/define/storage/snapshot.js';
-import { StoredText } from '../dist/define/storage/stored-text.js';
-import type { Hold } from '../dist/define/storage/versions.js';
+import { StoredText } from '../dist/define/storage/memory/stored-text.js';
+import type { Hold } from '../dist/define/storage/memory/versions.js';
 import type { Client } from '../dist/index.js';
 
 function seeded(seed: number): (bound: number) => number {

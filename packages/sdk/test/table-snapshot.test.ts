@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { StoreSnapshot } from '../dist/define/repair/store-snapshot.js';
-import { rowsOf } from '../dist/define/repair/table-snapshot.js';
+import { StoreSnapshot } from '../dist/define/storage/store-snapshot.js';
+import { rowsOf } from '../dist/define/client/admin/table-snapshot.js';
 import { PagedStore } from '../dist/define/storage/paged-store.js';
 import { database, type Row } from './one-table.js';
 

@@ -33,7 +33,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'latest-clock-counts',
     what: "the engine's time follows the clock that is furthest ahead",
-    file: `${define}/clock/majority.js`,
+    file: `${define}/ring/clock/majority.js`,
     find: 'sorted.at(-majority)',
     replace: 'sorted.at(-1)',
     rules: ['clock'],
@@ -41,7 +41,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'caller-forgotten-at-reconnect',
     what: 'a caller that connects again has no record of its calls',
-    file: `${define}/callers.js`,
+    file: `${define}/ring/callers.js`,
     find: 'size: 0, ...record, session',
     replace: 'size: 0, session',
     rules: ['twice'],
@@ -49,7 +49,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'stale-record-commits',
     what: 'a record is applied although it has read an earlier revision',
-    file: `${define}/tables/machine.js`,
+    file: `${define}/ring/tables/machine.js`,
     find: 'step.readRevision !== this.revision ||',
     replace: '',
     rules: ['lost', 'rows'],
@@ -57,7 +57,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'throw-keeps-writes',
     what: 'a command that throws is not rolled back',
-    file: `${define}/tables/batch.js`,
+    file: `${define}/ring/tables/batch.js`,
     find: 'return { error, blocked: transaction.blocked };',
     replace: 'this.writes.absorb(transaction.writes); return { error, blocked: transaction.blocked };',
     rules: ['rows', 'twice', 'lost'],
@@ -65,7 +65,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'old-index-entry-stays',
     what: 'a changed row is still found under its old value',
-    file: `${define}/tables/open-table.js`,
+    file: `${define}/handlers/open-table.js`,
     find: 'this.writes.set(prefix + old + key, undefined);',
     replace: 'index.unique && this.writes.set(prefix + old + key, undefined);',
     rules: ['rows', 'watch', 'failure'],
@@ -73,7 +73,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'unique-not-checked',
     what: 'two rows may have the same value in a unique index',
-    file: `${define}/tables/open-table.js`,
+    file: `${define}/handlers/open-table.js`,
     find: 'if (index.unique && values !== undefined)',
     replace: 'if (false)',
     rules: ['rows'],
@@ -81,7 +81,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'migration-skips-rows',
     what: 'a migration leaves out some rows',
-    file: `${define}/tables/backfills.js`,
+    file: `${define}/ring/tables/backfills.js`,
     find: 'shapeOf(stored) < table.shape',
     replace: 'stored.length % 2 === 0 && shapeOf(stored) < table.shape',
     rules: ['migration'],
@@ -89,7 +89,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'query-reads-unsafe-state',
     what: 'a query is answered from writes that can still be lost',
-    file: `${define}/reads/safe-version.js`,
+    file: `${define}/ring/reads/safe-version.js`,
     find: 'const step = ++this.steps;',
     replace: 'const step = ++this.steps; this.set(store.hold());',
     rules: ['read', 'watch'],
@@ -97,7 +97,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'query-reads-earlier-version',
     what: 'a command is answered before its version is readable',
-    file: `${define}/engine.js`,
+    file: `${define}/ring/engine.js`,
     find: 'publish?.(safe);',
     replace: 'this.ports.Timers.timer(() => publish?.(safe)).start(20);',
     rules: ['read', 'watch'],
@@ -105,7 +105,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'watch-misses-deletion',
     what: 'a live query does not run again when a row is deleted',
-    file: `${define}/live/watches.js`,
+    file: `${define}/ring/live/watches.js`,
     find: 'this.tree.stab(keyOf(write), found);',
     replace: 'if (write !== keyOf(write)) this.tree.stab(keyOf(write), found);',
     rules: ['watch'],
@@ -113,7 +113,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'event-of-unsafe-step',
     what: 'listeners get the events of a step that may be lost',
-    file: `${define}/engine.js`,
+    file: `${define}/ring/engine.js`,
     find: 'this.listeners.tell(applied.events, safe);',
     replace: 'this.listeners.tell(applied.events, true);',
     rules: ['event'],
@@ -121,7 +121,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'timer-runs-early',
     what: 'a timer runs up to a second before its time',
-    file: `${define}/tables/scheduled.js`,
+    file: `${define}/ring/tables/scheduled.js`,
     find: 'timer.due > batch.now',
     replace: 'timer.due > batch.now + 1000',
     rules: ['timer'],
@@ -129,7 +129,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'action-id-changes',
     what: 'each attempt of an action has another id',
-    file: `${define}/actions/action-scheduler.js`,
+    file: `${define}/ring/actions/action-scheduler.js`,
     find: 'actionId(writes, timer) ?? setActionId',
     replace: 'setActionId',
     rules: ['action', 'key'],
@@ -137,7 +137,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'cron-runs-again',
     what: 'a cron job does not note that its time is done',
-    file: `${define}/tables/cron-jobs.js`,
+    file: `${define}/ring/tables/cron-jobs.js`,
     find: 'const written = [now, timer',
     replace: 'const written = [now - 300, timer',
     rules: ['cron'],
@@ -145,7 +145,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'key-forgotten-early',
     what: 'an idempotency key is kept for a second',
-    file: `${define}/tables/idempotency.js`,
+    file: `${define}/ring/tables/idempotency.js`,
     find: 'now + RETENTION_MS) / step) * step',
     replace: 'now + 1000))',
     rules: ['key'],

@@ -2,12 +2,12 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
-/** The module of the first release that had a feature, which later releases have too. */
+/** The places of a module that came with the feature. */
 const MARKERS = {
-  history: 'engine-history/dist/index.js',
-  durable: 'store-leveldb/dist/index.js',
-  tables: 'sdk/dist/define/tables/table.js',
-  actions: 'sdk/dist/define/actions/action.js',
+  history: ['engine-history/dist/index.js'],
+  durable: ['store-leveldb/dist/index.js'],
+  tables: ['sdk/dist/define/tables/table.js'],
+  actions: ['sdk/dist/define/actions/action.js', 'sdk/dist/define/definition/action.js'],
 } as const;
 
 export type Feature = keyof typeof MARKERS;
@@ -19,7 +19,9 @@ export class Build {
 
   constructor(readonly root: string) {
     // A module that moves must not end the pinning of its feature, so a later feature implies the earlier ones.
-    const last = FEATURES.findLastIndex((feature) => existsSync(this.path(MARKERS[feature])));
+    const last = FEATURES.findLastIndex((feature) =>
+      MARKERS[feature].some((path) => existsSync(this.path(path))),
+    );
     this.features = FEATURES.slice(0, last + 1);
   }
 

@@ -1,6 +1,6 @@
 import type { Codec } from '../codec/codec.js';
-import { CsError } from '../cs-error.js';
-import { CoterieError } from '../coterie-error.js';
+import { CsError } from '../diagnostics/cs-error.js';
+import { CoterieError } from '../diagnostics/coterie-error.js';
 import { withEffect } from './effect.js';
 import { ERROR_AT, RESPONSE_HEADER } from './frames.js';
 import { type RequestNames, requestName } from './request-name.js';

@@ -1,5 +1,5 @@
 import type { Codec } from '../codec/codec.js';
-import { CoterieError } from '../coterie-error.js';
+import { CoterieError } from '../diagnostics/coterie-error.js';
 import type { NodeId } from '../ring.js';
 import type { ServiceOptions } from './connect.js';
 import type { CallOptions, Connection } from './connection.js';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { CsError } from '../cs-error.js';
-import { CoterieError } from '../coterie-error.js';
+import { CsError } from '../diagnostics/cs-error.js';
+import { CoterieError } from '../diagnostics/coterie-error.js';
 import { Connection } from './connection.js';
 import { SOCKET_NAME } from './frames.js';
 import { shakeHands, type Greeted, type Refusal } from './handshake.js';

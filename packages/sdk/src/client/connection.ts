@@ -1,6 +1,6 @@
 import { faultOf, invalidValue } from '../codec/check.js';
 import type { Codec } from '../codec/codec.js';
-import { CoterieError } from '../coterie-error.js';
+import { CoterieError } from '../diagnostics/coterie-error.js';
 import type { NodeId } from '../ring.js';
 import { Call } from './call.js';
 import { withEffect } from './effect.js';

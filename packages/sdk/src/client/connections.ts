@@ -1,4 +1,4 @@
-import { CoterieError } from '../coterie-error.js';
+import { CoterieError } from '../diagnostics/coterie-error.js';
 import { type DaemonOptions, type ServiceOptions, connect } from './connect.js';
 import type { Connection } from './connection.js';
 import { leavable } from './leavable.js';

@@ -1,4 +1,4 @@
-import { CoterieError } from '../coterie-error.js';
+import { CoterieError } from '../diagnostics/coterie-error.js';
 
 /**
  * Makes the same error again for another caller: one lost connection fails many calls, and the stack of the first

@@ -1,4 +1,4 @@
-import { CoterieError } from '../coterie-error.js';
+import { CoterieError } from '../diagnostics/coterie-error.js';
 import { copyError } from './copy-error.js';
 import { Fifo } from './fifo.js';
 

@@ -1,6 +1,6 @@
 import { createConnection } from 'node:net';
-import { CsError } from '../cs-error.js';
-import { CoterieError } from '../coterie-error.js';
+import { CsError } from '../diagnostics/cs-error.js';
+import { CoterieError } from '../diagnostics/coterie-error.js';
 import type { Infer } from '../codec/codec.js';
 import { FrameReader } from './frame-reader.js';
 import { ERROR_AT, HELLO_ID, Hello, ID_AT, RESPONSE_HEADER, STREAM_VERSION, Welcome } from './frames.js';

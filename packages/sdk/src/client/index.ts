@@ -1,6 +1,6 @@
 export { encodeValue, invalidValue } from '../codec/check.js';
-export { makeFolderSync } from '../make-folder.js';
-export { defaultStateDir } from '../state-dir.js';
+export { makeFolderSync } from '../system/make-folder.js';
+export { defaultStateDir } from '../system/state-dir.js';
 export { Channel, type ChannelOptions, type Exchange } from './channel.js';
 export { type ConnectOptions, type DaemonOptions, type ServiceOptions, connect } from './connect.js';
 export { type CallOptions, type Connection, type EventOptions } from './connection.js';

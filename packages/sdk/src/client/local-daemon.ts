@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { attempt } from '../attempt.js';
+import { attempt } from '../diagnostics/attempt.js';
 import { SOCKET_NAME, SYSTEM_RUN_DIR, defaultRunDir } from './frames.js';
 
 /** The socket at which this process has reached a daemon, and the user's own run folder at that time. */

@@ -1,6 +1,6 @@
 import { Socket } from 'node:net';
 import type { Codec } from '../codec/codec.js';
-import { CoterieError } from '../coterie-error.js';
+import { CoterieError } from '../diagnostics/coterie-error.js';
 import { BlockPool } from './block-pool.js';
 import { ID_AT, KIND_AT, REQUEST_HEADER, SIZE_AT } from './frames.js';
 import { type RequestNames, requestName } from './request-name.js';

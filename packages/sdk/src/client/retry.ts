@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
-import { CoterieError } from '../coterie-error.js';
-import { CsError } from '../cs-error.js';
+import { CoterieError } from '../diagnostics/coterie-error.js';
+import { CsError } from '../diagnostics/cs-error.js';
 import { isAnswer } from './service-error.js';
 
 /** Milliseconds until the last attempt: a ring that has lost a member needs some seconds. */

@@ -1,5 +1,5 @@
-import { CsError, csErrorName } from '../cs-error.js';
-import { CoterieError } from '../coterie-error.js';
+import { CsError, csErrorName } from '../diagnostics/cs-error.js';
+import { CoterieError } from '../diagnostics/coterie-error.js';
 
 const BRAND = Symbol.for('@coterie/sdk/ServiceError@1');
 

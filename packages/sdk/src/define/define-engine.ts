@@ -18,18 +18,17 @@ import type {
   Tokens,
   WatchesOf,
   Widened,
-} from './definition.js';
-import { DefinedEngine } from './engine.js';
-import { callingModules, noteDefinition } from './isolation/source.js';
-import { OPTIONAL_PORTS, PORTS, type Ports } from './ports.js';
-import type { MapsOf, TableTypes } from './tables/table.js';
-import type { Identity } from './users/identity.js';
-import { writeState } from './values.js';
-import { versionOf, type Spec, type Version } from './version.js';
-import { MIGRATE } from './wire.js';
+} from './definition/spec.js';
+import { VERSIONS, serviceOf, versionsOf } from './definition/identify.js';
+import { DefinedEngine } from './ring/engine.js';
+import { callingModules, noteDefinition } from './definition/source.js';
+import { OPTIONAL_PORTS, PORTS, type Ports } from './ring/ports.js';
+import type { MapsOf, TableTypes } from './definition/table.js';
+import type { Identity } from './definition/identity.js';
+import { writeState } from './wire/values.js';
+import { versionOf, type Spec, type Version } from './definition/version.js';
+import { MIGRATE } from './wire/index.js';
 
-const VERSIONS = Symbol.for('@coterie/sdk/versions@1');
-const FIRST_SERVICE = 1024;
 const WATCHDOG_MARGIN_MS = 10_000;
 
 type Nothing = Record<never, never>;
@@ -113,22 +112,6 @@ export function defineEngine(given: object): EngineDefinition {
     manifest: { manifest: 1, kind: 'engine', name, service: { number: service, wire } } as const,
     module: modules[0],
   });
-}
-
-/** True for what `defineEngine` of any copy of the SDK has returned. */
-export function isEngineDefinition(value: unknown): value is EngineDefinition {
-  return versionsOf(value) !== undefined;
-}
-
-/** The service number of an engine that names none: FNV-1a of its name, in the range for everybody. */
-export function serviceOf(name: string): number {
-  let hash = 0x811c9dc5;
-  for (const byte of Buffer.from(name)) hash = Math.imul(hash ^ byte, 0x01000193);
-  return FIRST_SERVICE + ((hash >>> 0) % (0x10000 - FIRST_SERVICE));
-}
-
-export function versionsOf(value: unknown): readonly Version[] | undefined {
-  return (value as { [VERSIONS]?: readonly Version[] } | null | undefined)?.[VERSIONS];
 }
 
 function checkFirstState({ name, state }: Spec): void {

@@ -1,4 +1,4 @@
-import { declareErrors } from '../declared-errors.js';
+import { declareErrors } from '../diagnostics/declared-errors.js';
 
 export const errors = declareErrors({
   COTERIE_E_CALL_ABORTED: {

@@ -1,9 +1,16 @@
 import './errors.js';
 
-export type { ActionOptions } from './actions/action.js';
-export { clientOn, type CallOptions, type ClientBase, type EngineClient, type UseOptions } from './client.js';
-export type { ClockReport } from './clock/report.js';
-export { defineEngine, isEngineDefinition, serviceOf } from './define-engine.js';
+export type { ActionOptions } from './definition/action.js';
+export {
+  clientOn,
+  type CallOptions,
+  type ClientBase,
+  type EngineClient,
+  type UseOptions,
+} from './client/client.js';
+export type { ClockReport } from './wire/reports.js';
+export { defineEngine } from './define-engine.js';
+export { isEngineDefinition, serviceOf } from './definition/identify.js';
 export {
   event,
   type ActionContext,
@@ -25,8 +32,8 @@ export {
   type Watchable,
   type WatchesOf,
   type Widened,
-} from './definition.js';
-export type { ClientHost, Link, LinkListener } from './host.js';
+} from './definition/spec.js';
+export type { ClientHost, Link, LinkListener } from './client/host.js';
 export {
   EngineInspector,
   type EngineOverview,
@@ -34,10 +41,10 @@ export {
   type InspectedPage,
   type InspectedTimer,
   type PageRequest,
-} from './inspector.js';
-export { parsePlainJson, toPlainJson } from './plain-json.js';
-export { EngineAdmin } from './repair/admin.js';
-export { snapshotOfEntries } from './repair/table-snapshot.js';
+} from './client/admin/inspector.js';
+export { parsePlainJson, toPlainJson } from './wire/plain-json.js';
+export { EngineAdmin } from './client/admin/admin.js';
+export { snapshotOfEntries } from './client/admin/table-snapshot.js';
 export type {
   EngineSchema,
   LoadCounts,
@@ -45,7 +52,7 @@ export type {
   TableDescription,
   TableRow,
   TableSnapshot,
-} from './repair/types.js';
+} from './wire/repair-types.js';
 export {
   table,
   type EngineTable,
@@ -63,8 +70,8 @@ export {
   type TablePage,
   type TablesOf,
   type TableType,
-} from './tables/table.js';
-export { describeEngine, use } from './use.js';
-export type { EventFilter, Exposure } from './users/exposure.js';
-export { checkIdentity, identity, type Identity, type IdentityType } from './users/identity.js';
-export { TerminalError } from './work/terminal-error.js';
+} from './definition/table.js';
+export { describeEngine, use } from './client/use.js';
+export type { EventFilter, Exposure } from './definition/exposure.js';
+export { checkIdentity, identity, type Identity, type IdentityType } from './definition/identity.js';
+export { TerminalError } from './definition/terminal-error.js';

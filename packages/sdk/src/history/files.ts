@@ -2,7 +2,7 @@ import { appendFile, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, Logger } from '../ports/runtime.js';
 import type { LinePage, LinesWanted } from '../ports/kept-lines.js';
-import { makeFolder } from '../make-folder.js';
+import { makeFolder } from '../system/make-folder.js';
 import { HistoryPages } from './pages.js';
 import { recordLine } from './record.js';
 import type { HistoryStore } from './store.js';

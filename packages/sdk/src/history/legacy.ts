@@ -1,4 +1,4 @@
-import type { GatherReason, LinkDownReason, ShutdownReason } from '../reasons.js';
+import type { GatherReason, LinkDownReason, ShutdownReason } from '../diagnostics/reasons.js';
 import type { HistoryRecord } from './record.js';
 
 /*

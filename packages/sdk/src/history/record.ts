@@ -1,5 +1,5 @@
-import { attempt } from '../attempt.js';
-import type { GatherReason, LinkDownReason, ShutdownReason } from '../reasons.js';
+import { attempt } from '../diagnostics/attempt.js';
+import type { GatherReason, LinkDownReason, ShutdownReason } from '../diagnostics/reasons.js';
 import type { NodeId } from '../ring.js';
 import type { StallCause } from '../ports/node-events.js';
 

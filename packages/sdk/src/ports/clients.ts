@@ -1,5 +1,5 @@
 import type { Codec } from '../codec/codec.js';
-import type { CsError } from '../cs-error.js';
+import type { CsError } from '../diagnostics/cs-error.js';
 import { token } from './token.js';
 
 /** One connection of a local program to one engine. */

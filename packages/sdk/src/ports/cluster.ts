@@ -1,5 +1,5 @@
 import type { Codec } from '../codec/codec.js';
-import type { ShutdownReason } from '../reasons.js';
+import type { ShutdownReason } from '../diagnostics/reasons.js';
 import type { NodeId, View } from '../ring.js';
 import type { Agreement } from './agreement.js';
 import { token } from './token.js';

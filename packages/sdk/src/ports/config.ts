@@ -1,4 +1,4 @@
-import type { ErrorCode } from '../errors.js';
+import type { ErrorCode } from '../diagnostics/errors.js';
 import { token } from './token.js';
 import type { MemberLink } from './transport.js';
 

@@ -1,4 +1,4 @@
-import { declareErrors } from '../declared-errors.js';
+import { declareErrors } from '../diagnostics/declared-errors.js';
 
 /** With these codes a store, or the executive, refuses to load the files of an engine. */
 export const errors = declareErrors({

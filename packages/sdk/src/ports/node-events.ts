@@ -1,4 +1,4 @@
-import type { GatherReason, ShutdownReason } from '../reasons.js';
+import type { GatherReason, ShutdownReason } from '../diagnostics/reasons.js';
 import type { NodeId, RingId } from '../ring.js';
 import type { LinkStatus } from './transport.js';
 

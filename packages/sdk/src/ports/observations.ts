@@ -1,4 +1,4 @@
-import type { GatherReason } from '../reasons.js';
+import type { GatherReason } from '../diagnostics/reasons.js';
 import type { NodeId, View } from '../ring.js';
 import type { NodeEvent, StallCause, TokenTrail } from './node-events.js';
 import { token } from './token.js';

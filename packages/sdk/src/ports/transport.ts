@@ -1,5 +1,5 @@
 import type { DatabaseValue } from './database.js';
-import type { LinkDownReason } from '../reasons.js';
+import type { LinkDownReason } from '../diagnostics/reasons.js';
 import type { NodeId } from '../ring.js';
 import type { Slab } from './slab.js';
 import { token } from './token.js';

@@ -1,7 +1,7 @@
 import type { Codec, Infer } from '../codec/codec.js';
 import { f64, safeU64, u32 } from '../codec/scalars.js';
 import { struct } from '../codec/struct.js';
-import { CoterieError } from '../coterie-error.js';
+import { CoterieError } from '../diagnostics/coterie-error.js';
 import type { StoreRecord } from '../ports/durable-stores.js';
 import { decoded, extended } from './decoding.js';
 import { encoded } from './entry-messages.js';

@@ -1,4 +1,4 @@
-import { CoterieError } from '../coterie-error.js';
+import { CoterieError } from '../diagnostics/coterie-error.js';
 import { INVARIANT } from '../ports/supervisor.js';
 import { represented } from './delegation.js';
 import type { EpochDecision } from './epoch-decision.js';

@@ -3,7 +3,7 @@
  * node itself, counters, warnings.
  */
 export { AddressBook, type ResolvedMember } from './address-book.js';
-export { Complaints } from '../complaints.js';
+export { Complaints } from '../diagnostics/complaints.js';
 export { HostNames, hostNames, type IpVersion, type Lookup } from './host-names.js';
 export type { GetAddrInfo } from './lookup-process.js';
 export { automaticGroup, BROADCAST_ADDRESS, isGroup } from './mcast-address.js';

@@ -1,5 +1,5 @@
-import { CoterieError } from '../coterie-error.js';
-import type { ErrorCode } from '../errors.js';
+import { CoterieError } from '../diagnostics/coterie-error.js';
+import type { ErrorCode } from '../diagnostics/errors.js';
 import type { TransportContext } from '../ports/transport.js';
 import type { Family } from './resolve.js';
 import { Resolver } from './resolver.js';

@@ -1,6 +1,6 @@
 import type { Codec } from '../../codec/codec.js';
 import { bufferOf } from '../wire/layout.js';
-import { StoredText } from './stored-text.js';
+import { StoredText } from './memory/stored-text.js';
 
 /**
  * The first byte of an entry. A definition with `state` has a `snapshot` and `steps`, or in `unusable` the reason why it has none.

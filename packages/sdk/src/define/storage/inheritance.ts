@@ -1,5 +1,5 @@
-import { StoredText, type Block } from './stored-text.js';
-import type { Versions } from './versions.js';
+import { StoredText, type Block } from './memory/stored-text.js';
+import type { Versions } from './memory/versions.js';
 
 const RETIRED_PER_WRITE = 256;
 

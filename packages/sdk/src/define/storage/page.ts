@@ -1,10 +1,10 @@
-import { GRANULE_BITS, contentOffset } from './arena.js';
+import { GRANULE_BITS, contentOffset } from './memory/arena.js';
 import { EntryKind } from './entry.js';
-import { LINES, LOW, SLOTS, type PageReader } from './page-reader.js';
-import { PairList } from './pair-list.js';
-import type { SearchKey } from './search-key.js';
-import { StoredText, type Block } from './stored-text.js';
-import type { Versions } from './versions.js';
+import { LINES, LOW, SLOTS, type PageReader } from './memory/page-reader.js';
+import { PairList } from './memory/pair-list.js';
+import type { SearchKey } from './memory/search-key.js';
+import { StoredText, type Block } from './memory/stored-text.js';
+import type { Versions } from './memory/versions.js';
 
 const KIND = String.fromCharCode(EntryKind.page);
 

@@ -1,15 +1,15 @@
-import { contentOffset } from './arena.js';
-import { Directory } from './directory.js';
+import { contentOffset } from './memory/arena.js';
+import { Directory } from './memory/directory.js';
 import { EntryKind } from './entry.js';
 import { Inheritance } from './inheritance.js';
 import { lowerBound, prefixEnd, type Keyspace, type Pair } from './keyspace.js';
-import { PageReader } from './page-reader.js';
+import { PageReader } from './memory/page-reader.js';
 import { Page } from './page.js';
-import { SearchKey } from './search-key.js';
+import { SearchKey } from './memory/search-key.js';
 import { Snapshot } from './snapshot.js';
-import { StoredText, type Block } from './stored-text.js';
+import { StoredText, type Block } from './memory/stored-text.js';
 import { Tally, accountOf, lineBytes } from './tally.js';
-import { Versions, type Hold } from './versions.js';
+import { Versions, type Hold } from './memory/versions.js';
 
 // Members must make the same entries of the same writes, so these numbers belong to the format.
 const PAGE_CHARS = 4096;

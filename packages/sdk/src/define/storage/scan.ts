@@ -1,4 +1,4 @@
-import type { ScanPage, ScanRequest } from '../wire.js';
+import type { ScanPage, ScanRequest } from '../wire/index.js';
 import { prefixEnd, successor, writeLine, type Keyspace, type Pair } from './keyspace.js';
 
 export const MAX_SCAN_PAIRS = 1000;

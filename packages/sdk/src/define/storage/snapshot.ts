@@ -1,8 +1,8 @@
-import { HEADER_WORDS, wordOffset, type Arena } from './arena.js';
+import { HEADER_WORDS, wordOffset, type Arena } from './memory/arena.js';
 import type { Cursor, Keyspace, Pair } from './keyspace.js';
-import { LOW, PageReader } from './page-reader.js';
-import { COUNT } from './pair-list.js';
-import { SearchKey } from './search-key.js';
+import { LOW, PageReader } from './memory/page-reader.js';
+import { COUNT } from './memory/pair-list.js';
+import { SearchKey } from './memory/search-key.js';
 
 const fromKey = new SearchKey();
 const toKey = new SearchKey();

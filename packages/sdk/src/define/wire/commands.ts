@@ -1,4 +1,4 @@
-import { attempt } from '../../attempt.js';
+import { attempt } from '../../diagnostics/attempt.js';
 import { isFailure } from './answers.js';
 import { hasIdentity, identityIn, withIdentity, withoutIdentity } from './identities.js';
 

@@ -1,4 +1,4 @@
-import { readValue, writeValue } from '../values.js';
+import { readValue, writeValue } from './values.js';
 import { Slots, named, slots } from './layout.js';
 
 /* What an administrator's tools ask of a node. */

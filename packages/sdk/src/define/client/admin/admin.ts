@@ -1,0 +1,143 @@
+import { connect, type DaemonOptions } from '../../../client/connect.js';
+import type { Connection } from '../../../client/connection.js';
+import type { ClientBase } from '../client.js';
+import { serviceOf } from '../../definition/identify.js';
+import type { InspectedPage, PageRequest } from './inspector.js';
+import { use } from '../use.js';
+import {
+  REPAIR,
+  RequestId,
+  type Inspection,
+  type Load,
+  type LoadedRow,
+  type Repair,
+} from '../../wire/index.js';
+import { ask } from './ask.js';
+import { rowOf, rowsOf } from './table-snapshot.js';
+import type {
+  EngineSchema,
+  LoadCounts,
+  LoadTrial,
+  TableRow,
+  TableSnapshot,
+} from '../../wire/repair-types.js';
+
+const WAIT_MS = 30_000;
+/** A drop waits until all rows are deleted. */
+const DROP_TIMEOUT_MS = 600_000;
+
+interface Found {
+  readonly shape: number;
+  readonly next?: string | null;
+}
+
+/**
+ * Finds, exports and repairs the rows of an engine with tables. Reads come from one node, also without quorum. Changes are ordinary
+ * transactions, which only root and the user of the node may make, and which the node logs. A mistake gives `COTERIE_E_CALL_INVALID`.
+ */
+export class EngineAdmin implements AsyncDisposable {
+  private constructor(
+    private readonly connection: Connection,
+    private readonly client: ClientBase,
+  ) {}
+
+  /** @throws CoterieError as `connect` */
+  static async connect(
+    { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },
+    daemon: DaemonOptions = {},
+  ): Promise<EngineAdmin> {
+    return new EngineAdmin(
+      await connect({ ...daemon, service, requests: RequestId }),
+      use({ name, service, commands: [], queries: [], events: [], arity: {} }, daemon),
+    );
+  }
+
+  async schema(): Promise<EngineSchema> {
+    return (await this.ask<EngineSchema>({ kind: 'schema' })).value;
+  }
+
+  /** In the shape of the node's code. A row on which a migration fails has its `shape`. */
+  async get(table: string, key: unknown): Promise<TableRow | undefined> {
+    return (await this.found({ kind: 'get', table, key })).items[0];
+  }
+
+  /** The rows with these values in the first fields of an index, in the shape of {@link get}. */
+  find(
+    table: string,
+    where: Readonly<Record<string, unknown>>,
+    { after, limit = 50 }: PageRequest = {},
+  ): Promise<InspectedPage<TableRow>> {
+    return this.found({ kind: 'find', table, where, after, limit });
+  }
+
+  /** The node keeps it until it has been read, or until the next one. */
+  async snapshot(table: string): Promise<TableSnapshot> {
+    type Begun = Omit<TableSnapshot, 'batches'> & { readonly prefix: string };
+    const { prefix, ...rest } = (await this.ask<Begun>({ kind: 'snapshot', table })).value;
+    return { ...rest, batches: rowsOf(this.read('log'), this.read('pages'), prefix) };
+  }
+
+  /** @param row in the shape of the node's code @returns false if there is no such row, and `create` is not set */
+  set(table: string, key: unknown, row: unknown, { create = false } = {}): Promise<boolean> {
+    return this.repair({ kind: 'set', table, key, row, create });
+  }
+
+  /** False: there is no such row. */
+  delete(table: string, key: unknown): Promise<boolean> {
+    return this.repair({ kind: 'delete', table, key });
+  }
+
+  /** Runs an internal command. */
+  run(command: string, ...args: unknown[]): Promise<unknown> {
+    return this.repair({ kind: 'run', command, args });
+  }
+
+  /** Adds rows in one transaction. The error for a row has its index as `at`. */
+  load(table: string, rows: readonly TableRow[], { replace = false } = {}): Promise<LoadCounts> {
+    return this.repair({ kind: 'load', ...loadOf(table, rows, replace) });
+  }
+
+  /** As {@link load}, but it changes nothing. */
+  async tryLoad(table: string, rows: readonly TableRow[], { replace = false } = {}): Promise<LoadTrial> {
+    return (await this.ask<LoadTrial>({ kind: 'try', ...loadOf(table, rows, replace) })).value;
+  }
+
+  /** Deletes a table that no node declares, with its rows. */
+  async drop(table: string): Promise<void> {
+    const client = this.client.withOptions({ timeout: DROP_TIMEOUT_MS });
+    while ((await client.call(REPAIR, { kind: 'drop', table } satisfies Repair)) !== true);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([this.client.close(), this.connection.close()]);
+  }
+
+  private repair<T>(repair: Repair): Promise<T> {
+    return this.client.call(REPAIR, repair) as Promise<T>;
+  }
+
+  private ask<T>(inspection: Inspection): Promise<{ value: T; lines: string }> {
+    return ask<T>(this.connection, inspection, WAIT_MS);
+  }
+
+  private async found(inspection: Inspection): Promise<InspectedPage<TableRow>> {
+    const { value, lines } = await this.ask<Found>(inspection);
+    const items = (lines === '' ? [] : lines.split('\n')).map((line): TableRow => {
+      const tab = line.indexOf('\t');
+      const { key, row, shape } = rowOf(line.slice(0, tab), line.slice(tab + 1));
+      return shape === value.shape ? { key, row } : { key, row, shape };
+    });
+    return typeof value.next === 'string' ? { items, next: value.next } : { items };
+  }
+
+  private async *read(part: 'log' | 'pages'): AsyncGenerator<string, void> {
+    for (let lines; (lines = (await this.ask({ kind: 'read', part })).lines) !== '';) yield lines;
+  }
+}
+
+function loadOf(table: string, rows: readonly TableRow[], replace: boolean): Load {
+  // An undefined shape would take the whole call off the fast encoding.
+  const listOf = ({ key, row, shape }: TableRow): LoadedRow =>
+    shape === undefined ? [key, row] : [key, row, shape];
+  return { table, rows: rows.map(listOf), replace };
+}

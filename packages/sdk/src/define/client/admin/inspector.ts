@@ -1,0 +1,236 @@
+import { connect, type DaemonOptions } from '../../../client/connect.js';
+import type { Connection } from '../../../client/connection.js';
+import { ServiceError } from '../../../client/service-error.js';
+import { empty, f64 } from '../../../codec/scalars.js';
+import { CsError } from '../../../diagnostics/cs-error.js';
+import type { ActionFailure } from '../../storage/action-rows.js';
+import type { ClockReport } from '../../wire/reports.js';
+import { serviceOf } from '../../definition/identify.js';
+import type { Sizes } from '../../storage/quota.js';
+import { ask } from './ask.js';
+import type { EngineSchema } from '../../wire/repair-types.js';
+import { decodeKey } from '../../storage/keys.js';
+import { Prefix, type Pair } from '../../storage/keyspace.js';
+import { parseCatalog, rowPrefix } from '../../definition/catalog.js';
+import { storedRow } from '../../handlers/rows.js';
+import { timerOf } from '../../storage/timer-queue.js';
+import { use } from '../use.js';
+import { readValue } from '../../wire/values.js';
+import {
+  DROP_ACTION,
+  JsonResponse,
+  RETRY_ACTION,
+  RequestId,
+  ScanPage,
+  ScanRequest,
+} from '../../wire/index.js';
+import type { WorkSelection, WorkSlice } from '../../wire/reports.js';
+
+export interface EngineOverview {
+  readonly tables: readonly { readonly name: string; readonly rows: number }[];
+  /** What counts against `maxBytes`. */
+  readonly bytes: number;
+  /** `maxBytes`, or less if the smallest node lacks the memory. Absent, as `bookkeeping`, on a node of an earlier release. */
+  readonly limitBytes?: number;
+  /** Bytes of idempotency keys with their answers, their limit, and bytes of the errors of failed work and of clients. */
+  readonly bookkeeping?: Readonly<Record<'keys' | 'keyLimit' | 'failures' | 'callers', number>>;
+  readonly failingActions: number;
+}
+
+export interface PageRequest {
+  /** `next` of the page before. */
+  readonly after?: string | undefined;
+  /** Default 50, and 1,000 at most. A page of large items has fewer. */
+  readonly limit?: number | undefined;
+}
+
+export interface InspectedPage<T> {
+  readonly items: readonly T[];
+  /** Absent on the last page. */
+  readonly next?: string;
+}
+
+/** A command or an action that is scheduled. */
+export interface InspectedTimer {
+  readonly timer: number;
+  readonly name: string;
+  readonly args: readonly unknown[];
+  /** For an action that runs, the end of its lease. Invalid for work that was given up. */
+  readonly due: Date;
+}
+
+export interface FailingAction extends InspectedTimer {
+  readonly attempts: number;
+  readonly since: Date;
+  readonly error: string;
+}
+
+/** Shows an operator the data of an engine with tables, as one node has it now, also without quorum. Users who may only read are refused. */
+export class EngineInspector implements AsyncDisposable {
+  private constructor(
+    private readonly connection: Connection,
+    private readonly command: (name: string, which: number | WorkSelection) => Promise<unknown>,
+  ) {}
+
+  /** @throws CoterieError as `connect` */
+  static async connect(
+    { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },
+    daemon: DaemonOptions = {},
+  ): Promise<EngineInspector> {
+    return new EngineInspector(
+      await connect({ ...daemon, service, requests: RequestId }),
+      async (command, which) => {
+        await using client = use({ name, service, commands: [], queries: [], events: [], arity: {} }, daemon);
+        return await client.call(command, which);
+      },
+    );
+  }
+
+  async overview(): Promise<EngineOverview> {
+    const count = async (key: string): Promise<number> => Number((await this.get(key)) ?? 0);
+    const { tables } = parseCatalog(await this.get(Prefix.catalog));
+    const declared = await this.tables();
+    const nameOf = (name: string): string => declared.find(({ storedAs }) => storedAs === name)?.name ?? name;
+    return {
+      tables: await Promise.all(
+        tables.map(async ({ name }) => ({ name: nameOf(name), rows: await count(Prefix.rowCount + name) })),
+      ),
+      ...((await this.sizes()) ?? { bytes: await count(Prefix.usedBytes) }),
+      failingActions: await count(Prefix.failureCount),
+    };
+  }
+
+  /** In the order of their keys, and in the shape in which they are stored. */
+  async rows(table: string, page: PageRequest = {}): Promise<InspectedPage<{ key: unknown; row: unknown }>> {
+    const prefix = rowPrefix((await this.tables()).findLast(({ name }) => name === table)?.storedAs ?? table);
+    return this.page(prefix, page, ([key, row]) => ({
+      key: decodeKey(key.slice(prefix.length)),
+      row: storedRow(row),
+    }));
+  }
+
+  /** The fields of each index of a table. None on a node of an earlier release. */
+  async indexes(table: string): Promise<readonly (readonly string[])[]> {
+    return (await this.tables()).findLast(({ name }) => name === table)?.indexes ?? [];
+  }
+
+  /** By name, and then by time. */
+  timers(page: PageRequest = {}): Promise<InspectedPage<InspectedTimer>> {
+    return this.page(Prefix.timer, page, inspected);
+  }
+
+  /** The timers, cron jobs and actions whose last attempt has failed, the oldest first. */
+  failingActions(page: PageRequest = {}): Promise<InspectedPage<FailingAction>> {
+    return this.page(Prefix.failure, page, async ([key, text]) => {
+      const timer = decodeKey(key.slice(1)) as number;
+      const { action: name, attempts, since, error } = JSON.parse(text) as ActionFailure;
+      const place = await this.get(Prefix.timerId + timer);
+      const line = place && (await this.get(place));
+      // The next attempt may begin between the two reads.
+      const scheduled = line ? inspected([place!, line]) : { timer, name, args: [], due: new Date() };
+      return { ...scheduled, attempts, since: new Date(since), error };
+    });
+  }
+
+  /** Runs failed work again now. False: there is none with this number. */
+  async retry(timer: number): Promise<boolean> {
+    return (await this.command(RETRY_ACTION, timer)) as boolean;
+  }
+
+  /** Deletes work that has failed, or for which no member has code. False: there is none with this number. */
+  async drop(timer: number): Promise<boolean> {
+    return (await this.command(DROP_ACTION, timer)) as boolean;
+  }
+
+  /** As {@link retry}, for all failed work or that with this name. Returns how much that was. */
+  retryAll(name?: string): Promise<number> {
+    return this.inSlices(RETRY_ACTION, name);
+  }
+
+  /** As {@link drop}, for all failed work or that with this name. Work without code is deleted only by its name. */
+  dropAll(name?: string): Promise<number> {
+    return this.inSlices(DROP_ACTION, name);
+  }
+
+  /** The engine's time and the clocks of its nodes. Unlike the rest, it also works with `state`, and for users who may only read. */
+  async clock(): Promise<ClockReport> {
+    return (await this.connection.call(RequestId.clock, empty, undefined, JsonResponse)) as ClockReport;
+  }
+
+  /**
+   * Sets the engine's time to the clocks of its nodes. Timers keep their remaining durations.
+   * @param byMs `reset.byMs` of a report
+   * @returns false if the cluster has changed since that report: read a new one, which shows whether the reset took effect
+   */
+  async resetClock(byMs: number): Promise<boolean> {
+    try {
+      await this.connection.call(RequestId.resetClock, f64, byMs, empty);
+      return true;
+    } catch (error) {
+      if (error instanceof ServiceError && error.csError === CsError.BAD_OPERATION) return false;
+      throw error;
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.connection.close();
+  }
+
+  private async inSlices(command: string, name: string | undefined): Promise<number> {
+    let total = 0;
+    for (let from: number | undefined = 0; from !== undefined;) {
+      const slice = (await this.command(command, { name, from })) as WorkSlice;
+      total += slice.count;
+      from = slice.next;
+    }
+    return total;
+  }
+
+  /** Undefined: the node runs an earlier release. */
+  private async sizes(): Promise<Sizes | undefined> {
+    try {
+      return (await this.connection.call(RequestId.sizes, empty, undefined, JsonResponse)) as Sizes;
+    } catch (error) {
+      if (error instanceof ServiceError && error.csError === CsError.INVALID_PARAM) return undefined;
+      throw error;
+    }
+  }
+
+  /** None on a node of an earlier release, where each table is stored under its name. */
+  private async tables(): Promise<EngineSchema['tables']> {
+    try {
+      return (await ask<EngineSchema>(this.connection, { kind: 'schema' })).value.tables;
+    } catch (error) {
+      if (error instanceof ServiceError && error.csError === CsError.INVALID_PARAM) return [];
+      throw error;
+    }
+  }
+
+  private scan(prefix: string, after: string, limit: number): Promise<ScanPage> {
+    return this.connection.call(RequestId.scan, ScanRequest, { prefix, after, limit }, ScanPage);
+  }
+
+  private async get(key: string): Promise<string | undefined> {
+    const [pair] = (await this.scan(key, '', 1)).pairs;
+    return pair?.[0] === key ? pair[1] : undefined;
+  }
+
+  private async page<T>(
+    prefix: string,
+    { after = '', limit = 50 }: PageRequest,
+    read: (pair: Pair) => T | Promise<T>,
+  ): Promise<InspectedPage<T>> {
+    const last = Buffer.from(after, 'base64url').toString();
+    if (after !== '' && !last.startsWith(prefix)) throw new RangeError('the cursor is not from this listing');
+    const { pairs, hasMore } = await this.scan(prefix, last, limit);
+    const items: T[] = [];
+    for (const pair of pairs) items.push(await read(pair));
+    const next = hasMore ? pairs.at(-1)?.[0] : undefined;
+    return next === undefined ? { items } : { items, next: Buffer.from(next).toString('base64url') };
+  }
+}
+
+function inspected(pair: Pair): InspectedTimer {
+  const { id, command, due, line } = timerOf(pair);
+  return { timer: id, name: command, args: (readValue(line) as unknown[]).slice(1), due: new Date(due) };
+}

@@ -1,0 +1,87 @@
+import { EntryKind } from '../../storage/entry.js';
+import { decodeKey } from '../../storage/keys.js';
+import { Prefix, type Pair } from '../../storage/keyspace.js';
+import { named, parseCatalog, validRowPrefix } from '../../definition/catalog.js';
+import { shapeOf, storedRow } from '../../handlers/rows.js';
+import { noSuchTable } from '../../handlers/repaired-rows.js';
+import type { TableRow, TableSnapshot } from '../../wire/repair-types.js';
+
+/** Texts of whole lines, from the entries of a store. */
+type Texts = AsyncIterable<string> | Iterable<string>;
+
+const MAX_BATCH_ROWS = 1000;
+
+/**
+ * Reads a table from the stored entries of its engine, as a backup has them. Only their redo log is kept in memory.
+ * @param entries is called twice
+ * @throws RangeError if they have no such table
+ */
+export async function snapshotOfEntries(
+  entries: () => AsyncIterable<Uint8Array>,
+  storedAs: string,
+): Promise<TableSnapshot> {
+  async function* textsOf(...kinds: readonly number[]): AsyncGenerator<string, void> {
+    for await (const entry of entries()) if (kinds.includes(entry[0]!)) yield Buffer.from(entry).toString();
+  }
+  const countKey = Prefix.rowCount + storedAs;
+  const log: string[] = [];
+  const described: string[] = [];
+  for await (const text of textsOf(EntryKind.page, EntryKind.log))
+    if (text.charCodeAt(0) === EntryKind.log) log.push(text);
+    else if ([Prefix.catalog, countKey].some((key) => text.includes(`\n${key}\t`))) described.push(text);
+  const get = async (key: string): Promise<string | undefined> => {
+    for await (const [first] of merged(log, described, key)) return first![0] === key ? first![1] : undefined;
+    return undefined;
+  };
+  const { tables } = parseCatalog(await get(Prefix.catalog));
+  const table = named(tables, storedAs);
+  if (table === undefined) throw new RangeError(noSuchTable(storedAs, tables));
+  const batches = rowsOf(log, textsOf(EntryKind.page), validRowPrefix(table));
+  return { size: Number((await get(countKey)) ?? 0), isCurrent: true, batches };
+}
+
+/** @param prefix that of the table's keys */
+export async function* rowsOf(log: Texts, pages: Texts, prefix: string): AsyncGenerator<TableRow[], void> {
+  for await (const pairs of merged(log, pages, prefix))
+    yield pairs.map(([key, stored]) => rowOf(key.slice(prefix.length), stored));
+}
+
+export function rowOf(key: string, stored: string): TableRow {
+  return { key: decodeKey(key), row: storedRow(stored), shape: shapeOf(stored) };
+}
+
+/** The pairs with a prefix, in batches that are not empty. The last write of the log is a key's value, whatever its page has. */
+async function* merged(log: Texts, pages: Texts, prefix: string): AsyncGenerator<Pair[], void> {
+  const written = new Map<string, string | undefined>();
+  for await (const text of log) for (const [key, value] of writesIn(text, prefix)) written.set(key, value);
+  const keys = [...written.keys()].sort();
+  let next = 0;
+  let pairs: Pair[] = [];
+  /** False: the log has no further key below this one. */
+  const takeWritten = (below: string | undefined): boolean => {
+    const key = keys[next];
+    if (key === undefined || (below !== undefined && key >= below)) return false;
+    const value = written.get(keys[next++]!);
+    if (value !== undefined) pairs.push([key, value]);
+    return true;
+  };
+  for await (const text of pages) {
+    for (const [key, value] of writesIn(text, prefix)) {
+      while (takeWritten(key)) if (pairs.length >= MAX_BATCH_ROWS) yield pairs.splice(0);
+      if (keys[next] !== key) pairs.push([key, value!]);
+    }
+    if (pairs.length > 0) yield pairs;
+    pairs = [];
+  }
+  while (takeWritten(undefined)) if (pairs.length >= MAX_BATCH_ROWS) yield pairs.splice(0);
+  if (pairs.length > 0) yield pairs;
+}
+
+/** The first line of an entry begins with its kind, which no key does. */
+function* writesIn(text: string, prefix: string): Generator<readonly [string, string | undefined], void> {
+  for (const line of text.split('\n')) {
+    if (!line.startsWith(prefix)) continue;
+    const tab = line.indexOf('\t');
+    yield tab < 0 ? [line, undefined] : [line.slice(0, tab), line.slice(tab + 1)];
+  }
+}

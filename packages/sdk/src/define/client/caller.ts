@@ -1,0 +1,464 @@
+import { attempt } from '../../diagnostics/attempt.js';
+import { copyError } from '../../client/copy-error.js';
+import { withEffect } from '../../client/effect.js';
+import { ReconnectPolicy, failureOf } from '../../client/reconnect-policy.js';
+import { RECONNECT_DELAY_MS } from '../../client/retry.js';
+import { ServiceError } from '../../client/service-error.js';
+import { CoterieError } from '../../diagnostics/coterie-error.js';
+import { CsError } from '../../diagnostics/cs-error.js';
+import type { Timer } from '../../ports/runtime.js';
+import { Calls, type Call, type ClientOptions } from './calls.js';
+import type { EngineDescription } from '../definition/spec.js';
+import type { ClientHost, Link } from './host.js';
+import { NO_VALUE } from '../handlers/query-job.js';
+import type { Subscriptions } from './subscriptions.js';
+import { writeValue } from '../wire/values.js';
+import {
+  ANSWER_UNDER_KEY,
+  Again,
+  AnswerBatch,
+  Attach,
+  CallBatch,
+  EventBatch,
+  EventId,
+  Leave,
+  Listen,
+  MIGRATE_LINE,
+  Missed,
+  QueryRequest,
+  QueryResult,
+  RequestId,
+  WINDOW,
+  encodeKeyedCommand,
+  inBatches,
+  isIdempotencyKey,
+  withIdentity,
+  type QueryOutcome,
+} from '../wire/index.js';
+
+/** Before a refused call is sent again. */
+const RESEND_DELAY_MS = 50;
+const MAX_PENDING_CALLS = 100_000;
+/** Queries that are underway at once: their answers have to fit into the daemon's queue. */
+const QUERY_WINDOW = 32;
+/** Of the commands that are underway at once: a refusal makes the client send them all again. */
+const MAX_SENT_CHARS = 2 * 1024 * 1024;
+/** An invalid call in place of one that nobody waits for any more: numbers must have no gaps. */
+const NO_OP_CALL = 'j[]';
+
+const NO_QUORUM = 'the node has no quorum, or its ring changes';
+const NO_INDEX = 'an index is being built';
+const REFUSALS: Readonly<Record<number, string>> = {
+  [CsError.NOT_SUPPORTED]: 'durable state needs a state folder, a plugin with stores and a quorum provider',
+  [CsError.NO_SPACE]: 'too many members cannot write to their disks',
+  [CsError.ACCESS]: 'this user may only read',
+};
+
+/**
+ * The client's side of the protocol. It attaches its id to each connection, through the ring, and then sends its commands in
+ * numbered batches. After any refusal or loss it attaches again, and repeats all that has no answer: see `Callers`.
+ */
+export class Caller {
+  private readonly commands = new Calls(({ signal }) => this.countSignal(signal, -1));
+  private readonly queries = new Calls(({ signal }, number) => {
+    this.countSignal(signal, -1);
+    this.asked.delete(number);
+  });
+  /** The queries that are underway on this link. */
+  private readonly asked = new Set<number>();
+  private readonly signals = new Map<AbortSignal, number>();
+  private readonly queryNames: ReadonlySet<string>;
+  private readonly policy = ReconnectPolicy.unbounded();
+  private id: string;
+  /** True: the members have known {@link id}. */
+  private known = false;
+  private link: Link | undefined;
+  private phase: 'idle' | 'connecting' | 'open' | 'attaching' | 'attached' | 'closed' = 'idle';
+  private connected = false;
+  private flushing = false;
+  /** What the calls wait for. */
+  private waitReason: string | undefined;
+  private readonly pause: Timer;
+  private readonly expiry: Timer;
+  private expiresAt = Infinity;
+
+  constructor(
+    private readonly engine: EngineDescription,
+    private readonly host: ClientHost,
+    private readonly subscriptions: Subscriptions,
+    private readonly timeout: number,
+    private readonly failWhenBlocked: boolean,
+  ) {
+    this.queryNames = new Set(engine.queries);
+    this.id = host.id();
+    this.pause = host.timer(() => this.flush());
+    this.expiry = host.timer(() => this.expire());
+  }
+
+  get isClosed(): boolean {
+    return this.phase === 'closed';
+  }
+
+  call(name: string, args: readonly unknown[], options: ClientOptions): Promise<unknown> {
+    const value = options.inline === true ? this.resultOf(name, args, options) : NO_VALUE;
+    if (value !== NO_VALUE) return Promise.resolve(value);
+    const site = new Error();
+    return new Promise((resolve, reject) => {
+      const { commands, queries } = this;
+      const { timeout = this.timeout, signal, linearizable = false, inline = false } = options;
+      const line = this.admit(name, args, options);
+      const deadline = this.host.now() + timeout;
+      const call = {
+        name,
+        line,
+        linearizable,
+        inline,
+        timeout,
+        deadline,
+        signal,
+        site,
+        after: commands.last,
+        unresolvedSends: 0,
+        resolve,
+        reject,
+      };
+      (this.queryNames.has(name) ? queries : commands).add(call);
+      this.countSignal(signal, 1);
+      if (deadline < this.expiresAt) {
+        this.expiresAt = deadline;
+        this.expiry.start(timeout);
+      }
+      this.flushSoon();
+    });
+  }
+
+  watch(
+    name: string,
+    args: readonly unknown[],
+    options: ClientOptions,
+  ): AsyncIterableIterator<unknown, undefined> {
+    const { signal } = options;
+    return this.subscriptions.live.watch(this.admit(name, args, options), signal, () =>
+      this.aborted(name, signal!),
+    );
+  }
+
+  /** The client listens to other events now. */
+  subscribe(): void {
+    this.link?.send(RequestId.listen, Listen, { events: this.subscriptions.names });
+    this.flushSoon();
+  }
+
+  async close(): Promise<void> {
+    const { link, phase } = this;
+    this.phase = 'closed';
+    this.link = undefined;
+    this.subscriptions.live.connected(undefined);
+    this.pause.stop();
+    this.expiry.stop();
+    this.fail(this.closed());
+    this.subscriptions.end(undefined);
+    this.host.waiting(0, false);
+    this.host.end?.();
+    if (phase === 'attached') link?.send(RequestId.leave, Leave, undefined);
+    await link?.close();
+  }
+
+  /** The shortcut for an inline query that has nothing to wait for. Whatever fails here takes the way of all calls. */
+  private resultOf(
+    name: string,
+    args: readonly unknown[],
+    { linearizable, signal, identity }: ClientOptions,
+  ): unknown {
+    const { reads } = this.host;
+    if (reads === undefined || this.commands.size > 0 || this.isClosed || !this.queryNames.has(name))
+      return NO_VALUE;
+    const line =
+      linearizable === true || signal?.aborted === true
+        ? undefined
+        : attempt(() => withIdentity(identity, writeValue([name, ...args])));
+    return line === undefined ? NO_VALUE : reads.resultOf(line);
+  }
+
+  private admit(name: string, args: readonly unknown[], options: ClientOptions): string {
+    try {
+      if (this.phase === 'closed') throw this.closed();
+      if (options.signal?.aborted === true) throw this.aborted(name, options.signal);
+      if (this.commands.size + this.queries.size < MAX_PENDING_CALLS)
+        return withIdentity(options.identity, this.lineOf(name, args, options));
+      throw new CoterieError(
+        'COTERIE_E_CLIENT_OVERFLOW',
+        `${this.engine.name}: ${MAX_PENDING_CALLS} calls wait already`,
+      );
+    } catch (cause) {
+      if (cause instanceof CoterieError) throw withEffect(cause, false);
+      const message = `${this.engine.name}.${name}: ${(cause as Error).message}`;
+      throw withEffect(new CoterieError('COTERIE_E_CALL_INVALID', message, { cause }), false);
+    }
+  }
+
+  private lineOf(name: string, args: readonly unknown[], options: ClientOptions): string {
+    const { idempotencyKey: key, idempotencyExpires: expires } = options;
+    const call = writeValue([name, ...args]);
+    if (key === undefined || this.queryNames.has(name)) return call;
+    // It is idempotent by itself, and nodes know it only without a key.
+    if (call === MIGRATE_LINE && this.engine.tables !== undefined) return call;
+    if (!isIdempotencyKey(key)) throw new TypeError('an idempotency key has 1 to 255 characters');
+    return encodeKeyedCommand({ call, key, expires });
+  }
+
+  private flushSoon(): void {
+    if (this.isClosed) return;
+    this.host.waiting(this.commands.size + this.queries.size, this.subscriptions.any);
+    if (!this.flushing) this.host.soon(this.flushed);
+    this.flushing = true;
+  }
+
+  private readonly flushed = (): void => {
+    this.flushing = false;
+    this.flush();
+  };
+
+  private flush(): void {
+    const { link, commands, queries, subscriptions, phase } = this;
+    if (phase === 'closed') return;
+    this.host.waiting(commands.size + queries.size, subscriptions.any);
+    if (this.pause.running) return;
+    if (link === undefined) {
+      const wanted = commands.size + queries.size > 0 || subscriptions.wantsConnection;
+      if (phase === 'idle' && wanted) this.connect();
+      return;
+    }
+    if (phase === 'attached') this.sendCommands(link);
+    else if (phase === 'open' && commands.size > 0) this.attach(link);
+    for (; queries.unsent <= queries.last && this.asked.size < QUERY_WINDOW; queries.unsent++) {
+      const query = queries.get(queries.unsent);
+      if (query === undefined || this.asked.has(queries.unsent)) continue;
+      // A query sees the commands that the program has made before it.
+      if (query.after >= commands.floor) return;
+      this.ask(link, queries.unsent, query);
+    }
+  }
+
+  private ask(link: Link, query: number, { line, linearizable, inline }: Call): void {
+    const { reads } = this.host;
+    const send = (): void => link.send(RequestId.query, QueryRequest, { query, call: line, linearizable });
+    this.asked.add(query);
+    if (reads === undefined || linearizable) return send();
+    let isInFlush = true;
+    const done = (outcome: QueryOutcome | undefined): void => {
+      if (isInFlush) queueMicrotask(() => done(outcome));
+      else if (this.link === link) return outcome === undefined ? send() : this.queried({ query, outcome });
+    };
+    reads.run(line, inline, done);
+    isInFlush = false;
+  }
+
+  private queried({ query, outcome }: QueryResult): void {
+    const { queries } = this;
+    this.asked.delete(query);
+    if (outcome.kind === 'answered') queries.answer(query, outcome.answer);
+    else if (outcome.kind !== 'waitsForIndex' || !this.evict(queries, query, NO_INDEX)) {
+      queries.rewind();
+      this.wait(outcome.kind === 'waitsForIndex' ? NO_INDEX : NO_QUORUM);
+    }
+    this.flushSoon();
+  }
+
+  private sendCommands(link: Link): void {
+    const { commands } = this;
+    const { floor } = commands;
+    const end = Math.min(commands.last + 1, floor + WINDOW);
+    const first = commands.unsent;
+    const lines: string[] = [];
+    while (commands.unsent < end && commands.sentChars < MAX_SENT_CHARS) {
+      const call = commands.get(commands.unsent++);
+      lines.push(call?.line ?? NO_OP_CALL);
+      if (call === undefined) continue;
+      call.unresolvedSends++;
+      commands.sentChars += call.line.length;
+    }
+    inBatches(lines, (text, from) =>
+      link.send(RequestId.calls, CallBatch, { firstCall: first + from, oldestPending: floor, lines: text }),
+    );
+  }
+
+  private attach(link: Link): void {
+    this.phase = 'attaching';
+    link.ask(RequestId.attach, Attach, { callerId: this.id, mustBeKnown: this.known }, (error) => {
+      if (this.link !== link) return;
+      this.phase = error === CsError.OK ? 'attached' : 'open';
+      if (error === CsError.OK) {
+        this.known = true;
+        this.waitReason = undefined;
+        this.commands.rewind();
+      } else if (error === CsError.NOT_EXIST) this.sessionExpired();
+      else if (error === CsError.TRY_AGAIN || error === CsError.NO_SPACE)
+        this.wait(REFUSALS[error] ?? NO_QUORUM);
+      else {
+        const what = `${this.engine.name}: ${REFUSALS[error] ?? 'the node refuses commands'}`;
+        this.commands.fail(() => new ServiceError('COTERIE_E_CLIENT_REQUEST', error, what));
+      }
+      this.flush();
+    });
+  }
+
+  /** Nobody can tell any more which calls have run, so none of those that were sent is repeated. */
+  private sessionExpired(): void {
+    const { commands } = this;
+    let lastInDoubt = 0;
+    for (let number = commands.floor; number <= commands.last; number++)
+      if ((commands.get(number)?.unresolvedSends ?? 0) > 0) lastInDoubt = number;
+    const message = 'the cluster has forgotten this caller, and whether the command has run';
+    commands.fail(({ name }, number) =>
+      number > lastInDoubt
+        ? undefined
+        : new CoterieError('COTERIE_E_CALL_UNANSWERED', `${this.engine.name}.${name}: ${message}`),
+    );
+    this.id = this.host.id();
+    this.known = false;
+  }
+
+  private connect(): void {
+    this.phase = 'connecting';
+    this.host.connect({ opened: (link) => this.opened(link), ended: (reason) => this.ended(reason) });
+  }
+
+  private opened(link: Link): void {
+    if (this.phase === 'closed') return void link.close();
+    const { commands, queries, subscriptions, connected } = this;
+    this.link = link;
+    this.phase = 'open';
+    this.connected = true;
+    this.waitReason = undefined;
+    link.on(EventId.answers, AnswerBatch, ({ firstCall, lines }) => {
+      lines
+        .split('\n')
+        .forEach((line, at) =>
+          line === ANSWER_UNDER_KEY ? this.recall(firstCall + at) : commands.answer(firstCall + at, line),
+        );
+      this.flushSoon();
+    });
+    link.on(EventId.again, Again, ({ firstCall, refusedCalls, waitReason }) => {
+      for (let number = firstCall; number < firstCall + Math.min(refusedCalls, WINDOW); number++) {
+        const call = commands.get(number);
+        if (call !== undefined) call.unresolvedSends--;
+      }
+      if (this.phase !== 'attached') return;
+      this.phase = 'open';
+      if (waitReason === undefined || !this.evict(commands, firstCall, waitReason))
+        this.wait(waitReason ?? NO_QUORUM);
+      else this.flushSoon();
+    });
+    link.on(EventId.result, QueryResult, (result) => this.queried(result));
+    link.on(EventId.emitted, EventBatch, ({ lines }) => subscriptions.receive(lines));
+    link.on(EventId.missed, Missed, () => subscriptions.resync());
+    subscriptions.live.connected(link);
+    this.asked.clear();
+    queries.rewind();
+    if (subscriptions.any) this.subscribe();
+    this.flush();
+    if (connected) subscriptions.resync();
+  }
+
+  /** Repeats a command that has taken effect, to get the answer that its idempotency key has. */
+  private recall(number: number): void {
+    const call = this.commands.take(number);
+    if (call === undefined) return;
+    const reject = (cause: Error): void => {
+      const message = `${this.engine.name}.${call.name}: it has taken effect, but its answer has not arrived`;
+      call.reject(withEffect(new CoterieError('COTERIE_E_CALL_UNANSWERED', message, { cause }), true));
+    };
+    this.commands.add({ ...call, reject });
+    this.countSignal(call.signal, 1);
+  }
+
+  /** Fails a blocked call, and the others of its name that cannot have run. False: it has to wait here. */
+  private evict(calls: Calls, blocked: number, reason: string): boolean {
+    if (!this.failWhenBlocked) return false;
+    const { name } = calls.get(blocked) ?? {};
+    if (name === undefined) return true;
+    calls.fail((call) =>
+      call.name === name && call.unresolvedSends === 0
+        ? new CoterieError('COTERIE_E_CALL_BLOCKED', `${this.engine.name}.${name}: ${reason}`)
+        : undefined,
+    );
+    return calls.get(blocked) === undefined;
+  }
+
+  private ended(reason: Error): void {
+    if (this.phase === 'closed') return;
+    const now = this.host.now();
+    if (this.link !== undefined) this.policy.lost(now);
+    this.link = undefined;
+    this.subscriptions.live.connected(undefined);
+    this.phase = 'idle';
+    const isTransient = failureOf(reason) !== undefined;
+    if (!this.policy.retries(reason, now)) {
+      this.fail(reason);
+      this.subscriptions.end(reason);
+    }
+    if (isTransient) this.wait(reason.message, RECONNECT_DELAY_MS);
+    this.host.waiting(this.commands.size + this.queries.size, isTransient && this.subscriptions.any);
+  }
+
+  private wait(waitReason: string, milliseconds = RESEND_DELAY_MS): void {
+    this.waitReason = waitReason;
+    if (!this.pause.running) this.pause.start(milliseconds);
+  }
+
+  private expire(): void {
+    const { commands, queries, engine } = this;
+    const now = this.host.now();
+    const why = this.waitReason === undefined ? '' : `: ${this.waitReason}`;
+    this.expiresAt = Infinity;
+    for (const calls of [commands, queries])
+      calls.fail(({ name, deadline, timeout }) => {
+        if (deadline > now) return void (this.expiresAt = Math.min(this.expiresAt, deadline));
+        return new CoterieError(
+          'COTERIE_E_CALL_TIMEOUT',
+          `${engine.name}.${name}: no answer within ${timeout / 1000} s${why}`,
+        );
+      });
+    // Each round looks at all calls, so many calls make the rounds rarer.
+    if (this.expiresAt < Infinity)
+      this.expiry.start(Math.ceil(Math.max(this.expiresAt - now, (commands.size + queries.size) / 1000)));
+    this.flush();
+  }
+
+  /** A signal has one listener, however many calls wait with it. */
+  private countSignal(signal: AbortSignal | undefined, change: 1 | -1): void {
+    if (signal === undefined) return;
+    const count = (this.signals.get(signal) ?? 0) + change;
+    if (count > 0) {
+      this.signals.set(signal, count);
+      signal.addEventListener('abort', this.onAbort);
+    } else {
+      this.signals.delete(signal);
+      signal.removeEventListener('abort', this.onAbort);
+    }
+  }
+
+  private readonly onAbort = (): void => {
+    for (const calls of [this.commands, this.queries])
+      calls.fail(({ name, signal }) => (signal?.aborted === true ? this.aborted(name, signal) : undefined));
+    this.flushSoon();
+  };
+
+  private aborted(name: string, { reason }: AbortSignal): CoterieError {
+    return new CoterieError('COTERIE_E_CALL_ABORTED', `${this.engine.name}.${name}: the call was aborted`, {
+      cause: reason,
+    });
+  }
+
+  private fail(reason: Error): void {
+    for (const calls of [this.commands, this.queries])
+      calls.fail(({ name }) =>
+        reason instanceof CoterieError ? copyError(reason, `${this.engine.name}.${name}`) : reason,
+      );
+  }
+
+  private closed(): CoterieError {
+    return new CoterieError('COTERIE_E_CLIENT_CLOSED', 'the client was closed');
+  }
+}

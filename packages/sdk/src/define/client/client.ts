@@ -1,0 +1,130 @@
+import { withEffect } from '../../client/effect.js';
+import { CoterieError } from '../../diagnostics/coterie-error.js';
+import { Caller } from './caller.js';
+import type { CallOptions, ClientOptions } from './calls.js';
+import type { EngineDefinition, EngineDescription, EventTypes, PayloadOf } from '../definition/spec.js';
+import type { ClientHost } from './host.js';
+import { Subscriptions, type Accepts } from './subscriptions.js';
+import { filterOf, hears } from '../definition/exposure.js';
+import { checkIdentity, type Identity } from '../definition/identity.js';
+import { readValue } from '../wire/values.js';
+
+export type { CallOptions };
+
+const DEFAULT_TIMEOUT_MS = 30_000;
+const CALL_OPTIONS = [
+  'auth',
+  'timeout',
+  'signal',
+  'idempotencyKey',
+  'idempotencyExpires',
+  'linearizable',
+  'inline',
+];
+
+export interface UseOptions {
+  /** Milliseconds for which a call waits for quorum, a connection and its answer. Default 30,000. */
+  readonly timeout?: number;
+  /** A call that has to wait for an index or a trial fails with `COTERIE_E_CALL_BLOCKED`, and so holds up no later ones. */
+  readonly failWhenBlocked?: boolean;
+}
+
+/** What every client has besides the commands and queries of its engine. */
+export interface ClientBase<E = EventTypes, U = Identity> extends AsyncDisposable {
+  /** Calls a command or a query by its name. */
+  call(name: string, ...args: unknown[]): Promise<unknown>;
+  /** The same client, with options for the calls made through the result: `bank.withOptions({ idempotencyKey }).pay(30)`. */
+  withOptions(options: CallOptions<U>): this;
+  /**
+   * Calls `listener` for each such event from now on. Returns the function that removes it.
+   * @param onError gets the reason if the listener is refused for good, which removes it
+   */
+  on<K extends keyof E & string>(
+    name: K,
+    listener: (payload: PayloadOf<E[K]>) => void,
+    onError?: (error: Error) => void,
+  ): () => void;
+  /** As {@link on}, for `for await`. The loop ends with the client, and throws if the daemon refuses it for good. */
+  events<K extends keyof E & string>(name: K): AsyncIterableIterator<PayloadOf<E[K]>, undefined>;
+  /**
+   * Calls `listener` after each reconnection, and when events were lost in a change of the ring. `gone` may have run for this
+   * client: announce again what it has removed, and read again what you follow by events.
+   */
+  onResync(listener: () => void): () => void;
+  /** Calls that still wait fail with COTERIE_E_CLIENT_CLOSED. */
+  close(): Promise<void>;
+}
+
+/** The client of a definition: `EngineClient<typeof limiter>`. */
+export type EngineClient<D extends EngineDescription = EngineDescription> =
+  D extends EngineDefinition<unknown, infer Calls, infer E, infer U> ? Calls & ClientBase<E, U> : ClientBase;
+
+/** As `use`, on other connections and clocks than real ones. The testkit makes its clients so. */
+export function clientOn<D extends EngineDescription>(
+  engine: D,
+  host: ClientHost,
+  { timeout = DEFAULT_TIMEOUT_MS, failWhenBlocked = false }: UseOptions = {},
+): EngineClient<D> {
+  if (!(timeout > 0)) throw new RangeError(`${engine.name}: a timeout of ${timeout} ms`);
+  const subscriptions = new Subscriptions();
+  const caller = new Caller(engine, host, subscriptions, timeout, failWhenBlocked);
+  subscriptions.changed = () => caller.subscribe();
+  /** @throws TypeError or CoterieError unless the client may listen */
+  const audience = (name: string, { auth }: ClientOptions): Accepts => {
+    if (auth === undefined) {
+      if (engine.events.includes(name)) return () => true;
+      throw Object.assign(new TypeError(`${engine.name} has no event ${name}`), {
+        code: 'COTERIE_E_CALL_INVALID',
+      });
+    }
+    const filter = filterOf(engine.exposed, name);
+    if (filter !== undefined) return (payload) => hears(filter, auth, payload);
+    const message = `the event ${name} of ${engine.name} is not exposed to users`;
+    throw withEffect(new CoterieError('COTERIE_E_CALL_FORBIDDEN', message), false);
+  };
+  const baseWith = (options: ClientOptions): Omit<ClientBase, 'withOptions'> => ({
+    call: (name, ...args) => caller.call(name, args, options),
+    on(name, listener, onError) {
+      try {
+        return subscriptions.on(name, audience(name, options), listener, onError);
+      } catch (error) {
+        if (onError === undefined) throw error;
+        queueMicrotask(() => onError(error as Error));
+        return () => undefined;
+      }
+    },
+    events(name) {
+      const loop = subscriptions.loop(name, audience(name, options));
+      if (caller.isClosed) subscriptions.end(undefined);
+      return loop;
+    },
+    onResync: (listener) => subscriptions.onResync(listener),
+    close: () => caller.close(),
+    [Symbol.asyncDispose]: () => caller.close(),
+  });
+  const methodOf = (name: string, options: ClientOptions): object => {
+    const method = (...args: unknown[]) => caller.call(name, args, options);
+    const watch = (...args: unknown[]) => caller.watch(name, args, options);
+    return engine.queries.includes(name) ? Object.assign(method, { watch }) : method;
+  };
+  const names = [...engine.commands, ...engine.queries];
+  const clientWith = (options: ClientOptions): object => ({
+    // First, because a definition with `state` may have a command of this name.
+    withOptions: (more: CallOptions) => clientWith({ ...options, ...checked(engine.name, more) }),
+    ...Object.fromEntries(names.map((name) => [name, methodOf(name, options)])),
+    ...baseWith(options),
+  });
+  return clientWith({}) as EngineClient<D>;
+}
+
+/** A misspelt option would silently lose its guarantee. */
+function checked(engine: string, options: CallOptions): ClientOptions {
+  const unknown = Object.keys(options).find((key) => !CALL_OPTIONS.includes(key));
+  if (unknown !== undefined)
+    throw new TypeError(`${engine}: "${unknown}" is not one of ${CALL_OPTIONS.join(', ')}`);
+  if (!((options.timeout ?? 1) > 0)) throw new RangeError(`${engine}: a timeout of ${options.timeout} ms`);
+  // `auth: undefined` is refused: a missing user must not become a program with all rights.
+  if (!('auth' in options)) return options;
+  const identity = checkIdentity(options.auth);
+  return { ...options, auth: readValue(identity) as Identity, identity };
+}

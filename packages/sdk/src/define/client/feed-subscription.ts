@@ -1,0 +1,74 @@
+import { randomBytes } from 'node:crypto';
+import { BroadcastChannel, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
+import { Arena } from '../storage/memory/arena.js';
+import { CHUNKS } from '../storage/memory/directory.js';
+import type { EngineSource } from '../definition/version.js';
+import { Control, LAYOUT, NO_ROOT, type Reader } from '../workers/queries/control.js';
+import type { FeedNote } from '../workers/queries/feed-protocol.js';
+import type { HeldView, Report } from '../handlers/query-job.js';
+
+/** A program's end of a `Feed`. */
+export class Subscription {
+  readonly name = `coterie-tables-${randomBytes(12).toString('base64url')}`;
+  /** Undefined: no node in this process has answered. */
+  node: { readonly source: EngineSource; readonly hasThreads: boolean } | undefined;
+  private readonly channel = new BroadcastChannel(this.name).unref();
+  private control: Control | undefined;
+  private arena = new Arena();
+  private isClosed = false;
+
+  constructor() {
+    this.channel.onmessage = (message) => this.heard((message as { data: FeedNote }).data);
+  }
+
+  /** Takes the notes that wait, without a turn of the event loop. False: there was none. */
+  drain(): boolean {
+    let count = 0;
+    // Node.js takes a channel in place of a port.
+    const port = this.channel as unknown as MessagePort;
+    for (let next; !this.isClosed && (next = receiveMessageOnPort(port)) !== undefined; count++)
+      this.heard(next.message as FeedNote);
+    return count > 0;
+  }
+
+  /** The last safe version. Undefined: the node has to be asked. */
+  hold(reader: Reader): HeldView | undefined {
+    const { control, arena } = this;
+    if (control === undefined) return undefined;
+    const root = control.pin(reader);
+    const now = control.now();
+    if (root !== NO_ROOT && now !== undefined && this.hasMemoryOf(root))
+      return { arena, root, now, release: () => control.unpin(reader) };
+    control.unpin(reader);
+    return this.drain() ? this.hold(reader) : undefined;
+  }
+
+  report(report: Report): void {
+    if (!this.isClosed) this.channel.postMessage(report);
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.channel.close();
+    this.control = undefined;
+    this.forgetStore();
+  }
+
+  private hasMemoryOf(root: number): boolean {
+    const { arena } = this;
+    return root === 0 || (arena.has(root) && arena.word(root, CHUNKS) <= arena.chunks.length);
+  }
+
+  private heard(note: FeedNote): void {
+    if (note.kind === 'chunks') return note.chunks.forEach((chunk) => this.arena.add(chunk));
+    this.forgetStore();
+    if (note.layout !== LAYOUT) return;
+    this.control = new Control(note.control);
+    this.node = note;
+  }
+
+  private forgetStore(): void {
+    this.arena.abandon();
+    this.arena = new Arena();
+  }
+}

@@ -1,0 +1,44 @@
+import type { Codec } from '../../codec/codec.js';
+import type { Timers } from '../../ports/runtime.js';
+import type { QueryOutcome } from '../wire/index.js';
+
+/** One connection to an engine. */
+export interface Link {
+  send<T>(id: number, codec: Codec<T>, value: T): void;
+  /** Sends a request, and tells the `CsError` of its answer unless the connection ends first. */
+  ask<T>(id: number, codec: Codec<T>, value: T, answered: (error: number) => void): void;
+  on<T>(id: number, codec: Codec<T>, handler: (event: T) => void): void;
+  close(): Promise<void>;
+}
+
+export interface LinkListener {
+  opened(link: Link): void;
+  /** The attempt has failed, or the link has ended. */
+  ended(reason: Error): void;
+}
+
+/** Answers queries without the node, from tables that are in this process. */
+export interface LocalReads {
+  /** Runs a query in this thread at once, and returns its result or `NO_VALUE`. */
+  resultOf(line: string): unknown;
+  /** @param done gets undefined if the node has to be asked */
+  run(line: string, isInline: boolean, done: (outcome: QueryOutcome | undefined) => void): void;
+  close(): void;
+}
+
+/** The connections and the time of a client: real ones for `use`, simulated ones in the testkit. */
+export interface ClientHost extends Timers {
+  /** Calls the listener later, not during this call. */
+  connect(listener: LinkListener): void;
+  readonly reads?: LocalReads | undefined;
+  /** Monotonic milliseconds. */
+  now(): number;
+  /** Runs `step` after the calls that the program makes at this moment. */
+  soon(step: () => void): void;
+  /** A name that no other caller has. */
+  id(): string;
+  /** The client waits for so many answers, and listens to events or not. */
+  waiting(calls: number, listening: boolean): void;
+  /** The client is closed. */
+  end?(): void;
+}

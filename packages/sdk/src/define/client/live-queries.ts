@@ -1,0 +1,112 @@
+import { createHash } from 'node:crypto';
+import { errorOf } from './calls.js';
+import type { Link } from './host.js';
+import { readValue } from '../wire/values.js';
+import { EventId, RequestId, WatchRequest, WatchResult, decodeAnswer } from '../wire/index.js';
+
+type Step = IteratorResult<unknown, undefined>;
+
+/** A longer result is remembered by its digest, so that many watchers do not hold a copy each. */
+const MAX_REMEMBERED_CHARS = 256;
+
+/** The results of one live query. It keeps only the latest one that was not read. */
+class Results implements AsyncIterableIterator<unknown, undefined> {
+  private unread: { readonly value: string; readonly mark: string } | undefined;
+  private lastRead: string | undefined;
+  private ending: { reason: Error | undefined } | undefined;
+  private readonly readers: (() => void)[] = [];
+
+  constructor(
+    readonly line: string,
+    private readonly left: () => void,
+  ) {}
+
+  put(line: string): void {
+    const answer = decodeAnswer(line);
+    if (answer.kind === 'failure') return this.end(errorOf(answer.failure));
+    const mark = line.length > MAX_REMEMBERED_CHARS ? createHash('sha256').update(line).digest('hex') : line;
+    this.unread = mark === this.lastRead ? undefined : { value: answer.value, mark };
+    for (const wake of this.readers.splice(0)) wake();
+  }
+
+  end(reason: Error | undefined): void {
+    if (this.ending !== undefined) return;
+    this.ending = { reason };
+    this.left();
+    for (const wake of this.readers.splice(0)) wake();
+  }
+
+  async next(): Promise<Step> {
+    while (this.unread === undefined && this.ending === undefined)
+      await new Promise<void>((wake) => this.readers.push(wake));
+    if (this.ending === undefined) {
+      const { value, mark } = this.unread!;
+      this.unread = undefined;
+      this.lastRead = mark;
+      return { done: false, value: readValue(value) };
+    }
+    const { reason } = this.ending;
+    this.ending.reason = undefined;
+    if (reason !== undefined) throw reason;
+    return { done: true, value: undefined };
+  }
+
+  return(): Promise<Step> {
+    this.end(undefined);
+    return Promise.resolve({ done: true, value: undefined });
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+}
+
+/** The live queries of a client. It begins them again on each new connection. */
+export class LiveQueries {
+  private readonly all = new Map<number, Results>();
+  private last = 0;
+  private link: Link | undefined;
+
+  /** @param changed called when the first one begins, and when the last one ends */
+  constructor(private readonly changed: () => void) {}
+
+  get size(): number {
+    return this.all.size;
+  }
+
+  /** @param aborted makes the error for an abort of the signal */
+  watch(
+    line: string,
+    signal: AbortSignal | undefined,
+    aborted: () => Error,
+  ): AsyncIterableIterator<unknown, undefined> {
+    const number = ++this.last;
+    const abort = (): void => results.end(aborted());
+    const results: Results = new Results(line, () => {
+      signal?.removeEventListener('abort', abort);
+      this.all.delete(number);
+      this.send({ kind: 'end', watch: number });
+      if (this.all.size === 0) this.changed();
+    });
+    signal?.addEventListener('abort', abort);
+    this.all.set(number, results);
+    this.send({ kind: 'begin', watch: number, call: line });
+    if (this.all.size === 1) this.changed();
+    return results;
+  }
+
+  /** Undefined: the connection has ended. */
+  connected(link: Link | undefined): void {
+    this.link = link;
+    link?.on(EventId.watched, WatchResult, ({ watch, answer }) => this.all.get(watch)?.put(answer));
+    for (const [number, { line }] of this.all) this.send({ kind: 'begin', watch: number, call: line });
+  }
+
+  end(reason: Error | undefined): void {
+    for (const results of this.all.values()) results.end(reason);
+  }
+
+  private send(request: WatchRequest): void {
+    this.link?.send(RequestId.watch, WatchRequest, request);
+  }
+}

@@ -1,0 +1,179 @@
+import { connect, type DaemonOptions } from '../../client/connect.js';
+import type { Connection } from '../../client/connection.js';
+import { empty } from '../../codec/scalars.js';
+import type { Timers } from '../../ports/runtime.js';
+import type { LocalReads } from './host.js';
+import { isDebuggerAttached } from '../handlers/time-limit/debugger.js';
+import { handlerLimitMs, type Version } from '../definition/version.js';
+import { RequestId, Share, type QueryOutcome } from '../wire/index.js';
+import { Reader } from '../workers/queries/control.js';
+import { NO_VALUE, queryName, type Evaluation, type Job } from '../handlers/query-job.js';
+import { QueryRunner } from '../handlers/query-runner.js';
+import { QueryThread } from '../workers/queries/query-thread.js';
+import { remoteEnvironment } from '../handlers/remote-environment.js';
+import { Subscription } from './feed-subscription.js';
+
+/** A node in another process shares nothing, but this process may take its place. */
+const RESUBSCRIBE_MS = 5000;
+const TO_THE_NODE: Evaluation = { outcome: undefined };
+
+interface Attached {
+  readonly subscription: Subscription;
+  readonly connection: Connection;
+  /** For short and for long queries. Undefined: the node runs them. */
+  threads: readonly [QueryThread, QueryThread] | undefined;
+}
+
+/** Answers the queries of a member's program from shared memory, without the ring's thread. */
+export class ProgramReads implements LocalReads {
+  private attached: Attached | undefined;
+  /** Present while it subscribes: the queries that wait for that. */
+  private waiting: (() => void)[] | undefined;
+  private retryAt = 0;
+  private runner: QueryRunner | undefined;
+  private isRunning = false;
+  private isClosed = false;
+  /** The queries that have asked for an injected object. */
+  private readonly bound = new Set<string>();
+
+  constructor(
+    private readonly version: Version,
+    private readonly service: number,
+    private readonly daemon: DaemonOptions,
+    private readonly timers: Timers,
+  ) {}
+
+  resultOf(line: string): unknown {
+    return this.inline((runner) => runner.resultOf(line), NO_VALUE);
+  }
+
+  run(line: string, isInline: boolean, done: (outcome: QueryOutcome | undefined) => void): void {
+    const { attached, version } = this;
+    if (attached === undefined) {
+      if (this.waiting === undefined && performance.now() >= this.retryAt) void this.subscribe();
+      return void (this.waiting?.push(() => this.run(line, isInline, done)) ?? done(undefined));
+    }
+    const name = queryName(line);
+    const finish = ({ outcome }: Evaluation): void =>
+      done(outcome?.kind === 'unavailable' ? undefined : outcome);
+    if (this.bound.has(name) || !version.queries.has(name)) return done(undefined);
+    const job: Job = {
+      line,
+      limitMs: version.queryTimeouts.get(name) ?? handlerLimitMs(version),
+      done: (evaluation) => {
+        if (evaluation.outcome === undefined && evaluation !== TO_THE_NODE) this.bound.add(name);
+        finish(evaluation);
+      },
+    };
+    if (isInline) job.done(this.inline((runner) => runner.evaluate(line, false), TO_THE_NODE));
+    else if (attached.threads === undefined || isDebuggerAttached()) done(undefined);
+    else attached.threads[version.queryTimeouts.has(name) ? 1 : 0].run([job]);
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.detach();
+  }
+
+  private inline<T>(run: (runner: QueryRunner) => T, otherwise: T): T {
+    // A handler may call a client, against all advice.
+    const view = this.isRunning ? undefined : this.attached?.subscription.hold(Reader.inline);
+    if (view === undefined) return otherwise;
+    this.isRunning = true;
+    try {
+      this.runner ??= new QueryRunner(
+        this.version,
+        remoteEnvironment((report) => this.attached?.subscription.report(report)),
+      );
+      this.runner.open(view);
+      return run(this.runner);
+    } finally {
+      this.isRunning = false;
+      view.release();
+    }
+  }
+
+  private async subscribe(): Promise<void> {
+    const waiting = (this.waiting = []) as (() => void)[];
+    const subscription = new Subscription();
+    let connection: Connection | undefined;
+    try {
+      connection = await connect({ ...this.daemon, wait: 0, service: this.service, requests: RequestId });
+      connection.unref();
+      await connection.call(RequestId.share, Share, { channel: subscription.name }, empty);
+      subscription.drain();
+    } catch {
+      // The node's own answers to the queries say what is wrong.
+    }
+    if (
+      connection !== undefined &&
+      !this.isClosed &&
+      subscription.node?.source.version === this.version.number
+    )
+      this.attach(subscription, connection);
+    else {
+      subscription.close();
+      void connection?.close();
+      this.retryAt = performance.now() + RESUBSCRIBE_MS;
+    }
+    this.waiting = undefined;
+    for (const run of waiting) run();
+  }
+
+  private attach(subscription: Subscription, connection: Connection): void {
+    const { source, hasThreads } = subscription.node!;
+    const threadFor = (reader: Reader): QueryThread =>
+      new QueryThread(
+        {
+          source,
+          timers: this.timers,
+          hold: () => subscription.hold(reader),
+          report: (report) => subscription.report(report),
+          unusable: (_, jobs) => this.stopThreads(attached, jobs),
+        },
+        reader === Reader.long,
+      );
+    const threads = hasThreads ? ([threadFor(Reader.short), threadFor(Reader.long)] as const) : undefined;
+    const attached: Attached = (this.attached = { subscription, connection, threads });
+    void connection.closed.then(() => this.attached === attached && this.detach());
+  }
+
+  private detach(): void {
+    const { attached } = this;
+    if (attached === undefined) return;
+    this.attached = this.runner = undefined;
+    this.stopThreads(attached, []);
+    attached.subscription.close();
+    void attached.connection.close();
+  }
+
+  private stopThreads(attached: Attached, jobs: readonly Job[]): void {
+    const waiting = attached.threads?.flatMap((thread) => thread.stop()) ?? [];
+    attached.threads = undefined;
+    for (const job of [...jobs, ...waiting]) job.done(TO_THE_NODE);
+  }
+}
+
+type Open = NonNullable<DaemonOptions['open']>;
+const shared = new WeakMap<Open, Map<Version, { readonly reads: ProgramReads; clients: number }>>();
+
+/** All clients of one engine on one member share a subscription and its threads. Each has to close what it gets. */
+export function programReads(version: Version, service: number, open: Open, timers: Timers): LocalReads {
+  const ofMember = shared.get(open) ?? new Map<Version, { readonly reads: ProgramReads; clients: number }>();
+  const entry = ofMember.get(version) ?? {
+    reads: new ProgramReads(version, service, { open }, timers),
+    clients: 0,
+  };
+  shared.set(open, ofMember.set(version, entry));
+  entry.clients++;
+  const { reads } = entry;
+  let isOpen = true;
+  return {
+    resultOf: (line) => reads.resultOf(line),
+    run: (line, isInline, done) => reads.run(line, isInline, done),
+    close() {
+      if (isOpen && --entry.clients === 0 && ofMember.delete(version)) reads.close();
+      isOpen = false;
+    },
+  };
+}

@@ -1,0 +1,119 @@
+import { EventQueue } from '../../client/event-queue.js';
+import { LiveQueries } from './live-queries.js';
+import { readValue } from '../wire/values.js';
+
+/** Events that wait for a loop which is slow to read them. */
+const MAX_UNREAD_EVENTS = 8192;
+
+type Listener = (payload: unknown) => void;
+/** False: the event is for other users. */
+export type Accepts = (payload: unknown) => boolean;
+
+interface Subscription {
+  readonly accepts: Accepts;
+  readonly listener: Listener;
+  readonly onError: ((error: Error) => void) | undefined;
+}
+
+/** The listeners and loops of a client. */
+export class Subscriptions {
+  /** Called when {@link names} or {@link wantsConnection} may have changed. */
+  changed: () => void = () => undefined;
+  readonly live = new LiveQueries(() => this.changed());
+  private readonly listeners = new Map<string, Set<Subscription>>();
+  private readonly resyncs = new Set<() => void>();
+  private readonly loops = new Map<EventQueue<unknown>, () => void>();
+
+  get names(): string[] {
+    return [...this.listeners.keys()];
+  }
+
+  get any(): boolean {
+    return this.listeners.size + this.live.size > 0;
+  }
+
+  get wantsConnection(): boolean {
+    return this.any || this.resyncs.size > 0;
+  }
+
+  on(name: string, accepts: Accepts, listener: Listener, onError?: (error: Error) => void): () => void {
+    const { listeners } = this;
+    const subscription = { accepts, listener, onError };
+    listeners.set(name, (listeners.get(name) ?? new Set<Subscription>()).add(subscription));
+    this.changed();
+    return () => this.remove(name, subscription);
+  }
+
+  onResync(listener: () => void): () => void {
+    this.resyncs.add(listener);
+    this.changed();
+    return () => void this.resyncs.delete(listener);
+  }
+
+  loop(name: string, accepts: Accepts): EventQueue<unknown> {
+    const left = (): void => {
+      this.loops.get(queue)?.();
+      this.loops.delete(queue);
+    };
+    const queue: EventQueue<unknown> = new EventQueue(MAX_UNREAD_EVENTS, { full: () => undefined, left });
+    this.loops.set(
+      queue,
+      this.on(name, accepts, (payload) => queue.push(payload)),
+    );
+    return queue;
+  }
+
+  receive(text: string): void {
+    for (const line of text.split('\n')) {
+      const [name, payload] = readValue(line) as [string, unknown];
+      for (const { accepts, listener } of [...(this.listeners.get(name) ?? [])])
+        if (accepts(payload)) safely(listener, payload);
+    }
+  }
+
+  resync(): void {
+    for (const listener of [...this.resyncs]) safely(listener, undefined);
+  }
+
+  /** Ends the loops, with an error if there is a reason. */
+  end(reason: Error | undefined): void {
+    const { loops, changed } = this;
+    this.changed = () => undefined;
+    for (const [queue, off] of loops) {
+      off();
+      queue.end(reason);
+    }
+    loops.clear();
+    this.live.end(reason);
+    if (reason !== undefined) this.refuseListeners(reason);
+    this.changed = changed;
+  }
+
+  /** One without `onError` stays, for a later connection. */
+  private refuseListeners(reason: Error): void {
+    for (const [name, all] of this.listeners)
+      for (const subscription of all) {
+        const { onError } = subscription;
+        if (onError === undefined) continue;
+        this.remove(name, subscription);
+        queueMicrotask(() => onError(reason));
+      }
+  }
+
+  private remove(name: string, subscription: Subscription): void {
+    const all = this.listeners.get(name);
+    if (all?.delete(subscription) === true && all.size === 0) this.listeners.delete(name);
+    this.changed();
+  }
+}
+
+/** An error of a listener must not keep events from the others: it is thrown as errors of event handlers are. */
+function safely(listener: Listener, payload: unknown): void {
+  try {
+    listener(payload);
+  } catch (error) {
+    queueMicrotask(() => {
+      throw error;
+    });
+  }
+}

@@ -1,0 +1,89 @@
+import { connect, type DaemonOptions } from '../../client/connect.js';
+import type { Connection } from '../../client/connection.js';
+import { ServiceError } from '../../client/service-error.js';
+import { empty } from '../../codec/scalars.js';
+import { CoterieError } from '../../diagnostics/coterie-error.js';
+import { CsError } from '../../diagnostics/cs-error.js';
+import { clientOn, type EngineClient, type UseOptions } from './client.js';
+import { serviceOf, versionsOf } from '../definition/identify.js';
+import type { EngineDescription } from '../definition/spec.js';
+import type { ClientHost, Link } from './host.js';
+import { programReads } from './program-reads.js';
+import { SystemHost, systemTimers } from './system-host.js';
+import { JsonResponse, RequestId } from '../wire/index.js';
+
+/**
+ * Returns the client of an engine, with a method for each of its commands and queries. It connects when it is first used, and
+ * again after a loss. Its commands take effect once, in the order of the calls. It keeps the program running only while it waits
+ * for an answer or listens to events.
+ *
+ * @param daemon where the daemon is, or a member. Default: the local daemon.
+ */
+export function use<D extends EngineDescription>(
+  engine: D,
+  daemon: DaemonOptions = {},
+  options?: UseOptions,
+): EngineClient<D> {
+  const version = versionsOf(engine)?.at(-1);
+  const reads =
+    version?.tables && daemon.open && programReads(version, engine.service, daemon.open, systemTimers);
+  return clientOn(engine, new SystemHost(connector(engine.service, daemon), reads), options);
+}
+
+/**
+ * Asks a running engine what it offers, for a program that lacks its definition: `use` takes the result.
+ * @throws CoterieError as `connect`
+ */
+export async function describeEngine(
+  { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },
+  daemon: DaemonOptions = {},
+): Promise<EngineDescription> {
+  const connection = await connect({ ...daemon, service, requests: RequestId });
+  try {
+    return (await connection.call(RequestId.describe, empty, undefined, JsonResponse)) as EngineDescription;
+  } finally {
+    await connection.close();
+  }
+}
+
+/** Only the first connection waits for the daemon, and follows the signal. */
+function connector(service: number, daemon: DaemonOptions): ClientHost['connect'] {
+  const { signal: _, ...later } = { ...daemon, wait: 0 };
+  let connected = false;
+  return (listener) => {
+    connect({ ...(connected ? later : daemon), service, requests: RequestId }).then(
+      async (connection) => {
+        connected = true;
+        connection.unref();
+        listener.opened(linkOf(connection));
+        listener.ended(
+          (await connection.closed) ??
+            new CoterieError('COTERIE_E_CLIENT_LOST', 'the connection was given up'),
+        );
+      },
+      (error: Error) => listener.ended(error),
+    );
+  };
+}
+
+/** A connection that has ended throws, and its `closed` reports that. */
+function linkOf(connection: Connection): Link {
+  return {
+    send(id, codec, value) {
+      try {
+        connection.send(id, codec, value)?.catch(() => undefined);
+      } catch {
+        // Also if too much is waiting: the next connection begins with the first call that has no answer.
+        void connection.close();
+      }
+    },
+    ask(id, codec, value, answered) {
+      connection.call(id, codec, value, empty).then(
+        () => answered(CsError.OK),
+        (error: unknown) => error instanceof ServiceError && answered(error.csError),
+      );
+    },
+    on: (id, codec, handler) => void connection.on(id, codec, handler),
+    close: () => connection.close(),
+  };
+}

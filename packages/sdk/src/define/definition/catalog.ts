@@ -1,0 +1,188 @@
+import { encodePart } from '../storage/keys.js';
+import { Prefix, type Keyspace } from '../storage/keyspace.js';
+import type { WriteSet } from '../storage/write-set.js';
+import { storedIn, type IndexSchema, type TableSchema } from './table-schema.js';
+
+/** The revision up to which the derived indexes are maintained. Records of an earlier release leave it behind. */
+const MAINTAINED_KEY = `${Prefix.catalog}r`;
+/** The stored shape of a table that is being cleared. An earlier release would take its rows for valid, and refuses this shape. */
+const CLEARING_SHAPE = 1_000_000;
+
+/** A pass over all rows of a table. */
+export interface Backfill {
+  /** The encoded key at which it goes on. */
+  cursor: string;
+  /** Why it is stuck, and when it is tried again. */
+  error?: string;
+  retryAt?: number;
+}
+
+/** Every node maintains it, whether its code declares it or not. It is computed from the rows as they are stored. */
+export interface CatalogIndex extends IndexSchema {
+  readonly id: number;
+  backfill?: Backfill;
+}
+
+/** An index on fields that a migration changes. It is computed through `up`, until no row has an earlier shape than `since`. */
+export interface DerivedIndex extends CatalogIndex {
+  readonly since: number;
+  readonly derivation: string;
+  /** For the keys of `derived-entries.ts`. */
+  readonly auxiliaryId: number;
+  /** True: code that cannot compute its entries has written rows. */
+  hasPending?: boolean;
+}
+
+/** See `clearing.ts`. */
+export interface Clearing {
+  /** The rows that the table has after it are kept like the entries of an index with this id. */
+  readonly stagingId: number;
+  /** The encoded key from which they have yet to be copied. Absent: the old rows are being deleted. */
+  readonly copyCursor?: string;
+}
+
+/** The pass of `migrate` over the rows of the tables that it would change. */
+export interface MigrationCheck {
+  readonly ring: string;
+  readonly shapes: readonly (readonly [table: string, shape: number])[];
+  readonly began: number;
+  ended?: number;
+  checkedTables: number;
+  cursor: string;
+  growthBytes: number;
+  readonly faults: string[];
+}
+
+export interface CatalogTable {
+  /** `storedAs` of its schema. */
+  readonly name: string;
+  /** Rows are written in this shape, and none has an earlier one than `oldestShape`. */
+  shape: number;
+  oldestShape: number;
+  indexes: CatalogIndex[];
+  derived?: DerivedIndex[];
+  /** Present while a migration runs. */
+  backfill?: Backfill;
+  clearing?: Clearing | undefined;
+}
+
+/** The replicated description of the tables. With it, nodes with different code keep the same rules. */
+export interface Catalog {
+  readonly tables: CatalogTable[];
+  nextIndexId: number;
+  /** The ids of indexes whose entries have yet to be deleted. */
+  readonly dropped: number[];
+  /** True: a member knows neither derived indexes nor clearing. */
+  hasEarlierRelease?: true | undefined;
+  check?: MigrationCheck;
+}
+
+type StoredTable = CatalogTable & { shapeAfterClearing?: number };
+
+/** Without the derived indexes, if an earlier release has written past them. */
+export function readCatalog(keyspace: Keyspace): Catalog {
+  const catalog = parseCatalog(keyspace.get(Prefix.catalog));
+  if (isOutdated(catalog, keyspace)) for (const table of catalog.tables) dropDerived(catalog, table);
+  return catalog;
+}
+
+export function parseCatalog(text: string | undefined): Catalog {
+  if (text === undefined) return { tables: [], nextIndexId: 0, dropped: [] };
+  const catalog = JSON.parse(text) as Catalog;
+  for (const table of catalog.tables as StoredTable[]) {
+    table.shape = table.shapeAfterClearing ?? table.shape;
+    delete table.shapeAfterClearing;
+  }
+  return catalog;
+}
+
+/** Stores and returns a changed copy of the catalog. */
+export function alterCatalog(writes: WriteSet, change: (catalog: Catalog) => void): Catalog {
+  const catalog = readCatalog(writes);
+  change(catalog);
+  const tables = catalog.tables.map((table): StoredTable =>
+    table.clearing ? { ...table, shape: CLEARING_SHAPE, shapeAfterClearing: table.shape } : table,
+  );
+  writes.put(Prefix.catalog, JSON.stringify({ ...catalog, tables }));
+  if (hasDerived(catalog)) noteMaintained(writes);
+  else if (writes.get(MAINTAINED_KEY) !== undefined) writes.put(MAINTAINED_KEY, undefined);
+  return catalog;
+}
+
+export function hasDerived({ tables }: Catalog): boolean {
+  return tables.some(({ derived }) => derived !== undefined && derived.length > 0);
+}
+
+/** Says that the record of these writes maintains the derived indexes. */
+export function noteMaintained(writes: WriteSet): void {
+  writes.put(MAINTAINED_KEY, `${revisionOf(writes) + 1}`);
+}
+
+/** True: a record has not maintained its derived indexes. */
+export function isOutdated(catalog: Catalog, keyspace: Keyspace): boolean {
+  return hasDerived(catalog) && revisionOf(keyspace) > Number(keyspace.get(MAINTAINED_KEY));
+}
+
+/** @param only the id of one. Default: all of the table. */
+export function dropDerived({ dropped }: Catalog, table: CatalogTable, only?: number): void {
+  if (table.derived === undefined) return;
+  const gone = table.derived.filter(({ id }) => id === (only ?? id));
+  dropped.push(...gone.flatMap(({ id, auxiliaryId }) => [auxiliaryId, id]));
+  table.derived = table.derived.filter((index) => !gone.includes(index));
+}
+
+/** The schema of a table for which there is no code: its rows stay in the shapes in which they are stored. */
+export function schemaOf({ name, shape, indexes }: CatalogTable): TableSchema {
+  const declared = indexes.map((index) => ({ ...index, since: 0, derivation: '' }));
+  return { name, storedAs: name, shape, migrations: [], indexes: declared };
+}
+
+/** This code's tables, and those that only the catalog has. */
+export function allSchemas(declared: readonly TableSchema[], { tables }: Catalog): TableSchema[] {
+  return [...tables.filter(({ name }) => storedIn(declared, name) === undefined).map(schemaOf), ...declared];
+}
+
+export function rowCountOf(keyspace: Keyspace, table: string): number {
+  return Number(keyspace.get(Prefix.rowCount + table) ?? 0);
+}
+
+/** What the keys of a table's valid rows begin with. */
+export function validRowPrefix({ name, clearing }: Pick<CatalogTable, 'name' | 'clearing'>): string {
+  return clearing === undefined ? rowPrefix(name) : indexPrefix(clearing.stagingId);
+}
+
+function revisionOf(keyspace: Keyspace): number {
+  return (JSON.parse(keyspace.get(Prefix.head) ?? '{"revision":0}') as { revision: number }).revision;
+}
+
+export function named<T extends { readonly name: string }>(
+  all: readonly T[] | undefined,
+  name: string,
+): T | undefined {
+  return all?.find((each) => each.name === name);
+}
+
+export function rowPrefix(table: string): string {
+  return `${Prefix.row}${table}/`;
+}
+
+/** An entry of an index is this prefix, the values and the row's key, without a value. */
+export function indexPrefix(id: number): string {
+  return `${Prefix.index}${id}/`;
+}
+
+/** Undefined: the row is not in the index. @throws TypeError for a field that cannot be a key */
+export function indexValues({ fields }: IndexSchema, row: unknown): string | undefined {
+  if (typeof row !== 'object' || row === null) return undefined;
+  let values = '';
+  for (const field of fields) {
+    const value: unknown = Object.hasOwn(row, field) ? Reflect.get(row, field) : undefined;
+    if (value === undefined || value === null) return undefined;
+    try {
+      values += encodePart(value);
+    } catch (cause) {
+      throw new TypeError(`the indexed field ${field}: ${(cause as Error).message}`, { cause });
+    }
+  }
+  return values;
+}

@@ -1,0 +1,121 @@
+import { attempt } from '../../diagnostics/attempt.js';
+import type { ArgumentSchema, EngineDescription } from './spec.js';
+import { droppedField } from './dropped-fields.js';
+import { compileSchema } from './json-schemas.js';
+import { toPlainJson } from '../wire/plain-json.js';
+
+/** Returns the value that the handler gets. @throws Error with what is wrong */
+type Check = (value: unknown) => unknown;
+
+/** The part of https://standardschema.dev that is needed here. */
+interface Standard {
+  validate(
+    value: unknown,
+  ): { readonly value?: unknown; readonly issues?: readonly Issue[] } | Promise<unknown>;
+}
+/** Its extension for JSON Schemas, which Zod and ArkType have. */
+interface StandardJson {
+  readonly jsonSchema?: { input(options: { readonly target: string }): object };
+}
+interface Issue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[];
+}
+
+/** @param lossless refuses an argument of which its schema would drop a field */
+export type ArgumentCheck = (args: unknown[], lossless: boolean) => unknown[];
+
+/** Compiles a schema for each argument into a function that returns the arguments, or throws. @throws Error for an invalid schema */
+export function argumentCheck(schemas: readonly ArgumentSchema[]): ArgumentCheck {
+  const checks = schemas.map(checkOf);
+  return (args, lossless) => {
+    if (args.length > checks.length)
+      throw new TypeError(`${args.length} arguments, for ${checks.length} at most`);
+    return checks.map((check, at) => {
+      try {
+        const value = check(args[at]);
+        const dropped = lossless ? droppedField(args[at], value, check) : undefined;
+        if (dropped !== undefined) throw new TypeError(`${dropped} is unknown to the schema on this node`);
+        return value;
+      } catch (error) {
+        throw new TypeError(`argument ${at + 1}: ${(error as Error).message}`, { cause: error });
+      }
+    });
+  };
+}
+
+/** A JSON Schema describes a result as HTTP has it, and a Standard Schema the value itself. Neither changes it. */
+export function resultCheck(schema: ArgumentSchema): (result: unknown) => void {
+  const check = checkOf(schema);
+  const isJson = schema !== true && !('~standard' in schema);
+  return (result) => {
+    try {
+      check(isJson ? JSON.parse(toPlainJson(result)) : result);
+    } catch (cause) {
+      throw new TypeError(`the result does not fit "returns": ${(cause as Error).message}`, { cause });
+    }
+  };
+}
+
+type Declared<T> = Readonly<Record<string, T | undefined>> | undefined;
+
+/** Converts the `schemas` and `returns` of a definition to the JSON Schemas of its description. */
+export function jsonSchemasOf(spec: {
+  readonly schemas?: Declared<readonly ArgumentSchema[]>;
+  readonly returns?: Declared<ArgumentSchema>;
+}): Pick<EngineDescription, 'argumentSchemas' | 'resultSchemas'> {
+  const args = Object.entries(spec.schemas ?? {}).map(([name, list]) => [name, list!.map(jsonSchemaOf)]);
+  const results = Object.entries(spec.returns ?? {}).map(([name, one]) => [name, resultSchemaOf(one!)]);
+  return {
+    ...(args.length > 0 && { argumentSchemas: Object.fromEntries(args) }),
+    ...(results.length > 0 && { resultSchemas: Object.fromEntries(results) }),
+  };
+}
+
+/** Returns the empty schema, which accepts anything, if the schema's library cannot convert it. */
+function jsonSchemaOf(schema: ArgumentSchema): object {
+  if (schema === true) return {};
+  if (!('~standard' in schema)) return schema;
+  return (
+    attempt(() => (schema['~standard'] as StandardJson).jsonSchema?.input({ target: 'draft-2020-12' })) ?? {}
+  );
+}
+
+/** As {@link jsonSchemaOf}. In JSON, a result that is undefined becomes null. */
+function resultSchemaOf(schema: ArgumentSchema): object {
+  const json = jsonSchemaOf(schema);
+  const isOptional = json !== schema && attempt(() => (checkOf(schema)(undefined), true)) === true;
+  if (!isOptional) return json;
+  const { $defs, $schema: _, ...rest } = json as Record<string, unknown>;
+  return { anyOf: [rest, { type: 'null' }], ...($defs !== undefined && { $defs }) };
+}
+
+function checkOf(schema: ArgumentSchema): Check {
+  if (schema === true) return (value) => value;
+  return '~standard' in schema ? standardCheck(schema['~standard'] as Standard) : jsonCheck(schema);
+}
+
+function standardCheck(schema: Standard): Check {
+  return (value) => {
+    const result = schema.validate(value);
+    if (result instanceof Promise) {
+      result.catch(() => undefined);
+      throw new TypeError('its schema is asynchronous');
+    }
+    if (result.issues === undefined) return result.value;
+    const { message = 'invalid', path = [] } = result.issues[0] ?? {};
+    const keys = path.map((step) => `/${String(typeof step === 'object' ? step.key : step)}`).join('');
+    throw new TypeError(`${keys} ${message}`.trimStart());
+  };
+}
+
+function jsonCheck(schema: object): Check {
+  const validate = compileSchema(schema);
+  const fallback: unknown = Reflect.get(schema, 'default');
+  return (value) => {
+    if (value === undefined && fallback !== undefined) return structuredClone(fallback);
+    if (validate(value)) return value;
+    const { instancePath = '', message = 'invalid' } = validate.errors?.[0] ?? {};
+    throw new TypeError(`${instancePath} ${message}`.trimStart());
+  };
+}

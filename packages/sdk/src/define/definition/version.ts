@@ -1,0 +1,246 @@
+import { actionsOf, type Action, type ActionFunction, type ActionOptions } from './action.js';
+import { scheduleOf, type Schedule } from './cron.js';
+import type { ArgumentSchema, EngineSpec, EventTypes, Handlers, SettingValues, Tokens } from './spec.js';
+import { argumentCheck, resultCheck, type ArgumentCheck } from './schemas.js';
+import { schemasOf, type TableSchema } from './table-schema.js';
+import type { TableTypes } from './table.js';
+import { exposureOf, type Exposure } from './exposure.js';
+import { DROP_ACTION, MIGRATE, RETRY_ACTION } from '../wire/index.js';
+
+/** An `EngineSpec` or a `TablesSpec` without its types. */
+export interface Spec extends Omit<Untyped, 'gone'> {
+  readonly gone?: (context: object) => unknown;
+  readonly tables?: TableTypes;
+  readonly internal?: Handlers<object>;
+  readonly actions?: Readonly<Record<string, ActionFunction>>;
+  readonly actionOptions?: Readonly<Record<string, ActionOptions>>;
+  readonly cron?: Readonly<Record<string, string>>;
+  readonly maxAttempts?: Readonly<Record<string, number>>;
+  readonly maxBytes?: number;
+  readonly queryTimeout?: Readonly<Record<string, number>>;
+  readonly expose?: Partial<Exposure>;
+  readonly returns?: Readonly<Record<string, ArgumentSchema>>;
+}
+type Untyped = EngineSpec<
+  object,
+  string,
+  Handlers<object>,
+  Handlers<object>,
+  EventTypes,
+  SettingValues,
+  Tokens,
+  object
+>;
+
+export interface Handler {
+  readonly run: Handlers<object>[string];
+  readonly check: ArgumentCheck | undefined;
+  /** @throws TypeError for a result that its schema refuses */
+  readonly checkResult: ((result: unknown) => void) | undefined;
+  /** True: only timers and actions run it. */
+  readonly internal: boolean;
+}
+
+/** Where another process finds an engine's code: functions cannot be sent there. */
+export interface EngineSource {
+  readonly name: string;
+  readonly version: number;
+  /** The URLs of the module that has called `defineEngine`, and of those that have called that one. */
+  readonly modules: readonly string[];
+}
+
+/** One version of an engine's code. */
+export interface Version {
+  readonly number: number;
+  readonly spec: Spec;
+  readonly earlier: Version | undefined;
+  readonly source: EngineSource;
+  /** Undefined: it has `state`. */
+  readonly tables: readonly TableSchema[] | undefined;
+  readonly commands: ReadonlyMap<string, Handler>;
+  readonly queries: ReadonlyMap<string, Handler>;
+  readonly actions: ReadonlyMap<string, Action>;
+  /** By the name of a command or an action. */
+  readonly cron: ReadonlyMap<string, Schedule>;
+  readonly maxAttempts: ReadonlyMap<string, number>;
+  /** The milliseconds that each long query may take. */
+  readonly queryTimeouts: ReadonlyMap<string, number>;
+  /** Undefined: it has no end users. */
+  readonly exposed: Exposure | undefined;
+}
+
+/** Below the shortest token timeout, that of a member. */
+const HANDLER_TIMEOUT_MS = 250;
+const MAX_QUERY_TIMEOUT_MS = 600_000;
+
+/** The time limit of a transaction. */
+export function handlerLimitMs({ spec }: Version): number {
+  return spec.handlerTimeout ?? HANDLER_TIMEOUT_MS;
+}
+
+const OPTIONS =
+  'name service commands queries events gone schemas settings inject durable version upgrade onFailure handlerTimeout';
+/** The members of every client, and those that JavaScript looks for in any object. */
+const OF_CLIENTS = ['call', 'on', 'events', 'onResync', 'close', 'then'];
+const OF_CONTEXTS = ['state', 'now', 'settings', 'caller', 'random', 'after', 'cancel', 'emit'];
+const OF_ACTIONS = ['id', 'attempt', 'signal', 'call', 'use'];
+
+/** Checks all that a compiler would, because JavaScript has none. @throws TypeError that says what is wrong */
+export function versionOf(
+  spec: Spec,
+  earlier: Version | undefined,
+  modules: readonly string[] = [],
+): Version {
+  const {
+    name,
+    commands,
+    queries = {},
+    internal = {},
+    actions = {},
+    schemas = {},
+    returns = {},
+    upgrade,
+  } = spec;
+  const demand = (holds: boolean, otherwise: string): void => {
+    if (!holds) throw new TypeError(`defineEngine ${String(name)}: ${otherwise}`);
+  };
+  const isSynchronous = (run: unknown): boolean => typeof run === 'function' && !(Symbol.toStringTag in run);
+  const handlers = (all: Handlers<object>): Map<string, Handler> =>
+    new Map(
+      Object.entries(all).map(([key, run]) => {
+        demand(isSynchronous(run), `${key} must be a synchronous function`);
+        demand(!OF_CLIENTS.includes(key), `every client has a member "${key}": choose another name`);
+        const check = Object.hasOwn(schemas, key) ? argumentCheck(schemas[key]!) : undefined;
+        const checkResult = Object.hasOwn(returns, key) ? resultCheck(returns[key]!) : undefined;
+        return [key, { run: run.bind(all), check, checkResult, internal: all === internal }];
+      }),
+    );
+
+  const named = typeof name === 'string' && /^[a-z][a-z0-9-]{1,39}$/.test(name);
+  demand(named, 'a name is a lower-case letter, then 1 to 39 of a-z, 0-9 and -');
+  const known =
+    `${spec.tables === undefined ? 'state' : 'tables internal actions actionOptions cron maxAttempts maxBytes queryTimeout expose returns'} ${OPTIONS}`.split(
+      ' ',
+    );
+  demand((spec.tables === undefined) !== (spec.state === undefined), 'it needs either "tables" or "state"');
+  for (const key of Object.keys(spec))
+    demand(known.includes(key), `"${key}" is not known; known are ${known.join(', ')}`);
+  demand(isWithin(spec.service ?? 1024, 1024, 65535), 'a service number is 1024 to 65535');
+  demand(
+    spec.tables !== undefined || isSynchronous(spec.state),
+    '"state" must be a function that returns the first state',
+  );
+  demand(typeof commands === 'object' && commands !== null, '"commands" must be an object with functions');
+  demand(spec.gone === undefined || isSynchronous(spec.gone), '"gone" must be a synchronous function');
+  for (const key of Object.keys(queries))
+    demand(!Object.hasOwn(commands, key), `${key} is a command and a query`);
+  for (const [key, list] of Object.entries(schemas)) {
+    demand(
+      Object.hasOwn(commands, key) || Object.hasOwn(queries, key),
+      `"schemas" names ${key}, which it lacks`,
+    );
+    demand(Array.isArray(list), `the schemas of ${key} must be a list, with one for each argument`);
+  }
+  for (const key of Object.keys(returns))
+    demand(Object.hasOwn({ ...commands, ...queries }, key), `"returns" names ${key}, which it lacks`);
+  for (const [key, value] of Object.entries(spec.settings ?? {}))
+    demand(
+      /^(string|number|boolean)$/.test(typeof value),
+      `setting ${key} needs a string, number or boolean`,
+    );
+  for (const [key, token] of Object.entries(spec.inject ?? {})) {
+    demand(typeof token === 'symbol', `inject.${key} is not a token`);
+    demand(!OF_CONTEXTS.includes(key), `every context has a member "${key}": choose another name`);
+  }
+  const tables = spec.tables && schemasOf(spec.tables, demand);
+  if (tables !== undefined) {
+    const offered = { ...commands, ...queries };
+    for (const { name: key } of tables)
+      demand(
+        !OF_CONTEXTS.includes(key) && !Object.hasOwn(spec.inject ?? {}, key),
+        `the context has a member "${key}": choose another name for the table`,
+      );
+    for (const key of [MIGRATE, RETRY_ACTION, DROP_ACTION, 'withOptions'])
+      demand(!Object.hasOwn(offered, key), `every client has a member "${key}": choose another name`);
+    for (const key of Object.keys(internal))
+      demand(!Object.hasOwn(offered, key), `${key} is internal and public`);
+    for (const key of Object.keys(actions))
+      demand(!Object.hasOwn({ ...offered, ...internal }, key), `${key} is an action, and a command or query`);
+    for (const key of spec.actions === undefined ? [] : OF_ACTIONS)
+      demand(!Object.hasOwn(spec.inject ?? {}, key), `the context of an action has a member "${key}"`);
+    demand(
+      spec.expose === undefined || !Object.hasOwn({ ...spec.tables, ...spec.inject }, 'auth'),
+      'with "expose", the context has a member "auth": choose another name, and give a table "storedAs"',
+    );
+    demand((spec.maxBytes ?? 1) > 0, '"maxBytes" must be a positive number');
+    demand(
+      spec.handlerTimeout === Infinity || isWithin(spec.handlerTimeout ?? 10, 10, 60_000),
+      '"handlerTimeout" is 10 to 60,000 ms, or Infinity',
+    );
+  }
+  if (upgrade !== undefined) {
+    demand(
+      earlier?.tables === undefined,
+      '"upgrade.from" must have "state": tables change by their "migrations"',
+    );
+    demand(
+      tables === undefined || spec.durable === true || earlier?.spec.durable !== true,
+      '"upgrade.from" is durable, so this must be too',
+    );
+    demand(earlier?.spec.name === name, '"upgrade.from" must be the definition of an engine with this name');
+    demand(isSynchronous(upgrade.migrate), '"upgrade.migrate" must be a synchronous function');
+  }
+  const least = (earlier?.number ?? 0) + 1;
+  const number = spec.version ?? least;
+  demand(isWithin(number, least, 255), `its version must be ${least} to 255`);
+  const cron = Object.entries(spec.cron ?? {}).map(([key, expression]) => {
+    demand(
+      Object.hasOwn({ ...commands, ...internal, ...actions }, key),
+      `"cron" names ${key}, which it lacks`,
+    );
+    try {
+      return [key, scheduleOf(expression)] as const;
+    } catch (cause) {
+      throw new TypeError(`defineEngine ${name}: the schedule of ${key}: ${(cause as Error).message}`, {
+        cause,
+      });
+    }
+  });
+  const maxAttempts = new Map(Object.entries(spec.maxAttempts ?? {}));
+  for (const [key, most] of maxAttempts) {
+    demand(
+      Object.hasOwn({ ...commands, ...internal, ...actions }, key),
+      `"maxAttempts" names ${key}, which it lacks`,
+    );
+    demand(isWithin(most, 1, Infinity), `"maxAttempts" of ${key} must be a whole number from 1`);
+  }
+  const queryTimeouts = new Map(Object.entries(spec.queryTimeout ?? {}));
+  demand(
+    typeof (spec.queryTimeout ?? {}) === 'object',
+    '"queryTimeout" has the milliseconds of queries by name',
+  );
+  for (const [key, limitMs] of queryTimeouts) {
+    demand(Object.hasOwn(queries, key), `"queryTimeout" names ${key}, which is no query`);
+    demand(isWithin(limitMs, 10, MAX_QUERY_TIMEOUT_MS), `"queryTimeout" of ${key} is 10 to 600,000 ms`);
+  }
+  return {
+    number,
+    spec,
+    earlier,
+    source: { name, version: number, modules },
+    tables,
+    commands: new Map([...handlers(commands), ...handlers(internal)]),
+    queries: handlers(queries),
+    actions: actionsOf(actions, spec.actionOptions ?? {}, demand),
+    cron: new Map(cron),
+    maxAttempts,
+    queryTimeouts,
+    exposed:
+      spec.expose &&
+      exposureOf(spec.expose, { calls: { ...commands, ...queries }, events: spec.events ?? {} }, demand),
+  };
+}
+
+function isWithin(value: number, least: number, most: number): boolean {
+  return Number.isInteger(value) && value >= least && value <= most;
+}

@@ -1,0 +1,43 @@
+import { firstWith, type Keyspace } from '../storage/keyspace.js';
+import type { WriteSet } from '../storage/write-set.js';
+import { indexPrefix, type DerivedIndex } from '../definition/catalog.js';
+
+/*
+ * The entries of a derived index are those of any index. Its auxiliary keys let code without its migrations take part: such code
+ * marks the rows that it writes as pending, and each row's indexed values are kept, so that its entry can be found again.
+ */
+
+const VALUES = '=';
+const PENDING = '?';
+
+/** It exists as long as the index is derived. A live query that reads it runs again when that ends. */
+export function presenceKey({ auxiliaryId }: DerivedIndex): string {
+  return indexPrefix(auxiliaryId);
+}
+
+/** The row's key follows. */
+export function pendingPrefix({ auxiliaryId }: DerivedIndex): string {
+  return indexPrefix(auxiliaryId) + PENDING;
+}
+
+export function firstPending(keyspace: Keyspace, index: DerivedIndex): string | undefined {
+  const prefix = pendingPrefix(index);
+  return firstWith(keyspace, prefix)?.[0].slice(prefix.length);
+}
+
+/** Gives a row the entry with these values, or none. False: it has had that. */
+export function setEntry(
+  writes: WriteSet,
+  index: DerivedIndex,
+  key: string,
+  values: string | undefined,
+): boolean {
+  const entries = indexPrefix(index.id);
+  const ofRow = indexPrefix(index.auxiliaryId) + VALUES + key + VALUES;
+  const old = firstWith(writes, ofRow)?.[0].slice(ofRow.length);
+  writes.set(pendingPrefix(index) + key, undefined);
+  if (old === values) return false;
+  if (old !== undefined) for (const each of [entries + old + key, ofRow + old]) writes.set(each, undefined);
+  if (values !== undefined) for (const each of [entries + values + key, ofRow + values]) writes.set(each, '');
+  return true;
+}

@@ -1,0 +1,201 @@
+import { attempt } from '../../diagnostics/attempt.js';
+import { CoterieError } from '../../diagnostics/coterie-error.js';
+import { cancelTimer, setActionId } from '../storage/action-rows.js';
+import { InvalidCallError, LimitError } from '../wire/limit-error.js';
+import type { WriteSet } from '../storage/write-set.js';
+import { addTimer } from '../storage/timer-queue.js';
+import { isIdentity, type Identity } from '../definition/identity.js';
+import { readValue, writeValue } from '../wire/values.js';
+import type { Handler, Version } from '../definition/version.js';
+import {
+  decodeCommand,
+  failure,
+  hasIdentity,
+  identityIn,
+  withoutIdentity,
+  type Failure,
+} from '../wire/index.js';
+
+/* How a line becomes a call of a handler, and its result an answer: the same with tables and with `state`. */
+
+const MAX_ERROR_DATA_CHARS = 10_000;
+
+export type Emitted = readonly [name: string, line: string];
+
+/** What handlers get from their node. Nothing that it returns reaches a `state`. */
+export interface HandlerEnvironment {
+  injected(version: Version): object;
+  /** For actions, which only an engine with tables has. */
+  randomId(): string;
+  /** A handler has thrown. @param answered a caller gets the error */
+  threw(where: string, error: unknown, answered: boolean): void;
+}
+
+export interface Invocation {
+  readonly name: string;
+  readonly handler: Handler;
+  readonly args: unknown[];
+  /** Undefined: the call is for no end user. */
+  readonly auth: Identity | undefined;
+}
+
+/** `lossless` also refuses an argument of which its schema would drop a field. */
+export type Validation = 'none' | 'schema' | 'lossless';
+
+/** Returns the answer in place of the invocation if the call is invalid. */
+export function resolve(
+  line: string,
+  version: Version,
+  kind: 'command' | 'query' | 'timer' | 'command of an action',
+  validation: Validation,
+): Invocation | string {
+  let name: string, args: unknown[];
+  const auth = authOf(line);
+  if (auth === undefined && hasIdentity(line)) return invalid('the identity cannot be read');
+  try {
+    [name, ...args] = readValue(withoutIdentity(line)) as [string, ...unknown[]];
+  } catch {
+    return invalid('the call cannot be read, or is beyond the limits');
+  }
+  const title = (): string => `${version.spec.name}.${typeof name === 'string' ? name : '?'}`;
+  if (auth !== undefined && version.exposed?.calls.includes(name) !== true)
+    return forbidden(`${title()} is not exposed to users`);
+  try {
+    const handler = (kind === 'query' ? version.queries : version.commands).get(name);
+    if (handler === undefined)
+      throw new TypeError(
+        version.tables === undefined
+          ? `version ${version.number} is in force, and has no such ${kind}`
+          : `the code of this node has no such ${kind === 'query' ? kind : 'command'}`,
+      );
+    if (handler.internal && kind === 'command') throw new TypeError('the command is internal');
+    if (validation !== 'none' && handler.check !== undefined)
+      args = handler.check(args, validation === 'lossless');
+    return { name, handler, args, auth };
+  } catch (error) {
+    return invalid(`${title()}: ${describe(error).message}`);
+  }
+}
+
+/** Undefined: the line has no identity, or one that is malformed. */
+export function authOf(line: string): Identity | undefined {
+  const text = identityIn(line);
+  const auth = text === undefined ? undefined : attempt(() => readValue(text));
+  return isIdentity(auth) ? auth : undefined;
+}
+
+/** The command or query of a line, which may have an identity and an idempotency key. */
+export function nameOf(line: string): string {
+  return attempt(() => String((readValue(withoutIdentity(decodeCommand(line).call)) as unknown[])[0])) ?? '?';
+}
+
+/** @throws what the handler throws */
+export function invoke({ handler, args }: Invocation, context: object): unknown {
+  return synchronous(handler.run(context, ...args));
+}
+
+/** @throws TypeError for a promise */
+export function synchronous(result: unknown): unknown {
+  if (!(result instanceof Promise)) return result;
+  result.catch(() => undefined);
+  throw new TypeError('a handler must not return a promise');
+}
+
+/** Where the timers and events of the running command go. */
+export interface Effects {
+  readonly now: number;
+  readonly writes: WriteSet;
+  readonly events: Emitted[];
+}
+
+/** `after`, `cancel` and `emit` of a context. @param running throws unless a command runs */
+export function effectsContext(
+  version: Version,
+  environment: HandlerEnvironment,
+  running: () => Effects,
+): object {
+  return {
+    cancel: (timer: number) => cancelTimer(running().writes, timer),
+    after: (milliseconds: number, ...call: [string, ...unknown[]]) => {
+      const { writes, now } = running();
+      if (!Number.isFinite(milliseconds))
+        throw new RangeError(`after: ${String(milliseconds)} is not a delay`);
+      return schedule(version, environment, writes, now + Math.max(0, milliseconds), call);
+    },
+    emit: (name: string, payload: unknown) => {
+      const { events } = running();
+      if (!Object.hasOwn(version.spec.events ?? {}, name))
+        throw new TypeError(`emit: "events" lacks ${name}`);
+      events.push([name, writeValue([name, payload])]);
+    },
+  };
+}
+
+/** Sets a timer for a command or an action, and returns its number. */
+export function schedule(
+  { commands, actions }: Version,
+  environment: HandlerEnvironment,
+  writes: WriteSet,
+  due: number,
+  call: readonly [string, ...unknown[]],
+): number {
+  const [name] = call;
+  if (!commands.has(name) && !actions.has(name))
+    throw new TypeError(`after: there is no command ${String(name)}`);
+  const timer = addTimer(writes, due, name, writeValue(call));
+  if (actions.has(name)) setActionId(writes, timer, environment.randomId());
+  return timer;
+}
+
+export function invalid(message: string): string {
+  return failure({ kind: 'INVALID', message });
+}
+
+export function forbidden(message: string): string {
+  return failure({ kind: 'FORBIDDEN', message, rolledBack: true });
+}
+
+/** The answer for what a handler has thrown. */
+export function failed(error: unknown, rolledBack: boolean): string {
+  const data = attempt(() => dataOf(error));
+  return failure({
+    kind: error instanceof LimitError ? error.kind : error instanceof InvalidCallError ? 'INVALID' : 'FAILED',
+    ...describe(error),
+    ...(data && { data }),
+    ...(rolledBack && { rolledBack }),
+  });
+}
+
+export function unusable(message: string): CoterieError {
+  return new CoterieError('COTERIE_E_STATE_UNUSABLE', message);
+}
+
+/** JavaScript can throw anything, also what has no text. */
+export function describe(error: unknown): Pick<Failure, 'message' | 'name' | 'code'> {
+  try {
+    if (!(error instanceof Error)) return { message: String(error) };
+    const { code } = error as { code?: unknown };
+    return {
+      message: String(error.message),
+      name: String(error.name).slice(0, 200),
+      ...(typeof code === 'string' && { code: code.slice(0, 200) }),
+    };
+  } catch {
+    return { message: 'an error without a message' };
+  }
+}
+
+/** The enumerable fields of an error that are plain data and fit. Some libraries put them on the prototype. */
+function dataOf(error: unknown): string | undefined {
+  if (typeof error !== 'object' || error === null) return undefined;
+  const data: Record<string, unknown> = {};
+  let charsLeft = MAX_ERROR_DATA_CHARS;
+  for (const key in error) {
+    const value: unknown = Reflect.get(error, key);
+    const size = attempt(() => writeValue({ [key]: value }).length) ?? Infinity;
+    if (size > charsLeft || key === 'stack') continue;
+    charsLeft -= size;
+    data[key] = value;
+  }
+  return charsLeft < MAX_ERROR_DATA_CHARS ? writeValue(data) : undefined;
+}

@@ -1,0 +1,73 @@
+import type { SettingValues } from '../definition/spec.js';
+import { failed, nameOf } from './invocation.js';
+import type { KeyInterval } from './read-set.js';
+import type { Arena } from '../storage/memory/arena.js';
+import { errorForCaller } from './user-errors.js';
+import { withoutIdentity, type QueryOutcome } from '../wire/index.js';
+
+/** A version of the tables, as queries read it. */
+export interface ReadView {
+  readonly arena: Arena;
+  /** 0: the engine has no data yet. */
+  readonly root: number;
+  /** The engine's time. */
+  readonly now: number;
+  /** The settings of an engine without data. */
+  readonly section?: SettingValues | undefined;
+}
+
+/** Its version stays readable until it is released. */
+export interface HeldView extends ReadView {
+  release(): void;
+}
+
+export interface Evaluation {
+  /** Undefined: the query uses an injected object, which only the ring's thread has. */
+  readonly outcome: QueryOutcome | undefined;
+  /** For a live query: the keys that it has read. */
+  readonly intervals?: readonly KeyInterval[];
+}
+
+/** A query on its way to a thread. */
+export interface Job {
+  readonly line: string;
+  readonly limitMs: number;
+  /** For a live query: its snapshot has just been chosen. */
+  readonly began?: (() => void) | undefined;
+  done(evaluation: Evaluation): void;
+}
+
+/** Runs queries one after another, in the order in which they come. */
+export interface Lane {
+  run(jobs: readonly Job[]): void;
+}
+
+/** What a query has to tell its node's log. */
+export type Report =
+  | { readonly kind: 'threw'; readonly where: string; readonly error: unknown; readonly answered: boolean }
+  | { readonly kind: 'log'; readonly level: 'error' | 'warn' | 'info'; readonly message: string };
+
+/** Jobs share a snapshot, and their answers a message, for so long. */
+export const SLICE_MS = 4;
+
+export const UNAVAILABLE: Evaluation = { outcome: { kind: 'unavailable' } };
+
+export function answered(answer: string): Evaluation {
+  return { outcome: { kind: 'answered', answer } };
+}
+
+/** Reports the error of a query, and returns its answer. */
+export function failedQuery(line: string, error: unknown, report: (report: Report) => void): Evaluation {
+  report({ kind: 'threw', where: `query ${queryName(line)}`, error, answered: true });
+  return answered(failed(errorForCaller(line, error), true));
+}
+
+const PLAIN_NAME = /^j\["([\w$]*)"/;
+
+/** As `nameOf`, and usually without parsing the arguments. */
+export function queryName(line: string): string {
+  return PLAIN_NAME.exec(withoutIdentity(line))?.[1] ?? nameOf(line);
+}
+
+/** In place of a result: the query has not succeeded here. */
+export const NO_VALUE = Symbol('no value');

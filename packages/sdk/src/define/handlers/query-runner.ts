@@ -1,0 +1,118 @@
+import type { SettingValues } from '../definition/spec.js';
+import { failed, resolve, type HandlerEnvironment } from './invocation.js';
+import { MAX_INTERVALS_OF_A_WATCH, ReadSet, cover } from './read-set.js';
+import { STAMP } from '../storage/memory/directory.js';
+import { Prefix, type Keyspace } from '../storage/keyspace.js';
+import { Snapshot } from '../storage/snapshot.js';
+import { hasDerived, readCatalog, type Catalog } from '../definition/catalog.js';
+import { Runtime } from './runtime.js';
+import { RealTimeLimit } from './time-limit/time-limit.js';
+import { Transaction } from './transaction.js';
+import { errorForCaller, isConcealedBug } from './user-errors.js';
+import { checkValue } from '../wire/values.js';
+import type { Version } from '../definition/version.js';
+import { NO_VALUE, queryName, type Evaluation, type ReadView } from './query-job.js';
+
+/** Runs queries as read-only transactions on snapshots, in whichever thread has it. It sets no time limit. */
+export class QueryRunner {
+  readonly runtime: Runtime;
+  private snapshot!: Snapshot;
+  private stamp = 0;
+  private catalog!: Catalog;
+  private catalogText: string | undefined;
+  private settings: SettingValues | undefined;
+  private now = 0;
+  private needsNode = false;
+
+  /** @param environment its `injected` may lack objects. A query that asks for one of them has no outcome. */
+  constructor(version: Version, environment: HandlerEnvironment) {
+    const injected = (): object => this.completed(environment.injected(version), version);
+    this.runtime = new Runtime(
+      version,
+      { ...environment, injected },
+      () => new RealTimeLimit(Infinity),
+      () => (this.settings ??= JSON.parse(this.snapshot.get(Prefix.settings) ?? '{}') as SettingValues),
+    );
+  }
+
+  /** The following queries read this. */
+  open({ arena, root, now, section }: ReadView): void {
+    // A later version can have its root at the same address.
+    const stamp = root === 0 ? 0 : arena.word(root, STAMP);
+    const isFirst = this.snapshot === undefined;
+    this.now = now;
+    if (!isFirst && root !== 0 && this.snapshot.arena === arena && this.stamp === stamp) return;
+    const snapshot = new Snapshot(arena, root);
+    const text = snapshot.get(Prefix.catalog);
+    if (isFirst || text !== this.catalogText || hasDerived(this.catalog))
+      this.catalog = readCatalog(snapshot);
+    this.catalogText = text;
+    this.settings = section;
+    if (!isFirst) this.end();
+    this.snapshot = snapshot;
+    this.stamp = stamp;
+  }
+
+  /** @param before throws to fail the query */
+  evaluate(line: string, isWatched: boolean, before?: () => void): Evaluation {
+    const { runtime } = this;
+    const read = isWatched ? new ReadSet(this.snapshot) : undefined;
+    const transaction = this.begin(read ?? this.snapshot);
+    let answer: string;
+    try {
+      before?.();
+      const invocation = resolve(line, runtime.version, 'query', 'lossless');
+      answer = typeof invocation === 'string' ? invocation : runtime.answer(invocation);
+    } catch (error) {
+      if (transaction.blocked === undefined && !this.needsNode)
+        runtime.environment.threw(`query ${queryName(line)}`, error, !isConcealedBug(line, error));
+      answer = failed(errorForCaller(line, error), true);
+    }
+    this.end();
+    if (this.needsNode) return { outcome: undefined };
+    if (transaction.blocked !== undefined) return { outcome: { kind: 'waitsForIndex' } };
+    const outcome = { kind: 'answered', answer } as const;
+    return read === undefined
+      ? { outcome }
+      : { outcome, intervals: cover(read.intervals, MAX_INTERVALS_OF_A_WATCH) };
+  }
+
+  /** For a caller in this thread, whose result needs no serialising: its rows have just been parsed. */
+  resultOf(line: string): unknown {
+    const { runtime } = this;
+    const transaction = this.begin(this.snapshot);
+    try {
+      const invocation = resolve(line, runtime.version, 'query', 'lossless');
+      if (typeof invocation === 'string') return NO_VALUE;
+      const value = runtime.result(invocation);
+      checkValue(value);
+      return transaction.blocked === undefined && !this.needsNode ? value : NO_VALUE;
+    } catch {
+      return NO_VALUE;
+    } finally {
+      this.end();
+    }
+  }
+
+  private begin(keyspace: Keyspace): Transaction {
+    this.needsNode = false;
+    this.snapshot.isHeld = true;
+    return (this.runtime.transaction = new Transaction(keyspace, this.catalog, this.now, undefined));
+  }
+
+  private end(): void {
+    this.runtime.transaction = undefined;
+    this.snapshot.isHeld = false;
+  }
+
+  private completed(present: object, { spec }: Version): object {
+    const all = { ...present };
+    const get = (): never => {
+      this.needsNode = true;
+      throw new TypeError('this thread lacks the injected object');
+    };
+    for (const key of Object.keys(spec.inject ?? {}))
+      if (!Object.hasOwn(all, key)) Object.defineProperty(all, key, { get, enumerable: true });
+    return all;
+  }
+}

@@ -1,0 +1,69 @@
+import { isDeepStrictEqual } from 'node:util';
+import { attempt } from '../../diagnostics/attempt.js';
+import { describe } from './invocation.js';
+import { InvalidCallError } from '../wire/limit-error.js';
+import { encodeKey } from '../storage/keys.js';
+import { allSchemas, named, type Catalog } from '../definition/catalog.js';
+import { decodeRow, upgradeRow } from './rows.js';
+import { storedIn, type TableSchema } from '../definition/table-schema.js';
+import type { Transaction } from './transaction.js';
+import type { Load } from '../wire/index.js';
+import type { LoadCounts } from '../wire/repair-types.js';
+
+export const NO_ADMINISTRATOR = 'only root and the user of the node may repair data';
+
+/** By its name in the code, or else in the store. @throws InvalidCallError */
+export function schemaNamed(declared: readonly TableSchema[], catalog: Catalog, name: string): TableSchema {
+  const all = allSchemas(declared, catalog);
+  const schema = named(declared, name) ?? storedIn(all, name);
+  if (schema !== undefined) return schema;
+  throw new InvalidCallError(noSuchTable(name, all));
+}
+
+export function noSuchTable(name: string, tables: readonly { readonly name: string }[]): string {
+  const others = tables.length > 0 ? `, only ${tables.map((table) => table.name).join(', ')}` : '';
+  return `there is no table "${String(name)}"${others}`;
+}
+
+/** An administrator's mistake is no bug of the engine. @param at the number of the row at fault, from 0 */
+export function refusing<T>(work: () => T, at?: number): T {
+  try {
+    return work();
+  } catch (cause) {
+    throw Object.assign(new InvalidCallError(describe(cause).message, { cause }), at !== undefined && { at });
+  }
+}
+
+/** Writes rows through the migrations and indexes of this node's code. @param written hears of each row that it writes */
+export function load(
+  transaction: Transaction,
+  declared: readonly TableSchema[],
+  { table: name, rows, replace }: Load,
+  written?: (at: number, row: unknown, schema: TableSchema) => void,
+): LoadCounts {
+  const schema = schemaNamed(declared, transaction.catalog, name);
+  if (!declared.includes(schema))
+    throw new InvalidCallError(`the code of this node does not declare ${name}`);
+  const table = transaction.open(schema);
+  const counts: LoadCounts = { added: 0, replaced: 0, unchanged: 0, kept: 0 };
+  rows.forEach(([givenKey, given, shape = schema.shape], at) =>
+    refusing(() => {
+      if (!Number.isInteger(shape) || shape < 0 || shape > schema.shape)
+        throw new RangeError(
+          `the row has shape ${shape}, and the code of this node has ${schema.shape} migrations`,
+        );
+      const [key, row] = [encodeKey(givenKey), upgradeRow(schema, given, shape)];
+      const stored = table.stored(key);
+      if (stored !== undefined && attempt(() => isDeepStrictEqual(decodeRow(schema, stored), row)))
+        counts.unchanged++;
+      else if (stored !== undefined && !replace) counts.kept++;
+      else {
+        table.replace(key, stored, row);
+        table.checkClaims();
+        counts[stored === undefined ? 'added' : 'replaced']++;
+        written?.(at, row, schema);
+      }
+    }, at),
+  );
+  return counts;
+}

@@ -1,0 +1,98 @@
+import type { TimeLimit, TimeLimits } from '../../ports/time-limits.js';
+import { claimingStrayErrors } from '../../diagnostics/stray-errors.js';
+import type { SettingValues } from '../definition/spec.js';
+import { effectsContext, invoke, type Invocation, type HandlerEnvironment } from './invocation.js';
+import { DEFAULT_MAX_BYTES, type QuotaSource } from '../storage/quota.js';
+import { writeValue } from '../wire/values.js';
+import { handlerLimitMs, type Version } from '../definition/version.js';
+import { success, type Repair } from '../wire/index.js';
+import type { TableSchema } from '../definition/table-schema.js';
+import { TableView } from './table-view.js';
+import type { Transaction } from './transaction.js';
+
+/** This node's code of an engine with tables, and the context that its handlers get. */
+export class Runtime {
+  readonly schemas: readonly TableSchema[];
+  readonly context: object;
+  readonly limitMs: number;
+  readonly timeLimit: TimeLimit;
+  readonly settings: () => SettingValues;
+  /** What a handler has started can no longer reach its transaction, so its errors need not suspend the engine. */
+  private readonly stray = (error: unknown): void =>
+    this.environment.threw('a promise or callback that a handler has left behind', error, false);
+  /** The one on which the context works. */
+  transaction: Transaction | undefined;
+  /** Undefined in a process that only tries handlers. */
+  repairs: { run(transaction: Transaction, callNumber: number, repair: Repair): string } | undefined;
+
+  constructor(
+    readonly version: Version,
+    readonly environment: HandlerEnvironment,
+    timeLimits: TimeLimits,
+    settings: () => SettingValues,
+    readonly limits: QuotaSource = {
+      maxBytes: version.spec.maxBytes ?? DEFAULT_MAX_BYTES,
+      capacity: () => undefined,
+      neighbours: () => [],
+    },
+  ) {
+    const { spec } = version;
+    this.schemas = version.tables!;
+    this.limitMs = handlerLimitMs(version);
+    this.timeLimit = timeLimits(this.limitMs);
+    const merged = (this.settings = () => ({ ...spec.settings, ...settings() }));
+    const running = (): Transaction => {
+      if (this.transaction === undefined)
+        throw new TypeError('the context is used after its handler has returned');
+      return this.transaction;
+    };
+    const writing = (): Transaction => {
+      if (running().caller === undefined) throw new TypeError('a query cannot use timers or emit events');
+      return running();
+    };
+    const own = {
+      ...Object.fromEntries(this.schemas.map((schema) => [schema.name, new TableView(schema, running)])),
+      ...effectsContext(version, environment, writing),
+      get settings() {
+        return merged();
+      },
+      get now() {
+        return running().now;
+      },
+      get caller() {
+        return running().caller;
+      },
+    };
+    // Without `expose`, a table or an injected object may have this name.
+    if (version.exposed !== undefined)
+      Object.defineProperty(own, 'auth', { get: () => running().auth, enumerable: true });
+    // A spread would call the getters.
+    this.context = Object.freeze(
+      Object.defineProperties(own, Object.getOwnPropertyDescriptors(environment.injected(version))),
+    );
+  }
+
+  /** Runs transactions under the time limit, which may call `work` again. False: the work was terminated. */
+  limited(work: () => void, timeLimit = this.timeLimit): boolean {
+    try {
+      return claimingStrayErrors(this.stray, () => timeLimit.run(work));
+    } finally {
+      this.transaction = undefined;
+    }
+  }
+
+  /** @throws what the handler throws */
+  answer(invocation: Invocation): string {
+    return success(writeValue(this.result(invocation)));
+  }
+
+  /** As {@link answer}, without serialising. */
+  result(invocation: Invocation): unknown {
+    this.transaction!.auth = invocation.auth;
+    const value = invoke(invocation, this.context);
+    // An arrow function that ends with `set` returns the table.
+    const result = value instanceof TableView ? undefined : value;
+    invocation.handler.checkResult?.(result);
+    return result;
+  }
+}

@@ -1,0 +1,29 @@
+import { Script, createContext } from 'node:vm';
+import { LimitError } from '../../wire/limit-error.js';
+
+let sandbox: { readonly context: { work?: (() => void) | undefined }; readonly script: Script } | undefined;
+
+/** Has V8 terminate `work` after so much real time. False: it was terminated. Each call starts a thread, which takes some 0.1 ms. */
+export function runTerminable(work: () => void, timeoutMs: number): boolean {
+  if (timeoutMs === Infinity) return (work(), true);
+  const { context, script } = (sandbox ??= { context: createContext({}), script: new Script('work()') });
+  let finished = false;
+  context.work = () => {
+    work();
+    finished = true;
+  };
+  try {
+    script.runInContext(context, { timeout: Math.ceil(timeoutMs), displayErrors: false });
+  } catch (error) {
+    if ((error as { code?: unknown } | undefined)?.code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+  } finally {
+    context.work = undefined;
+  }
+  return finished;
+}
+
+export class TimeLimitError extends LimitError {}
+
+export function timeLimitExceeded(limitMs: number, setting = 'handlerTimeout'): TimeLimitError {
+  return new TimeLimitError('TIME_LIMIT', `it was stopped after ${limitMs} ms (${setting})`);
+}

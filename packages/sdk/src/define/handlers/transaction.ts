@@ -1,0 +1,85 @@
+import type { Effects, Emitted } from './invocation.js';
+import { LimitError } from '../wire/limit-error.js';
+import { pairsWith, type Keyspace } from '../storage/keyspace.js';
+import { WriteSet } from '../storage/write-set.js';
+import type { Identity } from '../definition/identity.js';
+import { MAX_VALUE_BYTES } from '../wire/values.js';
+import { alterCatalog, indexPrefix, named, type Catalog } from '../definition/catalog.js';
+import { OpenTable } from './open-table.js';
+import { TemporaryError } from './rows.js';
+import type { IndexSchema, TableSchema } from '../definition/table-schema.js';
+
+/** One run of a handler. It writes only to its own write set, so to drop it is to roll it back. */
+export class Transaction implements Effects {
+  readonly writes: WriteSet;
+  readonly events: Emitted[] = [];
+  /** What it has to wait for. It then has no result, even if its handler has caught the error. */
+  blocked: string | undefined;
+  /** True: it stores an idempotency key that expires within minutes. */
+  hasBriefKey = false;
+  /** True: its writes have its answer, under an idempotency key. */
+  storesAnswer = false;
+  /** The end user for whom it runs. */
+  auth: Identity | undefined;
+  private readonly tables: OpenTable[] = [];
+
+  /** @param caller undefined for a query */
+  constructor(
+    base: Keyspace,
+    public catalog: Catalog,
+    readonly now: number,
+    readonly caller: string | undefined,
+  ) {
+    this.writes = new WriteSet(base);
+  }
+
+  open(schema: TableSchema): OpenTable {
+    for (const table of this.tables) if (table.schema === schema) return table;
+    const { storedAs: name, shape } = schema;
+    // A query can come before the first command, which enters the table into the catalog.
+    const catalog = named(this.catalog.tables, name) ?? { name, shape, oldestShape: shape, indexes: [] };
+    if (catalog.clearing !== undefined) this.block(`the table ${schema.name} is being cleared`);
+    if (catalog.shape > shape)
+      throw new TemporaryError(`the code of this node lacks migration ${catalog.shape} of ${schema.name}`);
+    const table = new OpenTable(schema, catalog, this.writes, this.caller === undefined);
+    this.tables.push(table);
+    return table;
+  }
+
+  /** `change` gets a copy of the catalog. */
+  alter(change: (catalog: Catalog) => void): void {
+    this.catalog = alterCatalog(this.writes, change);
+  }
+
+  waitFor({ name }: TableSchema, { fields }: IndexSchema): never {
+    this.block(`the index of ${name} on ${fields.join(', ')} is being built`);
+  }
+
+  block(reason: string): never {
+    throw new TemporaryError((this.blocked = reason));
+  }
+
+  /** Completes the write set. @throws Error if it must not be committed */
+  close(): void {
+    if (this.blocked !== undefined) throw new TemporaryError(this.blocked);
+    for (const table of this.tables) {
+      table.close();
+      const index = table.incompleteIndex;
+      if (index !== undefined) this.waitFor(table.schema, index);
+      if (table.isCleared) this.stage(table);
+    }
+  }
+
+  /** Leaves a cleared table to `clearing.ts`, with the rows that it has now. */
+  private stage({ writes, prefix, catalog: { name } }: OpenTable): void {
+    // With their index entries, which the later records write.
+    if (writes.bytes > MAX_VALUE_BYTES)
+      throw new LimitError('TOO_LARGE', `its changes have more than ${MAX_VALUE_BYTES} bytes`);
+    this.alter((catalog) => {
+      const stagingId = catalog.nextIndexId++;
+      named(catalog.tables, name)!.clearing = { stagingId };
+      for (const [key, stored] of pairsWith(writes, prefix))
+        this.writes.set(indexPrefix(stagingId) + key.slice(prefix.length), stored, null);
+    });
+  }
+}

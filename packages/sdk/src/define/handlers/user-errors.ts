@@ -1,0 +1,40 @@
+import { LimitError } from '../wire/limit-error.js';
+import { TemporaryError } from './rows.js';
+import { hasIdentity } from '../wire/index.js';
+
+const BUGS = [TypeError, ReferenceError, RangeError, SyntaxError];
+
+/**
+ * The error that the caller of this line gets. An end user gets what the author has thrown on purpose, but nothing that may name
+ * the key of a row or the path of a file.
+ */
+export function errorForCaller(line: string, error: unknown): unknown {
+  if (!hasIdentity(line) || !(error instanceof Error)) return error;
+  if (error instanceof LimitError)
+    return error.kind === 'FATAL' ? new LimitError('FATAL', 'no node runs this call') : error;
+  if (error instanceof TemporaryError) return new Error('the call is not possible while the tables change');
+  if (isBug(error)) return new TypeError('the engine has failed: its log has the cause');
+  const { table, unique } = error as { table?: unknown; unique?: unknown };
+  if (typeof table !== 'string' || !Array.isArray(unique)) return error;
+  const message = `another row of ${table} has the same ${unique.join(' and ')}, which must be unique`;
+  return Object.assign(new Error(message), { table, unique });
+}
+
+/** True: the caller does not learn the cause, so the log has to show it. */
+export function isConcealedBug(line: string, error: unknown): boolean {
+  return hasIdentity(line) && error instanceof Error && !(error instanceof LimitError) && isBug(error);
+}
+
+/** Also the errors of Node.js and of the operating system. */
+function isBug(error: Error & { code?: unknown }): boolean {
+  return (
+    BUGS.some((type) => error instanceof type) ||
+    'syscall' in error ||
+    (typeof error.code === 'string' && /^(ERR_|MODULE_NOT_FOUND$)/.test(error.code) && isOfNode(error))
+  );
+}
+
+/** Authors may use codes with the same prefix. */
+function isOfNode({ stack = '' }: Error): boolean {
+  return /^AssertionError/.test(stack) || /^\s+at .*/m.exec(stack)?.[0].includes('node:') === true;
+}

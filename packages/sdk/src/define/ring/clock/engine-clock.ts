@@ -1,0 +1,212 @@
+import type { Timer } from '../../../ports/runtime.js';
+import type { NodeId } from '../../../ring.js';
+import { AgreedClock } from '../../../time/agreed-clock.js';
+import { speakersOf, type Ports } from '../ports.js';
+import { LATEST_TIME, type ClockSummary } from '../../wire/index.js';
+import { MAX_SKEW_MS, nearestIn } from './majority.js';
+import { SkewGauges } from './skew-gauges.js';
+import { WallClocks } from './wall-clocks.js';
+
+const CHECK_INTERVAL_MS = 1000;
+/** Polls notice drift. A node that notices a step of its clock begins one at once. */
+const POLL_INTERVAL_MS = 60_000;
+/** A difference up to this may be the delay of the readings. */
+const DEAD_BAND_MS = 100;
+/** The clock slews over differences up to these. It shifts over a larger one ahead, and leaves one back to an operator. */
+const MAX_SLEW_AHEAD_MS = 2000;
+const MAX_SLEW_BACK_MS = 60_000;
+/** A member of an earlier release tells its time only in a step, which it sends when it is synchronised. */
+const EARLIER_RELEASE_TIMEOUT_MS = 2000;
+
+/** What the clock needs of its engine. */
+export interface ClockOwner {
+  /** The replicated state machine. */
+  machine(): { readonly started: boolean; readonly now: number; readonly isTimeProvisional: boolean };
+  /** Asks the members to shift the time by so many milliseconds, if this node may send changes. */
+  proposeShift(byMs: number): void;
+  /** Tells the members that the time is no longer provisional, if this node may send changes. */
+  confirm(): void;
+  /** The clock may have become ready, or have changed its rate. */
+  adjusted(): void;
+}
+
+/**
+ * This node's estimate of an engine's time, which it puts on its steps. Replicas take the time from the steps alone, so nothing
+ * here can make them diverge. docs/transactions.md has the rules.
+ */
+export class EngineClock {
+  readonly walls: WallClocks;
+  private readonly clock: AgreedClock;
+  private readonly gauges: SkewGauges;
+  /** The members that have told their clocks in this ring's synchronisation. */
+  private readonly followers = new Set<NodeId>();
+  /** The running clocks of these members, until this node has the ring's state. */
+  private offers: { readonly stateTime: number; readonly offset: number }[] | undefined;
+  private readonly checkTimer: Timer;
+  private readonly earlierRelease: Timer;
+  private ringBegan = 0;
+  private polledAt = 0;
+
+  constructor(
+    private readonly ports: Ports,
+    private readonly owner: ClockOwner,
+  ) {
+    this.walls = new WallClocks(ports, () => this.polled());
+    this.clock = new AgreedClock(ports.Clock, () => this.startTime());
+    this.gauges = new SkewGauges(ports);
+    this.checkTimer = ports.Timers.timer(() => this.check());
+    this.earlierRelease = ports.Timers.timer(() => owner.adjusted());
+  }
+
+  now(): number {
+    return Math.max(this.owner.machine().now, Math.floor(this.clock.read()));
+  }
+
+  /** False: the clock is stopped, and this node does not know yet at which time to start it. */
+  get isReady(): boolean {
+    const { clock, walls } = this;
+    if (clock.running) return true;
+    if (walls.hasStepped) this.refresh();
+    return this.offers === undefined && !walls.isPolling && !this.earlierRelease.running;
+  }
+
+  /** True: the next step starts the clock at a time that no majority confirms, and the state has yet to say so. */
+  get startsProvisionally(): boolean {
+    if (this.clock.running || this.owner.machine().isTimeProvisional) return false;
+    return this.outdated.length === 0 && !this.isConfirmed;
+  }
+
+  /** The members that run the engine with an earlier release. They know neither polls nor shifts. */
+  get outdated(): NodeId[] {
+    return speakersOf(this.ports.Cluster).filter((node) => !this.followers.has(node));
+  }
+
+  /** A synchronisation begins. */
+  reset(): void {
+    this.walls.reset();
+    this.followers.clear();
+    this.offers = [];
+    this.ringBegan = this.ports.Clock.now();
+    this.checkTimer.stop();
+    this.earlierRelease.stop();
+  }
+
+  /** What this node tells the members in a synchronisation. */
+  summary(): ClockSummary {
+    const { started, now: stateTime } = this.owner.machine();
+    const running = started && this.clock.running ? { stateTime, time: this.now() } : undefined;
+    return { wall: this.walls.read(), running };
+  }
+
+  heard(node: NodeId, { wall, running }: ClockSummary): void {
+    this.followers.add(node);
+    this.walls.note(node, wall);
+    if (running !== undefined)
+      this.offers?.push({ stateTime: running.stateTime, offset: running.time - this.ports.Clock.now() });
+  }
+
+  /** This node's state is being replaced, by one whose time may have been shifted. */
+  stop(): void {
+    this.clock.stop();
+  }
+
+  /** This node has the state with which the ring began. Later calls on the same ring do nothing. */
+  resume(): void {
+    const { offers, clock } = this;
+    if (offers === undefined) return;
+    this.offers = undefined;
+    const { started, now } = this.owner.machine();
+    // The clock of a member with another state may have missed a shift.
+    for (const { stateTime, offset } of offers)
+      if (started && stateTime === now) clock.advanceTo(this.ports.Clock.now() + offset);
+    if (started && !clock.running && this.outdated.length > 0)
+      this.earlierRelease.start(EARLIER_RELEASE_TIMEOUT_MS);
+    this.polledAt = this.ports.Clock.now();
+    this.checkTimer.start(0);
+  }
+
+  /** A step with this time was delivered. */
+  advanceTo(time: number): void {
+    const { clock } = this;
+    // The step may have waited for this node's state, but not for longer than the ring has lasted.
+    if (!clock.running && this.owner.machine().started && this.outdated.length === 0)
+      clock.advanceTo(Math.min(this.now(), time + this.ports.Clock.now() - this.ringBegan));
+    clock.advanceTo(time);
+  }
+
+  /** The members have shifted the time. */
+  shift(byMs: number): void {
+    const time = this.clock.read() + byMs;
+    this.clock.stop();
+    this.clock.advanceTo(Math.min(LATEST_TIME, time));
+    this.show();
+  }
+
+  /**
+   * A stopped clock counts the downtime only as far as a majority confirms it. A provisional time may have been far behind, which
+   * would look like downtime: so a shift has to catch up. A new engine needs some time to begin with.
+   */
+  private startTime(): number {
+    const { started, now, isTimeProvisional } = this.owner.machine();
+    if (isTimeProvisional) return now;
+    const { earliest } = this.walls.range;
+    if (started || earliest > -Infinity) return Math.max(now, earliest);
+    const times = [...this.walls.times.values()];
+    return times.length > 0 ? Math.min(...times) : this.ports.Clock.wall();
+  }
+
+  /** By how much the clock is behind the majority. Negative: it is ahead. */
+  private get lagMs(): number {
+    const time = this.clock.read();
+    return nearestIn(this.walls.range, time) - time;
+  }
+
+  private get isConfirmed(): boolean {
+    const { earliest, latest } = this.walls.range;
+    const time = this.clock.read();
+    return time - earliest <= MAX_SKEW_MS && latest - time <= MAX_SKEW_MS;
+  }
+
+  /** True: the members should shift or confirm the time. That always takes a fresh poll. */
+  private get needsStep(): boolean {
+    return this.lagMs > MAX_SLEW_AHEAD_MS || (this.owner.machine().isTimeProvisional && this.isConfirmed);
+  }
+
+  private check(): void {
+    this.checkTimer.start(CHECK_INTERVAL_MS);
+    const isOld = this.ports.Clock.now() >= this.polledAt + POLL_INTERVAL_MS;
+    if (this.walls.hasStepped || (this.clock.running && (isOld || this.needsStep))) this.refresh();
+    this.show();
+  }
+
+  private refresh(): void {
+    const { walls, ports } = this;
+    if (this.offers !== undefined) return;
+    if (this.outdated.length === 0) walls.beginPoll();
+    else walls.note(ports.Cluster.nodeId, walls.read());
+  }
+
+  private polled(): void {
+    if (this.offers !== undefined) return;
+    this.polledAt = this.ports.Clock.now();
+    if (this.clock.running) {
+      const { lagMs } = this;
+      const slews =
+        Math.abs(lagMs) > DEAD_BAND_MS && lagMs <= MAX_SLEW_AHEAD_MS && -lagMs <= MAX_SLEW_BACK_MS;
+      this.clock.slew(slews ? lagMs : 0);
+      if (lagMs > MAX_SLEW_AHEAD_MS) this.owner.proposeShift(Math.floor(lagMs));
+      else if (this.needsStep) this.owner.confirm();
+    }
+    this.owner.adjusted();
+  }
+
+  private show(): void {
+    const { lagMs } = this;
+    const majorityTime = this.clock.read() + lagMs;
+    // Slewing and shifting mend the rest.
+    const lasts = -lagMs > MAX_SLEW_BACK_MS || (lagMs > MAX_SLEW_BACK_MS && this.outdated.length > 0);
+    // A minority cannot tell a wrong clock from the downtime of the engine.
+    const { times, range } = this.walls;
+    this.gauges.show(range.latest < Infinity ? times : new Map(), majorityTime, lasts ? -lagMs : 0);
+  }
+}

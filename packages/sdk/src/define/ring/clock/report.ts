@@ -1,0 +1,21 @@
+import type { ClockReport } from '../../wire/reports.js';
+import type { EngineClock } from './engine-clock.js';
+import { agreedWall } from './majority.js';
+
+/** @param refusal what the engine knows against a reset */
+export function reportOf(clock: EngineClock, refusal: string | undefined): ClockReport {
+  const { outdated, walls } = clock;
+  const now = clock.now();
+  const clocks = Array.from(walls.times, ([node, wall]) => ({ node, wall: Math.floor(wall) }));
+  const target = agreedWall(clocks.map(({ wall }) => wall));
+  if (outdated.length > 0) refusal ??= `these nodes run an earlier release: ${outdated.join(', ')}`;
+  return {
+    now,
+    clocks: clocks.sort((a, b) => a.node - b.node),
+    absent: walls.absent,
+    reset:
+      refusal === undefined && target !== undefined
+        ? { byMs: target - now }
+        : { refusal: refusal ?? 'the clocks of the nodes disagree' },
+  };
+}

@@ -1,0 +1,44 @@
+import type { NodeId } from '../../../ring.js';
+import type { Ports } from '../ports.js';
+import { MAX_SKEW_MS } from './majority.js';
+
+/** Reports wrong clocks in the log, and among the counters as `clock.node.N.*` and `clock.engine.*`. These appear with the first error. */
+export class SkewGauges {
+  /** By the middle part of the counters' names, the errors that are not 0. */
+  private readonly shown = new Map<string, number>();
+
+  constructor(private readonly ports: Ports) {}
+
+  /** @param engineErrorMs by how much the engine's time is ahead of `majorityTime` */
+  show(walls: ReadonlyMap<NodeId, number>, majorityTime: number, engineErrorMs: number): void {
+    const errors = new Map<string, number>();
+    for (const [node, wall] of walls) {
+      const errorMs = wall - majorityTime;
+      if (Math.abs(errorMs) <= MAX_SKEW_MS) continue;
+      errors.set(`node.${node}`, errorMs);
+      if (!this.shown.has(`node.${node}`))
+        this.ports.Logger.warn(`the clock of node ${node} is ${describe(errorMs)} the cluster's: check NTP`, {
+          code: 'COTERIE_E_CLOCK_SKEW',
+        });
+    }
+    if (engineErrorMs !== 0) errors.set('engine', engineErrorMs);
+    if (engineErrorMs !== 0 && !this.shown.has('engine'))
+      this.ports.Logger.warn(`its time is ${describe(engineErrorMs)} the clocks of most nodes`, {
+        code: 'COTERIE_E_CLOCK_SKEW',
+      });
+    for (const name of new Set([...this.shown.keys(), ...errors.keys()]))
+      this.set(name, errors.get(name) ?? 0);
+  }
+
+  private set(name: string, errorMs: number): void {
+    const { Counters: counters } = this.ports;
+    counters.counter(`clock.${name}.ahead_ms`).value = Math.max(0, Math.round(errorMs));
+    counters.counter(`clock.${name}.behind_ms`).value = Math.max(0, Math.round(-errorMs));
+    if (errorMs === 0) this.shown.delete(name);
+    else this.shown.set(name, errorMs);
+  }
+}
+
+function describe(errorMs: number): string {
+  return `${Math.round(Math.abs(errorMs) / 1000)} s ${errorMs > 0 ? 'ahead of' : 'behind'}`;
+}

@@ -1,0 +1,118 @@
+import type { SyncDelivery } from '../../../ports/cluster.js';
+import type { Timer } from '../../../ports/runtime.js';
+import { on } from '../../../replication/sync-delivery.js';
+import { sameRing, type NodeId } from '../../../ring.js';
+import { speakersOf, type Ports } from '../ports.js';
+import { LATEST_TIME, MessageId, WallReading } from '../../wire/index.js';
+import { majorityRange, type TimeRange } from './majority.js';
+
+/** The wall clock has stepped if it has moved by so much against the monotonic clock. */
+const STEP_MS = 250;
+/** A member whose engine has failed never answers. */
+const POLL_TIMEOUT_MS = 2000;
+
+/**
+ * The wall clocks of the ring's members. They are read in each synchronisation, and in polls, which any member can begin and all
+ * answer. Readings of different polls are never mixed: two clocks that were wrong one after the other would look like a majority.
+ * A delay makes a clock look behind, and never ahead.
+ */
+export class WallClocks {
+  readonly delivery: SyncDelivery = on(MessageId.wall, WallReading, (reading, from) =>
+    this.receive(reading, from),
+  );
+  /** Each member's wall clock minus this node's monotonic clock. */
+  private offsets = new Map<NodeId, number>();
+  /** The offset of this node's clock at its last reading. */
+  private ownOffset = 0;
+  /** The number of the latest poll on this ring. */
+  private poll = 0;
+  /** The offsets from that poll. Undefined: it has ended. */
+  private answers: Map<NodeId, number> | undefined;
+  private readonly timeout: Timer;
+
+  /** @param polled called when a poll has ended */
+  constructor(
+    private readonly ports: Ports,
+    private readonly polled: () => void,
+  ) {
+    this.timeout = ports.Timers.timer(() => this.endPoll());
+  }
+
+  /** What each member's clock shows now. */
+  get times(): Map<NodeId, number> {
+    const now = this.ports.Clock.now();
+    return new Map(Array.from(this.offsets, ([node, offset]) => [node, now + offset]));
+  }
+
+  /** The listed nodes that are not in the ring. */
+  get absent(): NodeId[] {
+    const { nodes = [], view } = this.ports.Cluster;
+    return nodes.filter((node) => !view.members.includes(node));
+  }
+
+  /** Members that do not run the engine have no say. */
+  get range(): TimeRange {
+    const clocks = Math.max(this.offsets.size, speakersOf(this.ports.Cluster).length) + this.absent.length;
+    return majorityRange([...this.times.values()], clocks);
+  }
+
+  get isPolling(): boolean {
+    return this.answers !== undefined;
+  }
+
+  /** True: the members have an outdated reading of this node's clock. */
+  get hasStepped(): boolean {
+    const { Clock: clock } = this.ports;
+    return Math.abs(clock.wall() - clock.now() - this.ownOffset) > STEP_MS;
+  }
+
+  /** A synchronisation begins. */
+  reset(): void {
+    this.offsets.clear();
+    this.poll = 0;
+    this.answers = undefined;
+    this.timeout.stop();
+  }
+
+  /** Reads this node's clock for the members. */
+  read(): number {
+    const { Clock: clock } = this.ports;
+    const wall = clock.wall();
+    this.ownOffset = wall - clock.now();
+    return Math.min(LATEST_TIME, Math.max(0, Math.floor(wall)));
+  }
+
+  /** Takes a reading from outside a poll. */
+  note(node: NodeId, wall: number): void {
+    this.offsets.set(node, wall - this.ports.Clock.now());
+  }
+
+  beginPoll(): void {
+    if (!this.isPolling) this.answer(this.poll + 1);
+  }
+
+  private answer(poll: number): void {
+    const { Cluster: cluster, Outbox: outbox } = this.ports;
+    this.poll = poll;
+    this.answers = new Map();
+    this.timeout.start(POLL_TIMEOUT_MS);
+    outbox.send(MessageId.wall, WallReading, { ...cluster.view.ring, poll, wall: this.read() });
+  }
+
+  private receive(reading: WallReading, from: NodeId): void {
+    const { Cluster: cluster, Clock: clock } = this.ports;
+    if (!sameRing(reading, cluster.view.ring) || reading.wall > LATEST_TIME) return;
+    if (reading.poll > this.poll) this.answer(reading.poll);
+    const { answers } = this;
+    if (answers === undefined || reading.poll !== this.poll) return;
+    answers.set(from, reading.wall - clock.now());
+    if (speakersOf(cluster).every((node) => answers.has(node))) this.endPoll();
+  }
+
+  private endPoll(): void {
+    this.offsets = this.answers!;
+    this.answers = undefined;
+    this.timeout.stop();
+    this.polled();
+  }
+}

@@ -1,0 +1,424 @@
+import { empty, f64 } from '../../codec/scalars.js';
+import { CsError } from '../../diagnostics/cs-error.js';
+import { Delivery, Request, type Engine } from '../../plugin/engine.js';
+import type { Client } from '../../ports/clients.js';
+import type { Cluster } from '../../ports/cluster.js';
+import type { Session } from '../../ports/sessions.js';
+import type { StateSynchroniser } from '../../replication/durably.js';
+import { sameRing, type NodeId, type ViewChange } from '../../ring.js';
+import { Alarm } from '../../time/alarm.js';
+import { EngineClock } from './clock/engine-clock.js';
+import { MAX_SKEW_MS } from './clock/majority.js';
+import { reportOf } from './clock/report.js';
+import type { ClockReport } from '../wire/reports.js';
+import type { EngineDescription } from '../definition/spec.js';
+import { ErrorLog } from './error-log.js';
+import type { Applied, Form } from './form.js';
+import { forbidden, unusable } from '../handlers/invocation.js';
+import { Quarantine } from './isolation/quarantine.js';
+import { Listeners } from './listeners.js';
+import { Watches } from './live/watches.js';
+import { randomId, type Ports } from './ports.js';
+import { Queries, type Query } from './queries.js';
+import { Replica } from './replica.js';
+import { refuseBatch } from './replies.js';
+import { QueryGate } from './query-gate.js';
+import { jsonSchemasOf } from '../definition/schemas.js';
+import { Sender } from './sender.js';
+import { StateForm } from './state/form.js';
+import { Importer } from './state/importer.js';
+import { ResultCheck } from './state/result-check.js';
+import { scan } from '../storage/scan.js';
+import { TablesForm } from './tables/form.js';
+import type { Version } from '../definition/version.js';
+import {
+  Attach,
+  CallBatch,
+  EventId,
+  InspectRequest,
+  JsonResponse,
+  Leave,
+  Listen,
+  MessageId,
+  QueryRequest,
+  QueryResult,
+  RequestId,
+  ScanPage,
+  ScanRequest,
+  Share,
+  Step,
+  TABLES_VERSION,
+  WINDOW,
+  WatchRequest,
+  WatchResult,
+  hasCalls,
+  hasIdentity,
+  isTime,
+  sessionEnded,
+  type StepOf,
+} from '../wire/index.js';
+
+/** Milliseconds that a node which leaves waits for the snapshot to reach the disks. */
+const FINAL_SNAPSHOT_TIMEOUT_MS = 5000;
+/** Replies and steps count on from the first call of a batch, and must stay within `safeU64`. */
+const MAX_CALL_NUMBER = Number.MAX_SAFE_INTEGER - WINDOW;
+const MAX_CALLER_ID_CHARS = 64;
+const NO_DELEGATION = forbidden('a program that may only read cannot call for a user');
+
+/** Connects the state machine of a definition to the ring and to the clients of this node. */
+export class DefinedEngine implements Engine {
+  readonly sync: StateSynchroniser;
+  private readonly cluster: Cluster;
+  private readonly replica: Replica;
+  private readonly clock: EngineClock;
+  /** The members whose steps may still be in the time before the last shift. */
+  private readonly unshifted = new Set<NodeId>();
+  private readonly errorLog: ErrorLog;
+  private readonly listeners = new Listeners();
+  private readonly tablesForm: TablesForm | undefined;
+  private readonly stateForm: StateForm;
+  private readonly queries: Queries;
+  private readonly watches: Watches;
+  private readonly alarm: Alarm;
+  private readonly sender: Sender;
+  private readonly gate: QueryGate;
+  private snapshotStored: (() => void) | undefined;
+
+  constructor(
+    private readonly description: EngineDescription,
+    private readonly versions: readonly Version[],
+    private readonly ports: Ports,
+    injected: (version: Version) => object,
+  ) {
+    this.cluster = ports.Cluster;
+    this.clock = new EngineClock(ports, {
+      machine: () => this.replica.machine,
+      proposeShift: (byMs) => this.sender.trySend({ kind: 'shift', byMs }),
+      confirm: () => this.sender.trySend({ kind: 'provisional', isProvisional: false }),
+      adjusted: () => this.announce(),
+    });
+    this.errorLog = new ErrorLog(description.name, ports);
+    const environment = { injected, threw: this.errorLog.threw, randomId: () => randomId(ports) };
+    const sender = (this.sender = new Sender(
+      ports,
+      this.clock,
+      () => this.replica,
+      () => this.form,
+    ));
+    const results = new ResultCheck(ports, sender.requestToken);
+    const quarantine = new Quarantine(description.name, ports);
+    const replica = (this.replica = new Replica(
+      versions,
+      ports,
+      environment,
+      this.clock,
+      [results.delivery, this.clock.walls.delivery, quarantine.delivery],
+      () => this.gate.stateReplaced(),
+    ));
+    this.sync = replica.sync;
+    const latest = versions.at(-1)!;
+    this.tablesForm =
+      latest.tables && new TablesForm(description, latest, replica, environment, ports, sender, quarantine);
+    const importer = this.tablesForm && new Importer(this.tablesForm.runtime, replica.peers, ports, sender);
+    this.stateForm = new StateForm(versions, replica, results, importer, ports, sender);
+    this.gate = new QueryGate(ports, sender, replica, this.stateForm, this.tablesForm);
+    this.alarm = new Alarm(
+      ports.Cluster,
+      ports.Timers,
+      () => (replica.complete ? this.form.due : Infinity),
+      sender.now,
+      () => sender.writable() && this.form.wake(),
+    );
+    this.queries = new Queries({
+      run: (queries) => this.gate.run(queries),
+      sendBarrier: () => sender.trySend({ kind: 'tick', isBarrier: true }),
+    });
+    this.watches = new Watches(ports, {
+      isCurrent: sender.isCurrent,
+      ask: (line, linearizable, watcher) =>
+        this.queries.add(
+          { line, linearizable, watcher, answer: (outcome) => watcher.answer(outcome) },
+          replica.usesTables,
+        ),
+    });
+    ports.Sessions.onEnd((ended, only) => this.ended(ended, only));
+    ports.Cluster.onQuorum((quorate) => {
+      this.tablesForm?.feed.update();
+      if (quorate) this.announce();
+      else this.tablesForm?.runner.abort('its node has lost quorum');
+    });
+    if (versions.every(({ spec }) => spec.settings === undefined)) return;
+    sender.propose(ports.Config.section);
+    ports.Config.onReload((section) => {
+      sender.propose(section);
+      this.announce();
+    });
+  }
+
+  /** This node's copy, for tests. */
+  get state(): object {
+    return this.form.contents;
+  }
+
+  onView({ left }: ViewChange): void {
+    this.tablesForm?.ringChanged(left);
+    this.stateForm.reset();
+    this.queries.reset();
+    this.unshifted.clear();
+  }
+
+  onSynchronised(): void {
+    this.replica.complete = true;
+    this.clock.resume();
+    this.tablesForm?.synchronised();
+    this.watches.changed();
+    this.announce();
+  }
+
+  onConnect(client: Client): void {
+    this.tablesForm?.loopback.connected(client);
+  }
+
+  onDisconnect(client: Client): void {
+    this.listeners.set(client, []);
+    this.watches.drop(client);
+    this.tablesForm?.drop(client);
+    this.tablesForm?.feed.drop(client);
+  }
+
+  /** The next start may have other code, which should find a snapshot and no commands to replay. */
+  quiesce(): Promise<void> {
+    this.replica.state.close();
+    const drained = this.tablesForm?.runner.drain();
+    if (!this.replica.state.hasSteps || !this.sender.writable()) return drained ?? Promise.resolve();
+    this.sender.send({ kind: 'snapshot' });
+    return new Promise((resolve) => {
+      this.snapshotStored = resolve;
+      this.ports.Timers.timer(resolve).start(FINAL_SNAPSHOT_TIMEOUT_MS);
+    });
+  }
+
+  stop(): void {
+    this.tablesForm?.stop();
+    this.errorLog.clear();
+  }
+
+  dump(): unknown {
+    const { machine, state, tables, complete } = this.replica;
+    if (!complete) return { complete };
+    const own = tables.started
+      ? { revision: tables.revision, catalog: tables.catalog }
+      : { version: state.machine.version?.number };
+    return { ...own, now: machine.now, callers: machine.callers.size };
+  }
+
+  @Request(RequestId.attach, Attach, { flowControl: true })
+  attach({ callerId, mustBeKnown }: Attach, client: Client): void {
+    const refusal =
+      callerId.length === 0 || callerId.length > MAX_CALLER_ID_CHARS
+        ? CsError.INVALID_PARAM
+        : this.sender.refusal;
+    if (refusal === undefined) this.sender.send({ kind: 'attach', callerId, mustBeKnown }, client);
+    else client.respond(RequestId.attach, refusal);
+  }
+
+  @Request(RequestId.calls, CallBatch, { flowControl: true, oneWay: true })
+  calls(batch: CallBatch, client: Client): void {
+    if (batch.firstCall > MAX_CALL_NUMBER) client.close('the number of its call is out of range');
+    else if (this.sender.writable()) this.form.submit(batch, client);
+    else refuseBatch(client, batch);
+  }
+
+  @Request(RequestId.leave, Leave, { oneWay: true })
+  leave(_: undefined, client: Client): void {
+    this.tablesForm?.drop(client);
+    this.sender.trySend({ kind: 'leave' }, client);
+  }
+
+  @Request(RequestId.query, QueryRequest, { oneWay: true, readOnly: true })
+  query({ query, call: line, linearizable }: QueryRequest, client: Client): void {
+    const answer: Query['answer'] = (outcome) =>
+      void client.dispatch(EventId.result, QueryResult, { query, outcome });
+    if (!mayAsk(client, line)) return answer({ kind: 'answered', answer: NO_DELEGATION });
+    this.queries.add({ line, linearizable, watcher: undefined, answer }, this.replica.usesTables);
+  }
+
+  @Request(RequestId.share, Share)
+  share({ channel }: Share, client: Client): void {
+    this.tablesForm?.feed.add(client, channel);
+    client.respond(RequestId.share, this.tablesForm === undefined ? CsError.NOT_SUPPORTED : CsError.OK);
+  }
+
+  @Request(RequestId.watch, WatchRequest, { oneWay: true, readOnly: true })
+  watch(request: WatchRequest, client: Client): void {
+    if (request.kind === 'end' || mayAsk(client, request.call)) this.watches.set(client, request);
+    else client.dispatch(EventId.watched, WatchResult, { watch: request.watch, answer: NO_DELEGATION });
+  }
+
+  /** Not `readOnly`: it shows what the engine's queries may hide. */
+  @Request(RequestId.scan, ScanRequest)
+  scan(request: ScanRequest, client: Client): void {
+    if (!this.replica.complete) client.respond(RequestId.scan, CsError.TRY_AGAIN);
+    else if (!this.replica.usesTables) client.respond(RequestId.scan, CsError.NOT_SUPPORTED);
+    else client.respond(RequestId.scan, CsError.OK, ScanPage, scan(this.replica.tables.store, request));
+  }
+
+  /** Not `readOnly` either. */
+  @Request(RequestId.inspect, InspectRequest)
+  inspect(request: InspectRequest, client: Client): void {
+    if (!this.replica.complete) client.respond(RequestId.inspect, CsError.TRY_AGAIN);
+    else if (!this.replica.usesTables) client.respond(RequestId.inspect, CsError.NOT_SUPPORTED);
+    else this.tablesForm!.inspections.answer(request, client);
+  }
+
+  @Request(RequestId.sizes, empty)
+  sizes(_: undefined, client: Client): void {
+    if (!this.replica.complete) client.respond(RequestId.sizes, CsError.TRY_AGAIN);
+    else client.respond(RequestId.sizes, CsError.OK, JsonResponse, this.replica.quota().sizes);
+  }
+
+  /** Nodes with later code may emit events that this one does not declare. */
+  @Request(RequestId.listen, Listen, { oneWay: true, readOnly: true })
+  listen({ events }: Listen, client: Client): void {
+    this.listeners.set(client, events);
+  }
+
+  @Request(RequestId.describe, empty, { readOnly: true })
+  describe(_: undefined, client: Client): void {
+    const schemas = jsonSchemasOf(this.versions.at(-1)!.spec);
+    client.respond(RequestId.describe, CsError.OK, JsonResponse, { ...this.description, ...schemas });
+  }
+
+  @Request(RequestId.clock, empty, { readOnly: true })
+  reportClock(_: undefined, client: Client): void {
+    if (!this.replica.complete || this.cluster.synchronising)
+      client.respond(RequestId.clock, CsError.TRY_AGAIN);
+    else client.respond(RequestId.clock, CsError.OK, JsonResponse, this.clockReport);
+  }
+
+  /** @param confirmedMs the shift to which the operator has agreed */
+  @Request(RequestId.resetClock, f64)
+  resetClock(confirmedMs: number, client: Client): void {
+    const { reset } = this.clockReport;
+    if ('byMs' in reset && Math.abs(reset.byMs - confirmedMs) <= MAX_SKEW_MS)
+      this.sender.send({ kind: 'shift', byMs: reset.byMs }, client);
+    else client.respond(RequestId.resetClock, CsError.BAD_OPERATION);
+  }
+
+  @Delivery(MessageId.step, Step)
+  delivered(step: Step, from: NodeId): void {
+    const { cluster } = this;
+    if (step.session.node !== from || step.kind === 'ended' || step.kind === 'unknown') return;
+    const client = this.ports.Sessions.client(step.session);
+    // A step that has waited for the next ring was sent without knowing whether that ring has quorum.
+    if (!sameRing(step, cluster.view.ring)) {
+      this.sync.housekeeping?.();
+      return client && refuseStep(client, step);
+    }
+    const isOwn = from === cluster.nodeId;
+    const applied = this.apply(step);
+    if (applied?.significant !== true) this.sync.housekeeping?.();
+    if (isOwn && step.kind === 'tick' && step.isBarrier) {
+      if (applied === undefined) this.queries.reset();
+      else this.queries.barrierDelivered();
+    }
+    if (isOwn && step.kind === 'settings') this.sender.settingsDelivered(step.json, applied !== undefined);
+    if (applied === undefined) return client && refuseStep(client, step);
+    const stability = this.gate.stepApplied();
+    const isVisible =
+      applied.significant === true || applied.writes !== undefined || step.kind === 'settings';
+    // The queries of tables read the last safe version, and those of a state the latest one.
+    const publish = this.replica.usesTables ? this.replica.safe.applied() : undefined;
+    if (isVisible && publish === undefined) this.watches.changed();
+    this.ports.Stability.reached((safe) => {
+      stability.safe = safe;
+      publish?.(safe);
+      if (isVisible && publish !== undefined) this.watches.changed(safe ? applied.writes : undefined);
+      if (applied.events.length > 0) this.listeners.tell(applied.events, safe);
+      applied.reply?.(safe);
+      if (step.kind === 'attach')
+        client?.respond(RequestId.attach, this.attached(step, applied.unknownCaller === true, safe));
+      if (step.kind === 'shift')
+        client?.respond(RequestId.resetClock, safe ? CsError.OK : CsError.BAD_OPERATION);
+      this.gate.release(stability);
+      if (isOwn && step.kind === 'snapshot') this.snapshotStored?.();
+    });
+    this.alarm.update();
+  }
+
+  /** Undefined: it was refused, and has changed nothing. */
+  private apply(step: Step): Applied | undefined {
+    const { clock, unshifted } = this;
+    clock.resume();
+    if (step.kind === 'shifted') return void unshifted.delete(step.session.node);
+    const isUnshifted = unshifted.has(step.session.node);
+    if (!isUnshifted) clock.advanceTo(step.now);
+    if (!this.isOfThisForm(step)) return undefined;
+    // Several members may have asked for the same shift.
+    if (step.kind === 'shift') return isUnshifted ? undefined : this.shift(step);
+    return this.form.apply(isUnshifted ? { ...step, now: this.replica.machine.now } : step);
+  }
+
+  private shift(step: StepOf<'shift'>): Applied | undefined {
+    const { started, now } = this.replica.machine;
+    const { byMs } = step;
+    const applied = started && isTime(Math.max(now, step.now) + byMs) ? this.form.apply(step) : undefined;
+    if (applied === undefined) return undefined;
+    this.clock.shift(byMs);
+    for (const node of this.cluster.view.members) this.unshifted.add(node);
+    this.sender.transmit({ kind: 'shifted' });
+    this.ports.Logger.info(
+      `has shifted its time and its timers by ${byMs / 1000} s, to the clocks of the nodes`,
+    );
+    this.alarm.restart();
+    return applied;
+  }
+
+  private get clockReport(): ClockReport {
+    if (!this.replica.machine.started) return reportOf(this.clock, 'the engine has no data yet');
+    return reportOf(this.clock, this.sender.writable() ? undefined : 'the engine accepts no writes now');
+  }
+
+  private get form(): Form {
+    return this.replica.usesTables ? this.tablesForm! : this.stateForm;
+  }
+
+  /** False: it was sent before the migration to tables had ended. @throws CoterieError COTERIE_E_STATE_UNUSABLE */
+  private isOfThisForm({ version, session }: Step): boolean {
+    if ((version === TABLES_VERSION) === this.replica.usesTables) return true;
+    if (this.replica.machine.started) return false;
+    throw unusable(
+      `of this node and node ${session.node}, one has tables and the other "state": see "upgrade"`,
+    );
+  }
+
+  private attached(step: Step, unknown: boolean, safe: boolean): CsError {
+    if (!safe || (unknown && !sameRing(step, this.cluster.view.ring))) return CsError.TRY_AGAIN;
+    return unknown ? CsError.NOT_EXIST : CsError.OK;
+  }
+
+  private ended(ended: (session: Session) => boolean, only: Session | undefined): void {
+    const { callers } = this.replica.machine;
+    for (const session of only === undefined ? callers.sessions.filter(ended) : [only])
+      if (callers.of(session) !== undefined) this.form.apply(sessionEnded(session));
+    this.alarm.update();
+  }
+
+  /** The alarm restarts too: cron jobs start an engine that nobody has used. */
+  private announce(): void {
+    if (!this.sender.writable()) return;
+    this.sender.announce();
+    this.alarm.restart();
+  }
+}
+
+/** An executive of an earlier release does not tell who may only read. */
+function mayAsk(client: Client, line: string): boolean {
+  return !hasIdentity(line) || client.readOnly === false;
+}
+
+function refuseStep(client: Client, step: Step): void {
+  if (step.kind === 'attach') client.respond(RequestId.attach, CsError.TRY_AGAIN);
+  else if (step.kind === 'shift') client.respond(RequestId.resetClock, CsError.BAD_OPERATION);
+  else if (hasCalls(step)) refuseBatch(client, step);
+}

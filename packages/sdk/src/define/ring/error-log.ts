@@ -1,0 +1,48 @@
+import type { Counter, Timer } from '../../ports/runtime.js';
+import { reportProblem } from '../../diagnostics/problems.js';
+import { describe, type HandlerEnvironment } from '../handlers/invocation.js';
+import { isOutOfRoom } from '../wire/limit-error.js';
+import type { Ports } from './ports.js';
+
+const LOG_INTERVAL_MS = 1000;
+/** For so long the status shows the last bug. */
+const SHOWN_MS = 5 * 60_000;
+
+/** Counts and logs what handlers throw. An error that its caller gets is the engine's way to refuse, unless its type says that it is a bug. */
+export class ErrorLog {
+  private readonly errors: Counter;
+  private readonly expiry: Timer;
+  private suppressedUntil = -Infinity;
+
+  constructor(
+    private readonly engine: string,
+    private readonly ports: Ports,
+  ) {
+    this.errors = ports.Counters.counter('errors');
+    this.expiry = ports.Timers.timer(() => this.clear());
+  }
+
+  readonly threw: HandlerEnvironment['threw'] = (where, error, answered) => {
+    const { engine, ports } = this;
+    this.errors.value++;
+    // The problem `full` and the failed work say so. It is no bug.
+    if (isOutOfRoom(error)) return;
+    const isBug =
+      error instanceof TypeError || error instanceof ReferenceError || error instanceof RangeError;
+    const now = ports.Clock.now();
+    if ((answered && !isBug) || now < this.suppressedUntil) return;
+    this.suppressedUntil = now + LOG_INTERVAL_MS;
+    const { name, message } = describe(error);
+    const text = (error instanceof Error ? error.stack : undefined) ?? message;
+    ports.Logger.error(`${where} threw: ${text}`, { code: 'COTERIE_E_CALL_FAILED' });
+    reportProblem(ports.Database, engine, 'threw', {
+      what: `A handler of the engine ${engine} has a bug: ${where} threw ${name ? `${name}: ` : ''}${message}`,
+      hint: `The engine works. The log has the stack trace, for its author. This warning ends ${SHOWN_MS / 60_000} minutes after the last such error.`,
+    });
+    this.expiry.start(SHOWN_MS);
+  };
+
+  clear(): void {
+    reportProblem(this.ports.Database, this.engine, 'threw', undefined);
+  }
+}

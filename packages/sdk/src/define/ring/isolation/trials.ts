@@ -1,0 +1,126 @@
+import { createHash } from 'node:crypto';
+import type { Timer } from '../../../ports/runtime.js';
+import { nameOf } from '../../handlers/invocation.js';
+import { LimitError } from '../../wire/limit-error.js';
+import type { Ports } from '../ports.js';
+import type { Keyspace } from '../../storage/keyspace.js';
+import type { Runtime } from '../../handlers/runtime.js';
+import type { Transaction } from '../../handlers/transaction.js';
+import { ExpiringMap } from './expiring-map.js';
+import type { Quarantine } from './quarantine.js';
+import { TrialProcess } from './trial-process.js';
+import type { TrialJob } from '../../workers/trials/protocol.js';
+
+/** A client repeats a call within this time after it has named it, or after its trial. */
+const MEMORY_MS = 10_000;
+const MAX_REMEMBERED = 10_000;
+/** Further jobs wait with their clients. */
+const MAX_QUEUED = 64;
+/** A trial is slower than the node, because it reads through a pipe. */
+const LIMIT_FACTOR = 10;
+const MIN_LIMIT_MS = 2500;
+const MAX_LIMIT_MS = 30_000;
+
+/** `wait`: its trial has not ended. An error: it must fail with that, and not run. */
+export type Verdict = 'run' | 'wait' | Error;
+
+export interface TrialHost {
+  keyspace(): Keyspace;
+  now(): number;
+  /** A job that has waited has its verdict. */
+  decided(): void;
+}
+
+/**
+ * A handler can end its process in ways that nothing can catch, such as one huge allocation. That may cost one node. Work that may
+ * have done so then runs in a child process first, and only what survives there runs here.
+ */
+export class Trials {
+  private readonly process: TrialProcess | undefined;
+  private readonly suspects: ExpiringMap<true>;
+  private readonly verdicts: ExpiringMap<Verdict>;
+  private readonly queue = new Map<string, TrialJob>();
+  /** No process starts inside a handler's time limit, which could terminate that halfway. */
+  private readonly soon: Timer;
+
+  constructor(
+    private readonly runtime: Runtime,
+    private readonly quarantine: Quarantine,
+    ports: Ports,
+    private readonly host: TrialHost,
+  ) {
+    const { Clock, Timers, ImportableEngines } = ports;
+    this.suspects = new ExpiringMap(Clock, MAX_REMEMBERED);
+    this.verdicts = new ExpiringMap(Clock, MAX_REMEMBERED);
+    this.soon = Timers.timer(() => this.next());
+    this.process =
+      ImportableEngines && new TrialProcess(runtime.version.source, () => host.keyspace(), Timers);
+  }
+
+  /** This call was underway on a node that has stopped answering. */
+  suspect(line: string): void {
+    if (this.process !== undefined) this.suspects.set(digestOf(line), true, MEMORY_MS);
+  }
+
+  /** @param isSuspect true: the caller knows that a lost node may have run it */
+  verdict(job: TrialJob, isSuspect = false): Verdict {
+    const { suspects, quarantine, queue } = this;
+    if (
+      this.process === undefined ||
+      (!isSuspect && suspects.isEmpty && quarantine.isEmpty && queue.size === 0)
+    )
+      return 'run';
+    const digest = digestOf(job.line);
+    const known = this.verdicts.get(digest);
+    if (known !== undefined) return known;
+    if (!isSuspect && !queue.has(digest) && !suspects.get(digest) && !quarantine.has(nameOf(job.line)))
+      return 'run';
+    if (queue.size < MAX_QUEUED && !queue.has(digest)) queue.set(digest, job);
+    // It stays a suspect for as long as it waits.
+    if (!isSuspect) suspects.set(digest, true, MEMORY_MS);
+    if (!this.soon.running) this.soon.start(0);
+    return 'wait';
+  }
+
+  /** True: {@link verdict} would say `wait`, and {@link TrialHost.decided} follows. */
+  isPending(line: string): boolean {
+    return this.queue.size > 0 && this.queue.has(digestOf(line));
+  }
+
+  stop(): void {
+    this.process?.stop();
+  }
+
+  private next(): void {
+    const { process, runtime, host } = this;
+    const [first] = this.queue;
+    if (first === undefined || process!.isBusy) return;
+    const [digest, job] = first;
+    const limitMs = Math.min(MAX_LIMIT_MS, Math.max(MIN_LIMIT_MS, LIMIT_FACTOR * runtime.limitMs));
+    process!.run({ ...job, limitMs, now: host.now(), settings: runtime.settings() }, (harm) => {
+      this.queue.delete(digest);
+      this.verdicts.set(digest, harm === undefined ? 'run' : this.convict(nameOf(job.line), harm), MEMORY_MS);
+      this.soon.start(0);
+      host.decided();
+    });
+  }
+
+  private convict(name: string, harm: string): Error {
+    this.quarantine.add(name);
+    return new LimitError(
+      'FATAL',
+      `${name} has ended a process in which it was tried (${harm}), so no node runs it`,
+    );
+  }
+}
+
+/** @throws unless the job may run */
+export function enforce(verdict: Verdict, transaction: Transaction): void {
+  if (verdict === 'wait')
+    transaction.block('it may have ended another node, and is being tried in a child process');
+  if (verdict instanceof Error) throw verdict;
+}
+
+function digestOf(line: string): string {
+  return createHash('sha256').update(line).digest('base64');
+}

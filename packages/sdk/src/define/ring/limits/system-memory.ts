@@ -1,0 +1,39 @@
+import { totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
+import type { MemoryLimits, NodeMemory } from '../../../ports/node-memory.js';
+
+const MIB_BYTES = 1024 * 1024;
+/** The largest default of any Node.js. */
+const YOUNG_GENERATION_BYTES = 192 * MIB_BYTES;
+
+export interface MemoryReadings {
+  /** V8's `heap_size_limit`. It includes the young generation, in which no row stays. */
+  readonly heapSizeLimit: number;
+  /** The options of Node.js. The last one counts. */
+  readonly options: string;
+  /** The limit of the cgroup, v1 or v2. Without one it is undefined, 0 or huge, by the version of Node.js. */
+  readonly constrained: number | undefined;
+  readonly total: number;
+}
+
+export function memoryLimitsOf({ heapSizeLimit, options, constrained, total }: MemoryReadings): MemoryLimits {
+  const flag = Number([...options.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]) * MIB_BYTES;
+  return {
+    heapBytes:
+      flag > 0 && flag < heapSizeLimit
+        ? flag
+        : heapSizeLimit - Math.min(YOUNG_GENERATION_BYTES, heapSizeLimit / 4),
+    processBytes: Math.min(constrained || Infinity, total),
+  };
+}
+
+/** Call it in the ring's thread: a worker has a heap of its own. */
+export function systemMemory(): NodeMemory {
+  const limits = memoryLimitsOf({
+    heapSizeLimit: getHeapStatistics().heap_size_limit,
+    options: [process.env['NODE_OPTIONS'], ...process.execArgv].join(' '),
+    constrained: process.constrainedMemory(),
+    total: totalmem(),
+  });
+  return { ...limits, users: new Map() };
+}

@@ -1,0 +1,245 @@
+import { createHash } from 'node:crypto';
+import type { Client } from '../../../ports/clients.js';
+import type { Timer } from '../../../ports/runtime.js';
+import { invalid } from '../../handlers/invocation.js';
+import type { Ports } from '../ports.js';
+import type { Watcher } from '../queries.js';
+import { detached } from '../../storage/page.js';
+import { EventId, WatchResult, isSuccess, type QueryOutcome, type WatchRequest } from '../../wire/index.js';
+import { IntervalTree, type IntervalNode } from './interval-tree.js';
+import { cover, isCovered, type KeyInterval } from '../../handlers/read-set.js';
+
+/** For an engine on one node. */
+const MAX_WATCHES = 100_000;
+const MAX_CHARS = 32 * 1024 * 1024;
+/** Beyond these, a watch covers the keys between those that it has read, and may run without need. */
+const MAX_INTERVALS = 1_000_000;
+/** With more writes during its run, a watch runs again whatever it has read. */
+const MAX_CHECKED_WRITES = 2000;
+const WATCHES_PER_TURN = 256;
+const RETRY_MS = 100;
+
+/** A client's loop over a live query. */
+interface Subscriber {
+  readonly client: Client;
+  readonly number: number;
+  readonly watch: Watch;
+  /** Of the last result that was sent. Undefined: none was. */
+  digest: string | undefined;
+}
+
+/** All equal live queries of this node. */
+interface Watch {
+  readonly line: string;
+  readonly subscribers: Set<Subscriber>;
+  reads: IntervalNode<Watch>[];
+  /** True: a subscriber has come or caught up since the last run began. */
+  isAwaited: boolean;
+  /** `stale`: it runs, and has to run again afterwards. */
+  phase: 'idle' | 'running' | 'stale' | 'ended';
+}
+
+/** The writes that have become safe, as a list. A run keeps its end, and so all that follow during it. */
+interface Change {
+  readonly writes: readonly string[];
+  next: Change | undefined;
+}
+
+export interface WatchSource {
+  /** False: this node cannot answer queries now. */
+  isCurrent(): boolean;
+  /** Runs a query. */
+  ask(call: string, linearizable: boolean, watcher: Watcher): void;
+}
+
+/**
+ * The live queries of this node's clients. A watch runs again when a write falls into the keys that it has read. It has one run
+ * underway at most, so results come in order, and a burst of writes becomes one result. A subscriber's first result is from a
+ * linearizable run that has begun after it came: so it is never older than what its client has seen on another node.
+ */
+export class Watches {
+  private readonly byClient = new Map<Client, Map<number, Subscriber>>();
+  private readonly byLine = new Map<string, Watch>();
+  private readonly tree = new IntervalTree<Watch>();
+  private readonly dirty = new Set<Watch>();
+  /** Those that wait for quorum, an index or their slow client. */
+  private readonly postponed = new Set<Subscriber>();
+  private lastChange: Change = { writes: [], next: undefined };
+  private count = 0;
+  private chars = 0;
+  private readonly turn: Timer;
+  private readonly retry: Timer;
+
+  constructor(
+    ports: Ports,
+    private readonly source: WatchSource,
+  ) {
+    this.turn = ports.Timers.timer(() => this.run());
+    this.retry = ports.Timers.timer(() => {
+      if (source.isCurrent())
+        for (const subscriber of this.postponed) {
+          if (subscriber.client.behind) continue;
+          this.postponed.delete(subscriber);
+          this.request(subscriber.watch);
+        }
+      if (this.postponed.size > 0) this.retry.start(RETRY_MS);
+    });
+  }
+
+  set(client: Client, request: WatchRequest): void {
+    const { watch: number } = request;
+    const own = this.byClient.get(client) ?? new Map<number, Subscriber>();
+    this.byClient.set(client, own);
+    if (own.has(number)) this.end(own.get(number)!);
+    if (request.kind === 'end') return;
+    const { call: line } = request;
+    if (this.count >= MAX_WATCHES || this.chars + line.length > MAX_CHARS)
+      return send(client, number, invalid(`a node takes ${MAX_WATCHES} watches, with 32 MiB of arguments`));
+    const watch = this.byLine.get(line) ?? {
+      line,
+      subscribers: new Set(),
+      reads: [],
+      isAwaited: true,
+      phase: 'idle',
+    };
+    const subscriber = { client, number, watch, digest: undefined };
+    this.byLine.set(line, watch);
+    watch.subscribers.add(subscriber);
+    own.set(number, subscriber);
+    this.count++;
+    this.chars += line.length;
+    this.request(watch);
+  }
+
+  drop(client: Client): void {
+    for (const subscriber of this.byClient.get(client)?.values() ?? []) this.end(subscriber);
+    this.byClient.delete(client);
+  }
+
+  /** @param writes from `writeLine`. Undefined: anything may have changed. */
+  changed(writes?: readonly string[]): void {
+    if (this.count === 0) return;
+    if (writes === undefined) {
+      for (const watch of this.byLine.values()) this.invalidate(watch);
+      return;
+    }
+    const change = { writes, next: undefined };
+    this.lastChange.next = change;
+    this.lastChange = change;
+    const found = new Set<Watch>();
+    for (const write of writes) {
+      this.tree.stab(keyOf(write), found);
+      // Without their intervals, further writes do not find them again.
+      for (const watch of found) this.invalidate(watch);
+      if (found.size > 0) found.clear();
+    }
+  }
+
+  private request(watch: Watch): void {
+    watch.isAwaited = true;
+    if (watch.phase === 'idle') this.invalidate(watch);
+  }
+
+  private invalidate(watch: Watch): void {
+    this.track(watch, []);
+    if (watch.phase === 'running') watch.phase = 'stale';
+    if (watch.phase !== 'idle') return;
+    this.dirty.add(watch);
+    if (!this.turn.running) this.turn.start(0);
+  }
+
+  private run(): void {
+    let left = WATCHES_PER_TURN;
+    for (const watch of this.dirty) {
+      if (left-- === 0) return this.turn.start(0);
+      this.dirty.delete(watch);
+      watch.isAwaited = false;
+      const isCurrent = this.source.isCurrent();
+      const served: Subscriber[] = [];
+      for (const subscriber of watch.subscribers)
+        if (isCurrent && !subscriber.client.behind) served.push(subscriber);
+        else this.postpone(subscriber);
+      if (served.length === 0) continue;
+      watch.phase = 'running';
+      const hasNewcomer = served.some(({ digest }) => digest === undefined);
+      let before = this.lastChange;
+      this.source.ask(watch.line, hasNewcomer, {
+        began: () => {
+          before = this.lastChange;
+          if (watch.phase === 'stale') watch.phase = 'running';
+        },
+        read: (intervals) => this.read(watch, intervals, before),
+        answer: (outcome) => this.answered(watch, served, outcome),
+      });
+    }
+  }
+
+  /** @param before the last change that the run has seen */
+  private read(watch: Watch, intervals: readonly KeyInterval[], before: Change): void {
+    if (watch.phase !== 'running') return;
+    if (hasMissed(intervals, before)) watch.phase = 'stale';
+    else this.track(watch, this.tree.size < MAX_INTERVALS ? intervals : cover(intervals, 2));
+  }
+
+  private answered(watch: Watch, served: readonly Subscriber[], outcome: QueryOutcome): void {
+    const { phase, subscribers } = watch;
+    if (phase === 'ended') return;
+    watch.phase = 'idle';
+    const answer = outcome.kind === 'answered' ? outcome.answer : undefined;
+    const digest = answer && createHash('sha256').update(answer).digest('base64');
+    for (const subscriber of served) {
+      if (!subscribers.has(subscriber)) continue;
+      if (answer === undefined || subscriber.client.behind) {
+        this.postpone(subscriber);
+        continue;
+      }
+      const differs = digest !== subscriber.digest;
+      subscriber.digest = digest;
+      if (!isSuccess(answer)) this.end(subscriber);
+      if (differs) send(subscriber.client, subscriber.number, answer);
+    }
+    if (watch.isAwaited || (phase === 'stale' && answer !== undefined)) this.invalidate(watch);
+  }
+
+  private postpone(subscriber: Subscriber): void {
+    this.postponed.add(subscriber);
+    if (!this.retry.running) this.retry.start(RETRY_MS);
+  }
+
+  private track(watch: Watch, intervals: readonly KeyInterval[]): void {
+    for (const node of watch.reads) this.tree.delete(node);
+    // Keys are slices of pages, which they must not keep in memory.
+    watch.reads = intervals.map(([from, to]) => this.tree.add(detached(from), detached(to), watch));
+  }
+
+  private end(subscriber: Subscriber): void {
+    const { client, number, watch } = subscriber;
+    this.postponed.delete(subscriber);
+    this.byClient.get(client)!.delete(number);
+    this.count--;
+    this.chars -= watch.line.length;
+    watch.subscribers.delete(subscriber);
+    if (watch.subscribers.size > 0) return;
+    watch.phase = 'ended';
+    this.track(watch, []);
+    this.dirty.delete(watch);
+    this.byLine.delete(watch.line);
+  }
+}
+
+function hasMissed(intervals: readonly KeyInterval[], before: Change): boolean {
+  let checked = 0;
+  for (let change = before.next; change !== undefined; change = change.next)
+    for (const write of change.writes)
+      if (++checked > MAX_CHECKED_WRITES || isCovered(intervals, keyOf(write))) return true;
+  return false;
+}
+
+function keyOf(write: string): string {
+  const tab = write.indexOf('\t');
+  return tab < 0 ? write : write.slice(0, tab);
+}
+
+function send(client: Client, watch: number, answer: string): void {
+  client.dispatch(EventId.watched, WatchResult, { watch, answer });
+}

@@ -1,0 +1,122 @@
+import type { Cluster, SyncDelivery, SyncView } from '../../ports/cluster.js';
+import { on } from '../../replication/sync-delivery.js';
+import { sameRing, type NodeId, type RingId } from '../../ring.js';
+import type { EngineClock } from './clock/engine-clock.js';
+import type { Capacity } from '../storage/quota.js';
+import { speakersOf } from './ports.js';
+import type { Version } from '../definition/version.js';
+import { Hello, MessageId, type CodeSummary } from '../wire/index.js';
+
+/** With so many times its capacity, a node that is absent could not return anyway. */
+const HOPELESS_FACTOR = 1.25;
+
+/** Learns during each synchronisation which code the members run, and what their clocks show. Those with an SDK from before tables say nothing. */
+export class Peers {
+  readonly delivery: SyncDelivery = on(MessageId.hello, Hello, ({ ring, code, clock }, from) => {
+    if (this.ring === undefined || !sameRing(ring, this.ring)) return;
+    this.summaryByNode.set(from, code);
+    this.summaries = [...this.summaryByNode.values()];
+    if (Number.isSafeInteger(code.capacity) && code.capacity! > 0) this.capacities.set(from, code.capacity!);
+    else this.capacities.delete(from);
+    if (clock !== undefined) this.clock.heard(from, clock);
+  });
+  private readonly summaryByNode = new Map<NodeId, CodeSummary>();
+  /** It outlasts the ring: a node that restarts has to find a state that it can hold. */
+  private readonly capacities = new Map<NodeId, number>();
+  private summaries: readonly CodeSummary[] = [];
+  private readonly own: CodeSummary;
+  private ring: RingId | undefined;
+  private announced = false;
+
+  constructor(
+    private readonly cluster: Cluster,
+    { number, spec, tables, commands, actions }: Version,
+    private readonly clock: EngineClock,
+    capacity: number | undefined,
+  ) {
+    this.own = {
+      version: number,
+      gone: spec.gone !== undefined,
+      capacity: tables && capacity,
+      names: tables && [...commands.keys(), ...actions.keys()],
+      tables: tables?.map(({ storedAs, shape, indexes }) => ({
+        name: storedAs,
+        shape,
+        indexes: indexes.map(({ signature }) => signature),
+        since: indexes.map(({ since }) => since),
+        derivations: indexes.map(({ derivation }) => derivation),
+      })),
+      cron: spec.cron ?? {},
+      durable: spec.durable === true,
+    };
+  }
+
+  /** The same list as long as it has not changed. */
+  get codes(): readonly CodeSummary[] {
+    return this.summaries;
+  }
+
+  /** Differs for each ring. */
+  get ringName(): string {
+    return `${this.ring?.representative}.${this.ring?.sequence}`;
+  }
+
+  /** True: a member has tables, and an SDK that knows no derived indexes, no clearing, and no schedules but its own. */
+  get hasEarlierRelease(): boolean {
+    return this.codes.some(({ tables, cron }) => tables !== undefined && cron === undefined);
+  }
+
+  /** True: no member runs the engine with an SDK from before tables. */
+  get allAnnounced(): boolean {
+    return speakersOf(this.cluster).every((node) => this.summaryByNode.has(node));
+  }
+
+  /** True: each member is known to lack a command or an action of this name. */
+  noneRuns(name: string): boolean {
+    return (
+      this.allAnnounced && this.codes.every(({ names }) => Array.isArray(names) && !names.includes(name))
+    );
+  }
+
+  /** The nodes of the cluster that are absent, or whose code fails the test. */
+  lacking(test: (code: CodeSummary) => boolean): NodeId[] {
+    const { nodes = [], view } = this.cluster;
+    return [...new Set([...nodes, ...view.members])].filter(
+      (node) => !this.summaryByNode.has(node) || !test(this.summaryByNode.get(node)!),
+    );
+  }
+
+  /** The capacity of the smallest node. @param heldBytes returns what the engines have now */
+  smallest(heldBytes: () => number): Capacity | undefined {
+    let least: Capacity | undefined;
+    for (const [node, bytes] of this.capacities) {
+      if (least !== undefined && (bytes - least.bytes || node - least.node) > 0) continue;
+      const counts =
+        this.summaryByNode.has(node) ||
+        (this.cluster.nodes?.includes(node) === true && heldBytes() < HOPELESS_FACTOR * bytes);
+      if (counts) least = { node, bytes };
+    }
+    return least;
+  }
+
+  init({ ring }: SyncView): void {
+    this.ring = ring;
+    this.announced = false;
+    this.summaryByNode.clear();
+    this.summaries = [];
+    this.clock.reset();
+  }
+
+  /** False: the send queue is full. */
+  announce(): boolean {
+    return (this.announced ||= this.cluster.multicast(MessageId.hello, Hello, {
+      ring: this.ring!,
+      code: this.own,
+      clock: this.clock.summary(),
+    }));
+  }
+}
+
+export function notOnAllNodes(lacking: readonly NodeId[]): string {
+  return `a migration needs every node to run its code, and these do not: ${lacking.join(', ')}`;
+}

@@ -1,0 +1,68 @@
+import type { Audit } from '../../ports/audit.js';
+import { Cluster } from '../../ports/cluster.js';
+import { Config } from '../../ports/config.js';
+import { Database } from '../../ports/database.js';
+import { ClientRouter } from '../../ports/front-end.js';
+import { NodeMemory } from '../../ports/node-memory.js';
+import { Outbox } from '../../ports/outbox.js';
+import { Clock, Counters, Logger, Random, Timers } from '../../ports/runtime.js';
+import { Sessions } from '../../ports/sessions.js';
+import { Stability } from '../../ports/stability.js';
+import { TimeLimits, type TimeLimit } from '../../ports/time-limits.js';
+import type { TokenOutbox } from '../../ports/token-hook.js';
+import { token } from '../../ports/token.js';
+import type { NodeId } from '../../ring.js';
+import { ActionFakes } from '../definition/action.js';
+import type { Injected } from '../definition/spec.js';
+import { ImportableEngines } from '../definition/source.js';
+import { RealTimeLimit } from '../handlers/time-limit/time-limit.js';
+
+/**
+ * Offered by a host that has no query threads, but whose queries wait for no write either. Without it, a query in the ring's thread
+ * waits until the node's latest state is safe: the tests of programs rely on that when they write on one node and read on another.
+ */
+export const StaleReads = token<true>('StaleReads');
+
+/** What every defined engine injects. */
+export const PORTS = {
+  Cluster,
+  Sessions,
+  Stability,
+  Outbox,
+  Config,
+  Clock,
+  Timers,
+  Random,
+  Logger,
+  Counters,
+  ClientRouter,
+  Database,
+};
+export const OPTIONAL_PORTS = { ActionFakes, ImportableEngines, NodeMemory, StaleReads, TimeLimits };
+export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;
+
+/** 128 random bits in hexadecimal. */
+export function randomId({ Random }: Ports): string {
+  return Array.from({ length: 4 }, () => Random.below(0xffffffff).toString(16).padStart(8, '0')).join('');
+}
+
+export function timeLimitOf(ports: Ports, limitMs: number): TimeLimit {
+  return ports.TimeLimits?.(limitMs) ?? new RealTimeLimit(limitMs);
+}
+
+/** The members that run the engine, as far as the executive tells. */
+export function speakersOf({ agreement, view }: Cluster): readonly NodeId[] {
+  return agreement?.custody?.speakers ?? view.members;
+}
+
+export function auditOf(ports: Ports): Audit | undefined {
+  return ports.Cluster.agreement?.audit;
+}
+
+/** Returns the function that has `listener` called at the next token, or soon if the executive cannot do that. */
+export function tokenTrigger(ports: Ports, listener: () => void): () => void {
+  const outbox: TokenOutbox = ports.Outbox;
+  if (outbox.atToken !== undefined) return () => outbox.atToken!(listener);
+  const timer = ports.Timers.timer(listener);
+  return () => void (timer.running || timer.start(0));
+}

@@ -1,0 +1,91 @@
+import type { KeyInterval } from '../handlers/read-set.js';
+import type { QueryOutcome } from '../wire/index.js';
+
+/** For the queries that wait on a node. A query counts somewhat more than its text. */
+const MAX_QUEUED_CHARS = 32 * 1024 * 1024;
+const QUERY_OVERHEAD_CHARS = 200;
+const UNAVAILABLE: QueryOutcome = { kind: 'unavailable' };
+
+export interface Query {
+  readonly line: string;
+  readonly linearizable: boolean;
+  readonly watcher: Watcher | undefined;
+  /** Must be called once. */
+  readonly answer: (outcome: QueryOutcome) => void;
+}
+
+/** Follows a run of a live query. */
+export interface Watcher {
+  /** The run sees all changes that were announced so far. */
+  began(): void;
+  /** @param intervals the keys that it has read, sorted and disjoint */
+  read(intervals: readonly KeyInterval[]): void;
+  answer(outcome: QueryOutcome): void;
+}
+
+export interface QuerySource {
+  /** Answers each of these queries, now or later. */
+  run(queries: readonly Query[]): void;
+  /** False: this node cannot send now. */
+  sendBarrier(): boolean;
+}
+
+/** Their clients have to ask again. */
+export function refuseQueries(queries: readonly Query[]): void {
+  for (const query of queries) query.answer(UNAVAILABLE);
+}
+
+/**
+ * The queries of this node's clients. A linearizable one first waits for a barrier through the ring, sent after it has arrived: by
+ * then this node has every command that was answered before (Raft's read index).
+ */
+export class Queries {
+  private ready: Query[] = [];
+  /** Those whose barrier is underway, and those that need the next one. */
+  private fenced: Query[] = [];
+  private readonly unfenced: Query[] = [];
+  private chars = 0;
+
+  constructor(private readonly source: QuerySource) {}
+
+  /** @param batched it may wait for other queries of this turn of the event loop */
+  add({ line, linearizable, watcher, answer }: Query, batched: boolean): void {
+    const chars = line.length + QUERY_OVERHEAD_CHARS;
+    if (this.chars + chars > MAX_QUEUED_CHARS) return answer(UNAVAILABLE);
+    this.chars += chars;
+    const query: Query = {
+      line,
+      linearizable,
+      watcher,
+      answer: (outcome) => ((this.chars -= chars), answer(outcome)),
+    };
+    if (linearizable) {
+      this.unfenced.push(query);
+      return this.fence();
+    }
+    if (this.ready.push(query) > 1) return;
+    if (batched) void Promise.resolve().then(() => this.run());
+    else this.run();
+  }
+
+  barrierDelivered(): void {
+    if (this.ready.length === 0) void Promise.resolve().then(() => this.run());
+    this.ready = this.ready.concat(this.fenced.splice(0));
+    this.fence();
+  }
+
+  /** The ring has changed. */
+  reset(): void {
+    for (const list of [this.ready, this.fenced, this.unfenced]) refuseQueries(list.splice(0));
+  }
+
+  private fence(): void {
+    if (this.fenced.length > 0 || this.unfenced.length === 0) return;
+    if (this.source.sendBarrier()) this.fenced = this.unfenced.splice(0);
+    else refuseQueries(this.unfenced.splice(0));
+  }
+
+  private run(): void {
+    if (this.ready.length > 0) this.source.run(this.ready.splice(0));
+  }
+}

@@ -1,0 +1,182 @@
+import { reportProblem } from '../../../diagnostics/problems.js';
+import type { SettingValues } from '../../definition/spec.js';
+import { resolve, type HandlerEnvironment } from '../../handlers/invocation.js';
+import type { Trials } from '../isolation/trials.js';
+import type { Ports } from '../ports.js';
+import type { Query } from '../queries.js';
+import { isDebuggerAttached } from '../../handlers/time-limit/debugger.js';
+import { readValue, writeValue } from '../../wire/values.js';
+import { handlerLimitMs, type Version } from '../../definition/version.js';
+import { SUSPECT, identityIn, success, withIdentity, withoutIdentity } from '../../wire/index.js';
+import {
+  answered,
+  failedQuery,
+  queryName,
+  type Evaluation,
+  type HeldView,
+  type Job,
+  type Lane,
+  type Report,
+} from '../../handlers/query-job.js';
+import { QueryThread, type ThreadOwner } from '../../workers/queries/query-thread.js';
+import { RingLane } from './ring-lane.js';
+import type { SafeVersion } from './safe-version.js';
+
+export interface ReadSource {
+  readonly safe: SafeVersion;
+  /** False: another part of the cluster may have a later state. */
+  isCurrent(): boolean;
+  now(): number;
+}
+
+/** Runs the queries that come to this node on its last safe version, and decides in which thread. docs/threads.md has the rules. */
+export class NodeReads {
+  /** For short and for long queries. Undefined: this node has no threads for them. */
+  private threads: readonly [QueryThread, QueryThread] | undefined;
+  /** By their time limits. */
+  private readonly ringLanes = new Map<number, RingLane>();
+  /** The queries that have asked for an injected object. */
+  private readonly bound = new Set<string>();
+
+  constructor(
+    private readonly version: Version,
+    private readonly environment: HandlerEnvironment,
+    private readonly ports: Ports,
+    private readonly source: ReadSource,
+    private readonly trials: Trials,
+  ) {
+    const owner: ThreadOwner = {
+      source: version.source,
+      timers: ports.Timers,
+      hold: this.hold,
+      report: this.report,
+      unusable: (reason, jobs) => this.stayHere(reason, jobs),
+    };
+    this.threads = ports.ImportableEngines && [new QueryThread(owner, false), new QueryThread(owner, true)];
+  }
+
+  get hasThreads(): boolean {
+    return this.threads !== undefined;
+  }
+
+  /** False: queries have to wait until a step is safe. */
+  get hasVersion(): boolean {
+    const { hold, store } = this.source.safe;
+    return hold !== undefined || store.isEmpty;
+  }
+
+  run(queries: readonly Query[]): void {
+    const jobs: Job[] = [];
+    for (const query of queries) {
+      const job = this.jobOf(query);
+      const known = this.withoutHandler(job);
+      if (known === undefined) jobs.push(job);
+      else job.done(known);
+    }
+    this.distribute(jobs);
+  }
+
+  readonly report = (report: Report): void => {
+    if (report.kind === 'log') this.ports.Logger[report.level](report.message);
+    else this.environment.threw(report.where, report.error, report.answered);
+  };
+
+  stop(): void {
+    for (const thread of this.threads ?? []) thread.stop();
+    reportProblem(this.ports.Database, this.version.spec.name, 'queries', undefined);
+  }
+
+  private readonly hold = (): HeldView | undefined => {
+    const { source } = this;
+    const { hold, store } = source.safe;
+    if (!source.isCurrent() || !this.hasVersion) return undefined;
+    const { versions } = store;
+    if (hold !== undefined) versions.share(hold);
+    const root = hold?.root ?? 0;
+    return {
+      arena: versions.arena,
+      root,
+      now: source.now(),
+      section: root === 0 ? (this.ports.Config.section as SettingValues) : undefined,
+      release: () => hold && versions.release(hold),
+    };
+  };
+
+  private jobOf(query: Query): Job {
+    const { line, watcher } = query;
+    const name = queryName(line);
+    const job: Job = {
+      line,
+      limitMs: this.version.queryTimeouts.get(name) ?? handlerLimitMs(this.version),
+      began: watcher && (() => watcher.began()),
+      done: ({ outcome, intervals }) => {
+        if (outcome === undefined) {
+          this.bound.add(name);
+          return this.distribute([job]);
+        }
+        if (intervals !== undefined) watcher!.read(intervals);
+        query.answer(outcome);
+      },
+    };
+    return job;
+  }
+
+  /** Undefined: its handler has to run. */
+  private withoutHandler({ line }: Job): Evaluation | undefined {
+    const { version, trials } = this;
+    const name = queryName(line);
+    if (!version.queries.has(name)) {
+      const refusal = resolve(line, version, 'query', 'none');
+      if (typeof refusal !== 'string') return undefined;
+      return answered(name === SUSPECT && this.noteSuspect(line) ? success() : refusal);
+    }
+    const verdict = trials.verdict({ kind: 'query', line, caller: '' });
+    if (verdict === 'run') return undefined;
+    return verdict === 'wait'
+      ? { outcome: { kind: 'waitsForIndex' } }
+      : failedQuery(line, verdict, this.report);
+  }
+
+  private noteSuspect(line: string): boolean {
+    try {
+      const call = writeValue((readValue(withoutIdentity(line)) as unknown[]).slice(1));
+      this.trials.suspect(withIdentity(identityIn(line), call));
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  private distribute(jobs: readonly Job[]): void {
+    const byLane = new Map<Lane, Job[]>();
+    for (const job of jobs) {
+      const lane = this.laneOf(job);
+      if (byLane.get(lane)?.push(job) === undefined) byLane.set(lane, [job]);
+    }
+    byLane.forEach((own, lane) => lane.run(own));
+  }
+
+  private laneOf({ line, limitMs }: Job): Lane {
+    const { version, ports, threads, ringLanes } = this;
+    const name = queryName(line);
+    // The time limit of a thread would end a query at its breakpoint.
+    if (threads !== undefined && !this.bound.has(name) && !isDebuggerAttached())
+      return threads[version.queryTimeouts.has(name) ? 1 : 0];
+    // Only a simulated ring can wait for a long query.
+    const ringLimitMs = ports.TimeLimits === undefined ? Math.min(limitMs, handlerLimitMs(version)) : limitMs;
+    if (!ringLanes.has(ringLimitMs))
+      ringLanes.set(ringLimitMs, new RingLane(version, this.environment, ports, ringLimitMs, this.hold));
+    return ringLanes.get(ringLimitMs)!;
+  }
+
+  private stayHere(reason: string, jobs: readonly Job[]): void {
+    const { name } = this.version.spec;
+    const waiting = this.threads?.flatMap((thread) => thread.stop()) ?? [];
+    this.threads = undefined;
+    reportProblem(this.ports.Database, name, 'queries', {
+      what: `The queries of the engine ${name} run in the thread of the ring, because another thread cannot load them: ${reason}`,
+      hint: 'There, a slow query delays all nodes. Define the engine once, at the top level of a module that any thread can import.',
+    });
+    this.distribute([...jobs, ...waiting]);
+  }
+}

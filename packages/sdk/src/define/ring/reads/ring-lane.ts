@@ -1,0 +1,76 @@
+import type { Timer } from '../../../ports/runtime.js';
+import type { TimeLimit } from '../../../ports/time-limits.js';
+import type { HandlerEnvironment } from '../../handlers/invocation.js';
+import { timeLimitOf, type Ports } from '../ports.js';
+import type { Version } from '../../definition/version.js';
+import {
+  SLICE_MS,
+  UNAVAILABLE,
+  type Evaluation,
+  type HeldView,
+  type Job,
+  type Lane,
+} from '../../handlers/query-job.js';
+import { QueryRunner } from '../../handlers/query-runner.js';
+
+type Thrown = Parameters<HandlerEnvironment['threw']>;
+
+/** Runs queries in the ring's thread, in slices and under a time limit: for hosts and for queries that can have no other thread. */
+export class RingLane implements Lane {
+  /** A number tells the time limit which job it sees again. */
+  private readonly queue: (readonly [job: Job, number: number])[] = [];
+  private jobs = 0;
+  private readonly runner: QueryRunner;
+  private readonly timeLimit: TimeLimit;
+  private readonly pause: Timer;
+  /** Present during a slice, which may be terminated halfway through a line of the log. */
+  private thrown: Thrown[] | undefined;
+
+  constructor(
+    version: Version,
+    private readonly environment: HandlerEnvironment,
+    private readonly ports: Ports,
+    limitMs: number,
+    private readonly hold: () => HeldView | undefined,
+  ) {
+    const threw = (...error: Thrown): void => void (this.thrown?.push(error) ?? environment.threw(...error));
+    this.runner = new QueryRunner(version, { ...environment, threw });
+    this.timeLimit = timeLimitOf(ports, limitMs);
+    this.pause = ports.Timers.timer(() => this.slice());
+  }
+
+  run(jobs: readonly Job[]): void {
+    for (const job of jobs) this.queue.push([job, this.jobs++]);
+    if (!this.pause.running) this.slice();
+  }
+
+  private slice(): void {
+    const { queue } = this;
+    const view = this.hold();
+    if (view === undefined) return queue.splice(0).forEach(([job]) => job.done(UNAVAILABLE));
+    const thrown: Thrown[] = (this.thrown = []);
+    const results = this.evaluate(view, thrown);
+    this.thrown = undefined;
+    view.release();
+    const done = queue.splice(0, results.length);
+    if (queue.length > 0) this.pause.start(1);
+    for (const error of thrown) this.environment.threw(...error);
+    done.forEach(([job], at) => (job.began?.(), job.done(results[at]!)));
+  }
+
+  private evaluate(view: HeldView, thrown: Thrown[]): Evaluation[] {
+    const { runner, timeLimit } = this;
+    const { Clock } = this.ports;
+    const results: Evaluation[] = [];
+    runner.open(view);
+    runner.runtime.limited(() => {
+      results.length = thrown.length = 0;
+      const until = Clock.now() + SLICE_MS;
+      for (const [{ line, began }, number] of this.queue) {
+        results.push(runner.evaluate(line, began !== undefined, () => timeLimit.begin(`query ${number}`)));
+        if (Clock.now() >= until) return;
+      }
+    }, timeLimit);
+    return results;
+  }
+}

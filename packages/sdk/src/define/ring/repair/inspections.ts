@@ -1,0 +1,185 @@
+import { attempt } from '../../../diagnostics/attempt.js';
+import { CsError } from '../../../diagnostics/cs-error.js';
+import { isAdministrator } from '../../../system/is-administrator.js';
+import type { Client } from '../../../ports/clients.js';
+import type { Cluster } from '../../../ports/cluster.js';
+import { failed } from '../../handlers/invocation.js';
+import { InvalidCallError } from '../../wire/limit-error.js';
+import type { Replica } from '../replica.js';
+import { encodeKey } from '../../storage/keys.js';
+import { writeLine } from '../../storage/keyspace.js';
+import { allSchemas, indexValues, named, rowCountOf, validRowPrefix } from '../../definition/catalog.js';
+import { indexKeys } from '../../handlers/index-view.js';
+import type { OpenTable } from '../../handlers/open-table.js';
+import { decodeRow, encodeRow, shapeOf } from '../../handlers/rows.js';
+import type { Runtime } from '../../handlers/runtime.js';
+import { Transaction } from '../../handlers/transaction.js';
+import { writeValue } from '../../wire/values.js';
+import {
+  InspectResponse,
+  RequestId,
+  success,
+  type InspectRequest,
+  type Inspection,
+  type Load,
+} from '../../wire/index.js';
+import { NO_ADMINISTRATOR, load, refusing, schemaNamed } from '../../handlers/repaired-rows.js';
+import { StoreSnapshot } from '../../storage/store-snapshot.js';
+import type { EngineSchema, LoadTrial } from '../../wire/repair-types.js';
+
+/** Each keeps the pages in memory that the table has had. */
+const MAX_SNAPSHOTS = 4;
+const MAX_FOUND_ROWS = 1000;
+const MAX_FOUND_BYTES = 256 * 1024;
+
+type Result = readonly [value: unknown, lines?: string];
+
+/** Answers an administrator's tools from this node's copy, also without quorum. It changes nothing. */
+export class Inspections {
+  private readonly snapshots = new Map<Client, StoreSnapshot>();
+
+  constructor(
+    private readonly runtime: Runtime,
+    private readonly replica: Replica,
+    private readonly cluster: Cluster,
+  ) {}
+
+  answer({ number, inspection }: InspectRequest, client: Client): void {
+    const isRead = inspection?.kind === 'get' || inspection?.kind === 'find' || inspection?.kind === 'try';
+    const response = isRead
+      ? this.inTransaction(`inspection ${client.id} ${number}`, (transaction) =>
+          this.read(inspection, client, transaction),
+        )
+      : responseOf(() => this.describe(inspection, client));
+    if (response === undefined) client.respond(RequestId.inspect, CsError.TRY_AGAIN);
+    else client.respond(RequestId.inspect, CsError.OK, InspectResponse, response);
+  }
+
+  disconnected(client: Client): void {
+    this.snapshots.delete(client);
+  }
+
+  /** For what runs migrations, which are the author's code. Undefined: it has to be repeated. */
+  private inTransaction(
+    job: string,
+    work: (transaction: Transaction) => Result,
+  ): InspectResponse | undefined {
+    const { runtime } = this;
+    const { store, catalog, now } = this.replica.tables;
+    let response: InspectResponse | undefined;
+    const isFinished = runtime.limited(() => {
+      const transaction = new Transaction(store, catalog, now, undefined);
+      response = responseOf(() => (runtime.timeLimit.begin(job), work(transaction)));
+      if (transaction.blocked !== undefined) response = undefined;
+    });
+    return isFinished ? response : undefined;
+  }
+
+  private describe(inspection: Inspection, client: Client): Result {
+    if (inspection?.kind === 'schema') return [this.schema];
+    if (inspection?.kind === 'snapshot') return this.snapshot(inspection.table, client);
+    const snapshot = this.snapshots.get(client);
+    if (inspection?.kind !== 'read' || snapshot === undefined)
+      throw new InvalidCallError('this node cannot answer that');
+    const lines = snapshot.read(inspection.part === 'log' ? 'log' : 'pages');
+    if (lines === '' && inspection.part !== 'log') this.snapshots.delete(client);
+    return [undefined, lines];
+  }
+
+  private get schema(): EngineSchema {
+    const { schemas, version } = this.runtime;
+    const internal = [...version.commands].filter(([, handler]) => handler.internal);
+    return {
+      tables: allSchemas(schemas, this.replica.tables.catalog).map(({ name, storedAs, indexes }) => ({
+        name,
+        storedAs,
+        indexes: indexes.map(({ fields }) => fields),
+      })),
+      internal: Object.fromEntries(internal.map(([name, { run }]) => [name, Math.max(0, run.length - 1)])),
+    };
+  }
+
+  private snapshot(name: string, client: Client): Result {
+    const { store, catalog } = this.replica.tables;
+    const { storedAs } = schemaNamed(this.runtime.schemas, catalog, name);
+    this.snapshots.delete(client);
+    if (this.snapshots.size >= MAX_SNAPSHOTS)
+      throw new InvalidCallError(`${MAX_SNAPSHOTS} exports are running on this node: wait for one to end`);
+    const prefix = validRowPrefix(named(catalog.tables, storedAs) ?? { name: storedAs });
+    this.snapshots.set(client, new StoreSnapshot(store, prefix));
+    return [{ prefix, size: rowCountOf(store, storedAs), isCurrent: this.cluster.quorate }];
+  }
+
+  private read(
+    inspection: Inspection & { kind: 'get' | 'find' | 'try' },
+    client: Client,
+    transaction: Transaction,
+  ): Result {
+    if (inspection.kind === 'try') return [this.tryLoad(inspection, client, transaction)];
+    const schema = schemaNamed(this.runtime.schemas, transaction.catalog, inspection.table);
+    const table = transaction.open(schema);
+    if (inspection.kind === 'get')
+      return [
+        { shape: schema.shape },
+        lineOf(
+          table,
+          refusing(() => encodeKey(inspection.key)),
+        ),
+      ];
+    const { where, after, limit = MAX_FOUND_ROWS } = inspection;
+    const names = Object.keys(where);
+    const index = schema.indexes.find(({ fields }) =>
+      names.every((name) => fields.slice(0, names.length).includes(name)),
+    );
+    if (index === undefined || names.length === 0) {
+      const all = schema.indexes.map(({ fields }) => `(${fields.join(', ')})`).join(', ') || 'none';
+      throw new InvalidCallError(
+        `no index of ${schema.name} begins with ${names.join(' and ')}: it has ${all}`,
+      );
+    }
+    const prefix = index.fields.slice(0, names.length).map((field) => where[field]);
+    for (let rows = Math.min(limit, MAX_FOUND_ROWS); ; rows >>= 1) {
+      const { keys, next } = refusing(() =>
+        indexKeys(transaction, table, index, { prefix, after, limit: rows }),
+      );
+      const bytes = keys.reduce((sum, key) => sum + Buffer.byteLength(key + table.stored(key)!), 0);
+      if (bytes <= MAX_FOUND_BYTES || rows === 1)
+        return [{ shape: schema.shape, next }, keys.map((key) => lineOf(table, key)).join('\n')];
+    }
+  }
+
+  private tryLoad(request: Load, client: Client, transaction: Transaction): LoadTrial {
+    if (!isAdministrator(client)) throw new InvalidCallError(NO_ADMINISTRATOR);
+    const uniqueValues = request.rows.map((): [string, string][] => []);
+    const counts = load(transaction, this.runtime.schemas, request, (at, row, { indexes }) => {
+      for (const index of indexes) {
+        const values = indexValues(index, row);
+        if (index.unique && values !== undefined)
+          uniqueValues[at]!.push([index.fields.join(' and '), values]);
+      }
+    });
+    transaction.close();
+    return { ...counts, growthBytes: transaction.writes.growth, uniqueValues };
+  }
+}
+
+function responseOf(work: () => Result): InspectResponse {
+  try {
+    const [value, lines = ''] = work();
+    return { answer: success(writeValue(value)), lines };
+  } catch (error) {
+    return { answer: failed(error, true), lines: '' };
+  }
+}
+
+/** The row in the shape of this code, or as it is stored if a migration fails on it. Empty: there is none. */
+function lineOf(table: OpenTable, key: string): string {
+  const { schema } = table;
+  const stored = table.stored(key);
+  if (stored === undefined) return '';
+  const isEarlier = shapeOf(stored) < schema.migrations.length;
+  return writeLine(
+    key,
+    (isEarlier && attempt(() => encodeRow(decodeRow(schema, stored), schema.shape))) || stored,
+  );
+}

@@ -1,0 +1,150 @@
+import { inspect } from 'node:util';
+import { isAdministrator } from '../../../system/is-administrator.js';
+import type { Client } from '../../../ports/clients.js';
+import { invalid, resolve } from '../../handlers/invocation.js';
+import { enforce, type Trials } from '../isolation/trials.js';
+import { InvalidCallError } from '../../wire/limit-error.js';
+import type { Ports } from '../ports.js';
+import type { Replica } from '../replica.js';
+import { encodeKey } from '../../storage/keys.js';
+import { Prefix } from '../../storage/keyspace.js';
+import { dropDerived, named, schemaOf } from '../../definition/catalog.js';
+import type { Reply } from '../tables/machine.js';
+import type { Runtime } from '../../handlers/runtime.js';
+import type { Transaction } from '../../handlers/transaction.js';
+import { writeValue } from '../../wire/values.js';
+import { isSuccess, success, type Repair } from '../../wire/index.js';
+import { NO_ADMINISTRATOR, load, refusing, schemaNamed } from '../../handlers/repaired-rows.js';
+
+/** What the log is to say once a call is committed. */
+type Note = { readonly what: string } | { readonly table: string; readonly rows: number };
+
+interface Outcome {
+  readonly answer: string;
+  /** Undefined: nothing has changed. */
+  readonly note: Note | undefined;
+}
+
+/** Runs an administrator's changes as ordinary transactions, and logs them. */
+export class Repairs {
+  /** By the client and the number of a call whose record is underway. */
+  private readonly notes = new Map<string, Note & { readonly client: Client }>();
+  /** The rows that each client has imported, by table: one line for each call would flood the log. */
+  private readonly imports = new Map<Client, Map<string, number>>();
+
+  constructor(
+    private readonly runtime: Runtime,
+    private readonly ports: Ports,
+    private readonly replica: Replica,
+    private readonly trials: Trials,
+  ) {}
+
+  /** Returns the answer. */
+  run(transaction: Transaction, callNumber: number, repair: Repair): string {
+    const client = this.ports.Sessions.client(this.replica.tables.callers.get(transaction.caller!)!.session!);
+    if (client === undefined || !isAdministrator(client)) return invalid(NO_ADMINISTRATOR);
+    const name = `${client.id} ${callNumber}`;
+    this.notes.delete(name);
+    const { answer, note } =
+      repair?.kind === 'run' ? this.runInternal(transaction, repair) : this.change(transaction, repair);
+    if (note !== undefined) this.notes.set(name, { client, ...note });
+    return answer;
+  }
+
+  /** A record of this node was committed. */
+  committed(replies: readonly Reply[]): void {
+    if (this.notes.size === 0) return;
+    for (const { session, first, answers } of replies)
+      answers.forEach((answer, at) => {
+        const note = this.notes.get(`${session.client} ${first + at}`);
+        if (note === undefined || !isSuccess(answer)) return;
+        if ('what' in note) this.log(note.client, note.what);
+        else this.imported(note.client, note.table, note.rows);
+      });
+    this.notes.clear();
+  }
+
+  disconnected(client: Client): void {
+    for (const [table, rows] of this.imports.get(client) ?? [])
+      this.log(client, `has imported ${rows} rows into ${table}`);
+    this.imports.delete(client);
+  }
+
+  private change(transaction: Transaction, repair: Exclude<Repair, { kind: 'run' }>): Outcome {
+    const { schemas } = this.runtime;
+    if (!['set', 'delete', 'load', 'drop'].includes(repair?.kind))
+      throw new InvalidCallError('this node knows no such repair');
+    if (repair.kind === 'drop') return this.drop(transaction, repair.table);
+    const schema = schemaNamed(schemas, transaction.catalog, repair.table);
+    const table = schema.name;
+    if (repair.kind === 'load') {
+      if (!Array.isArray(repair.rows) || !repair.rows.every((row) => Array.isArray(row)))
+        throw new InvalidCallError('each row is a list of a key, a row and a shape');
+      const counts = load(transaction, schemas, repair);
+      const rows = counts.added + counts.replaced;
+      return { answer: success(writeValue(counts)), note: rows > 0 ? { table, rows } : undefined };
+    }
+    const key = refusing(() => encodeKey(repair.key));
+    const open = transaction.open(schema);
+    if (open.stored(key) === undefined && (repair.kind === 'delete' || !repair.create))
+      return { answer: success(writeValue(false)), note: undefined };
+    if (repair.kind === 'delete') open.delete(key);
+    else load(transaction, schemas, { table: repair.table, rows: [[repair.key, repair.row]], replace: true });
+    const row = `the row ${inspect(repair.key, { breakLength: Infinity, maxStringLength: 200 })} of ${table}`;
+    return {
+      answer: success(writeValue(true)),
+      note: { what: `has ${repair.kind === 'set' ? 'set' : 'deleted'} ${row}` },
+    };
+  }
+
+  /** The first call clears the table. The answer is true when a later one has removed it. */
+  private drop(transaction: Transaction, name: string): Outcome {
+    const { storedAs } = schemaNamed(this.runtime.schemas, transaction.catalog, name);
+    const lacking = this.replica.peers.lacking(({ tables }) => named(tables, storedAs) === undefined);
+    if (lacking.length > 0)
+      throw new InvalidCallError(
+        `a table is dropped only if no node declares it, and these do or are absent: ${lacking.join(', ')}`,
+      );
+    if (transaction.catalog.hasEarlierRelease === true)
+      throw new InvalidCallError('no table is dropped while a node runs an earlier release of Coterie');
+    const open = transaction.open(schemaOf(named(transaction.catalog.tables, storedAs)!));
+    const { size } = open;
+    if (size > 0) {
+      open.clear(true);
+      return {
+        answer: success(writeValue(false)),
+        note: { what: `has deleted all ${size} rows of ${storedAs}` },
+      };
+    }
+    transaction.writes.put(Prefix.rowCount + storedAs, undefined);
+    transaction.alter((catalog) => {
+      const table = named(catalog.tables, storedAs)!;
+      dropDerived(catalog, table);
+      catalog.dropped.push(...table.indexes.map(({ id }) => id));
+      catalog.tables.splice(catalog.tables.indexOf(table), 1);
+    });
+    return { answer: success(writeValue(true)), note: { what: `has dropped the table ${storedAs}` } };
+  }
+
+  private runInternal(transaction: Transaction, { command, args }: Repair & { kind: 'run' }): Outcome {
+    const { runtime } = this;
+    if (runtime.version.commands.get(command)?.internal !== true || !Array.isArray(args))
+      throw new InvalidCallError('the code of this node has no such internal command');
+    const line = writeValue([command, ...(args as unknown[])]);
+    enforce(this.trials.verdict({ kind: 'command', line, caller: transaction.caller! }), transaction);
+    const invocation = resolve(line, runtime.version, 'timer', 'none');
+    const answer = typeof invocation === 'string' ? invocation : runtime.answer(invocation);
+    return { answer, note: { what: `has run the internal command ${command}` } };
+  }
+
+  private imported(client: Client, table: string, rows: number): void {
+    const tables = this.imports.get(client) ?? new Map<string, number>();
+    if (!tables.has(table)) this.log(client, `has begun to import rows into ${table}`);
+    this.imports.set(client, tables.set(table, (tables.get(table) ?? 0) + rows));
+    if (this.ports.Sessions.client(this.ports.Sessions.of(client)) === undefined) this.disconnected(client);
+  }
+
+  private log({ uid, pid }: Client, what: string): void {
+    this.ports.Logger.info(`an administrator ${what}`, uid < 0 ? {} : { uid, pid });
+  }
+}

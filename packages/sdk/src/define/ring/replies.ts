@@ -1,0 +1,19 @@
+import type { Client } from '../../ports/clients.js';
+import { Again, AnswerBatch, EventId, callsIn, inBatches, type CallBatch } from '../wire/index.js';
+
+/** These calls have certainly changed nothing. The client sends again all that have no answer. */
+export function refuse(client: Client, firstCall: number, refusedCalls: number, waitReason?: string): void {
+  client.dispatch(EventId.again, Again, { firstCall, refusedCalls, waitReason });
+}
+
+export function refuseBatch(client: Client, { firstCall, lines }: CallBatch): void {
+  refuse(client, firstCall, callsIn(lines).length);
+}
+
+/** @param safe false: the calls may be lost, so the client has to ask again */
+export function reply(client: Client, first: number, answers: readonly string[], safe: boolean): void {
+  if (!safe) return refuse(client, 0, 0);
+  inBatches(answers, (lines, from) =>
+    client.dispatch(EventId.answers, AnswerBatch, { firstCall: first + from, lines }),
+  );
+}

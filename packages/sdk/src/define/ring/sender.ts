@@ -1,0 +1,95 @@
+import { CsError } from '../../diagnostics/cs-error.js';
+import type { Client } from '../../ports/clients.js';
+import { sameRing, type RingId } from '../../ring.js';
+import type { EngineClock } from './clock/engine-clock.js';
+import type { Form, StepSender } from './form.js';
+import { tokenTrigger, type Ports } from './ports.js';
+import type { Replica } from './replica.js';
+import { MessageId, Step, stepOf, type StepBody } from '../wire/index.js';
+
+/** Sends this node's steps to the ring, preceded by its settings if the members do not have them yet. */
+export class Sender implements StepSender {
+  readonly requestToken: () => void;
+  /** The last ring to which this node has sent a step. */
+  private announcedTo: RingId | undefined;
+  /** This node's settings, until the members have them. `sent` is the ring on which they are in flight. */
+  private proposal: { readonly text: string; sent?: RingId } | undefined;
+
+  /** The replica and the form are created later, because they need a sender. */
+  constructor(
+    private readonly ports: Ports,
+    private readonly clock: EngineClock,
+    private readonly replica: () => Replica,
+    private readonly form: () => Form,
+  ) {
+    this.requestToken = tokenTrigger(ports, () => form().atToken());
+  }
+
+  /** The reason why this node cannot send a step now, or undefined if it can. */
+  get refusal(): CsError | undefined {
+    if (!this.isCurrent() || !this.clock.isReady) return CsError.TRY_AGAIN;
+    const { disks = 'ok' } = this.replica().sync;
+    return disks === 'ok' ? undefined : disks === 'missing' ? CsError.NOT_SUPPORTED : CsError.NO_SPACE;
+  }
+
+  readonly writable = (): boolean => this.refusal === undefined;
+
+  readonly isCurrent = (): boolean => {
+    const { Cluster } = this.ports;
+    return this.replica().complete && !Cluster.synchronising && Cluster.quorate;
+  };
+
+  readonly now = (): number => this.clock.now();
+
+  readonly send = (body: StepBody, client?: Client): void => {
+    const { proposal } = this;
+    const { ring } = this.ports.Cluster.view;
+    if (proposal !== undefined && (proposal.sent === undefined || !sameRing(proposal.sent, ring))) {
+      proposal.sent = ring;
+      this.transmit({ kind: 'settings', json: proposal.text });
+    }
+    this.announcedTo = ring;
+    if (this.clock.startsProvisionally) this.transmit({ kind: 'provisional', isProvisional: true });
+    this.transmit(body, client);
+  };
+
+  /** Sends the step only if this node may write, and returns whether it has. */
+  trySend(body: StepBody, client?: Client): boolean {
+    if (!this.writable()) return false;
+    this.send(body, client);
+    return true;
+  }
+
+  /** Tells a new ring this node's time, version and settings. An engine that nobody has used stays silent. */
+  announce(): void {
+    const { announcedTo } = this;
+    const isAnnounced = announcedTo !== undefined && sameRing(announcedTo, this.ports.Cluster.view.ring);
+    if (this.replica().machine.started && !isAnnounced) this.send({ kind: 'tick', isBarrier: false });
+  }
+
+  /** Sends these settings before the next step. */
+  propose(section: unknown): void {
+    this.proposal = { text: JSON.stringify(section) };
+    this.announcedTo = undefined;
+  }
+
+  /** Called when settings from this node are delivered. Refused settings are sent again. */
+  settingsDelivered(json: string, isApplied: boolean): void {
+    if (json === this.proposal?.text) this.proposal = isApplied ? undefined : { text: json };
+  }
+
+  /** Sends this step alone. */
+  transmit(body: StepBody, client?: Client): void {
+    const { Cluster, Outbox, Random, Sessions } = this.ports;
+    const { ring } = Cluster.view;
+    const header = {
+      sequence: ring.sequence,
+      now: this.clock.now(),
+      representative: ring.representative,
+      version: this.form().stepVersion,
+      seed: Random.below(0xffffffff),
+      session: client === undefined ? { node: Cluster.nodeId, life: 0, client: 0 } : Sessions.of(client),
+    };
+    Outbox.send(MessageId.step, Step, stepOf(header, body));
+  }
+}

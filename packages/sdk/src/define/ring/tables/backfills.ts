@@ -1,0 +1,127 @@
+import { describe } from '../../handlers/invocation.js';
+import { prefixEnd, successor } from '../../storage/keyspace.js';
+import type { WriteSet } from '../../storage/write-set.js';
+import type { Batch } from './batch.js';
+import {
+  indexValues,
+  named,
+  type Backfill,
+  type Catalog,
+  type CatalogIndex,
+  type CatalogTable,
+  type DerivedIndex,
+} from '../../definition/catalog.js';
+import { firstPending, pendingPrefix } from '../../handlers/derived-entries.js';
+import { OpenTable } from '../../handlers/open-table.js';
+import { decodeRow, encodeRow, inRow, shapeOf, storedRow } from '../../handlers/rows.js';
+import { storedIn, type TableSchema } from '../../definition/table-schema.js';
+
+/** One transaction of a pass over a table ends after so many rows, or characters read, or bytes written. */
+const SLICE_ROWS = 100;
+const SLICE_CHARS = 64 * 1024;
+const SLICE_BYTES = 2000;
+const RETRY_MS = 5000;
+const MAX_ERROR_CHARS = 500;
+
+/** The build of an index, or without one the migration of a table. */
+export interface Task {
+  readonly schema: TableSchema;
+  readonly table: CatalogTable;
+  readonly index: CatalogIndex | undefined;
+  readonly backfill: Backfill;
+  /** True: it visits only the pending rows of a derived index, and has no progress in the catalog. */
+  readonly isCatchUp?: boolean;
+}
+
+/** What this code can do for the catalog, in its order. */
+export function tasksOf({ tables }: Catalog, schemas: readonly TableSchema[]): Task[] {
+  const tasks: Task[] = [];
+  for (const table of tables) {
+    const schema = storedIn(schemas, table.name);
+    if (schema === undefined || table.clearing !== undefined) continue;
+    const before = tasks.length;
+    for (const index of table.derived ?? []) {
+      if (!schema.indexes.some(({ derivation }) => derivation === index.derivation)) continue;
+      if (index.backfill !== undefined) tasks.push({ schema, table, index, backfill: index.backfill });
+      else if (index.hasPending === true)
+        tasks.push({ schema, table, index, backfill: { cursor: '' }, isCatchUp: true });
+    }
+    // A migration relies on the derived indexes for its unique fields.
+    if (table.backfill !== undefined && tasks.length === before)
+      tasks.push({ schema, table, index: undefined, backfill: table.backfill });
+    for (const index of table.indexes)
+      if (index.backfill !== undefined) tasks.push({ schema, table, index, backfill: index.backfill });
+  }
+  return tasks;
+}
+
+export function titleOf({ schema, index }: Task): string {
+  return index === undefined
+    ? `the migration of ${schema.name}`
+    : `the index of ${schema.name} on ${index.fields.join(', ')}`;
+}
+
+/** Runs the next slice of a task. */
+export function advance(batch: Batch, task: Task): void {
+  const { cursor, retryAt } = task.backfill;
+  const place = task.isCatchUp === true ? firstPending(batch.writes, task.index as DerivedIndex) : cursor;
+  const result = batch.transact(`${titleOf(task)} ${place} ${retryAt}`, '', ({ writes }) =>
+    slice(writes, task),
+  );
+  batch.alter(({ tables }) => {
+    const table = named(tables, task.table.name)!;
+    const subject =
+      [...table.indexes, ...(table.derived ?? [])].find(({ id }) => id === task.index?.id) ?? table;
+    if (typeof result !== 'string') {
+      const error = describe(result.error).message.slice(0, MAX_ERROR_CHARS);
+      subject.backfill = { cursor, error, retryAt: batch.now + RETRY_MS };
+      if (error !== task.backfill.error) batch.errors.push([titleOf(task), result.error, false]);
+    } else if (task.isCatchUp === true) (subject as DerivedIndex).hasPending = result !== '';
+    else if (result !== '') subject.backfill = { cursor: result };
+    else {
+      delete subject.backfill;
+      if (subject === table) table.oldestShape = table.shape;
+    }
+  });
+}
+
+/** Visits the next keys with a prefix, which it leaves out. Returns the next cursor, or nothing at their end. */
+export function visitSlice(
+  writes: WriteSet,
+  prefix: string,
+  cursor: string,
+  visit: (key: string, value: string) => void,
+): string {
+  for (
+    let rows = 0, chars = 0;
+    rows < SLICE_ROWS && chars < SLICE_CHARS && writes.bytes < SLICE_BYTES;
+    rows++
+  ) {
+    const pair = writes.seek(prefix + cursor, prefixEnd(prefix));
+    if (pair === undefined) return '';
+    const key = pair[0].slice(prefix.length);
+    visit(key, pair[1]);
+    chars += pair[1].length;
+    cursor = successor(key);
+  }
+  return cursor;
+}
+
+function slice(writes: WriteSet, { schema, table, index, backfill, isCatchUp }: Task): string {
+  const open = new OpenTable(schema, table, writes, false);
+  const derived = open.derived.find(({ id }) => id === index?.id);
+  const prefix = isCatchUp === true ? pendingPrefix(derived!) : open.prefix;
+  const cursor = visitSlice(writes, prefix, backfill.cursor, (key, stored) =>
+    inRow(key, () => {
+      if (derived !== undefined) open.derive(derived, key);
+      else if (index !== undefined)
+        open.reindex(index, key, undefined, indexValues(index, storedRow(stored)));
+      else if (shapeOf(stored) < table.shape) {
+        open.write(key, stored, encodeRow(decodeRow(schema, stored, table.shape), table.shape));
+        open.claimDerived(key, table.shape);
+      }
+    }),
+  );
+  open.close();
+  return cursor;
+}

@@ -1,0 +1,164 @@
+import type { Clock } from '../../../ports/runtime.js';
+import type { Emitted } from '../../handlers/invocation.js';
+import { LimitError } from '../../wire/limit-error.js';
+import { Quota, SHORT_ANSWER_CHARS } from '../../storage/quota.js';
+import { Prefix } from '../../storage/keyspace.js';
+import { WriteSet } from '../../storage/write-set.js';
+import { MAX_VALUE_BYTES } from '../../wire/values.js';
+import { ANSWER_UNDER_KEY } from '../../wire/index.js';
+import {
+  alterCatalog,
+  hasDerived,
+  noteMaintained,
+  type Catalog,
+  type DerivedIndex,
+} from '../../definition/catalog.js';
+import { firstPending } from '../../handlers/derived-entries.js';
+import type { TableMachine } from './machine.js';
+import type { CallGroup, CommitRecord } from './record.js';
+import type { Runtime } from '../../handlers/runtime.js';
+import { Transaction } from '../../handlers/transaction.js';
+
+/** A batch takes no further transaction with so many bytes, which leave at one visit of the token. */
+const BATCH_BYTES = 20_000;
+/** For each kind of work in a batch. */
+const PHASE_MS = 4;
+/** The largest value with its keys. After a full batch, it still fits into a message. */
+const MAX_TRANSACTION_BYTES = MAX_VALUE_BYTES + 16_000;
+const GROUP_BYTES = 80;
+
+export interface Aborted {
+  readonly error: unknown;
+  /** As in `Transaction`. */
+  readonly blocked: string | undefined;
+}
+
+/** The transactions that become one record. Each sees the effects of those before it. Nothing outside changes. */
+export class Batch {
+  readonly writes: WriteSet;
+  /** For the log, once the record is committed. */
+  readonly errors: (readonly [where: string, error: unknown, answered: boolean])[] = [];
+  /** For the statistics. */
+  readonly outcomes: (readonly [command: string, failed: boolean, arrived: number])[] = [];
+  catalog: Catalog;
+  /** The transactions that have ended. */
+  count = 0;
+  private readonly groups: CallGroup[] = [];
+  private readonly answers: string[] = [];
+  private readonly events: Emitted[] = [];
+  private readonly usedBytes: number;
+  private knownQuota: Quota | undefined;
+  private otherBytes = 0;
+  private phase = { bytes: BATCH_BYTES, until: Infinity };
+
+  constructor(
+    readonly machine: TableMachine,
+    readonly runtime: Runtime,
+    private readonly clock: Clock,
+    readonly now: number,
+    private readonly maxCount = Infinity,
+  ) {
+    this.writes = new WriteSet(machine.store);
+    this.catalog = machine.catalog;
+    this.usedBytes = Number(machine.store.get(Prefix.usedBytes) ?? 0);
+  }
+
+  get quota(): Quota {
+    return (this.knownQuota ??= new Quota(this.machine.store, this.runtime.limits));
+  }
+
+  get hasRoom(): boolean {
+    const { phase } = this;
+    return (
+      this.count < this.maxCount &&
+      this.writes.bytes + this.otherBytes < phase.bytes &&
+      this.clock.now() < phase.until
+    );
+  }
+
+  /** The next kind of work may fill the batch up to this share, so that it does not starve those after it. */
+  beginPhase(share: number): void {
+    this.phase = { bytes: BATCH_BYTES * share, until: this.clock.now() + PHASE_MS };
+  }
+
+  /**
+   * Runs `body` atomically, and returns its answer.
+   * @param job the same in each attempt
+   * @param attempts how often it may exceed the time limit
+   */
+  transact(
+    job: string,
+    caller: string,
+    body: (transaction: Transaction) => string,
+    attempts = 1,
+  ): string | Aborted {
+    const { runtime } = this;
+    const transaction = (runtime.transaction = new Transaction(this.writes, this.catalog, this.now, caller));
+    try {
+      runtime.timeLimit.begin(job, attempts);
+      const answer = body(transaction);
+      transaction.close();
+      return this.accept(transaction, answer);
+    } catch (error) {
+      return { error, blocked: transaction.blocked };
+    } finally {
+      runtime.transaction = undefined;
+      this.count++;
+    }
+  }
+
+  addAnswer(answer: string): void {
+    this.answers.push(answer);
+    this.otherBytes += Buffer.byteLength(answer) + 1;
+  }
+
+  addGroup(group: CallGroup): void {
+    this.groups.push(group);
+    this.otherBytes += GROUP_BYTES;
+  }
+
+  /** `change` gets a copy of the catalog. */
+  alter(change: (catalog: Catalog) => void): void {
+    this.catalog = alterCatalog(this.writes, change);
+  }
+
+  record(): CommitRecord {
+    const { groups, answers, events, writes } = this;
+    if (hasDerived(this.catalog) && groups.length + writes.bytes > 0) this.noteDerived();
+    if (writes.growth !== 0) writes.put(Prefix.usedBytes, `${this.usedBytes + writes.growth}`);
+    return { groups, answers, events, writes: writes.lines() };
+  }
+
+  /** Tells the other nodes that the derived indexes are maintained, and which of them have pending rows. */
+  private noteDerived(): void {
+    const { writes } = this;
+    const all = ({ tables }: Catalog): DerivedIndex[] => tables.flatMap(({ derived = [] }) => derived);
+    const hasPending = (index: DerivedIndex): boolean => firstPending(writes, index) !== undefined;
+    noteMaintained(writes);
+    if (all(this.catalog).some((index) => hasPending(index) !== (index.hasPending === true)))
+      this.alter((catalog) => all(catalog).forEach((index) => (index.hasPending = hasPending(index))));
+  }
+
+  /** Returns the answer for the record. @throws LimitError if the transaction exceeds a limit */
+  private accept(
+    { writes, events, hasBriefKey, storesAnswer, catalog }: Transaction,
+    result: string,
+  ): string {
+    let eventBytes = 0;
+    for (const [name, line] of events) eventBytes += Buffer.byteLength(JSON.stringify(name) + line) + 2;
+    const room = MAX_TRANSACTION_BYTES - writes.bytes - eventBytes;
+    const answer = storesAnswer && Buffer.byteLength(result) > room ? ANSWER_UNDER_KEY : result;
+    if (Buffer.byteLength(answer) > room)
+      throw new LimitError(
+        'TOO_LARGE',
+        `its changes, events and answer have more than ${MAX_VALUE_BYTES} bytes`,
+      );
+    if (answer.length > SHORT_ANSWER_CHARS) this.quota.admitAnswer(writes, answer);
+    if (writes.bytes > 0) this.quota.admit(this.writes, writes, hasBriefKey);
+    this.writes.absorb(writes);
+    this.catalog = catalog;
+    for (const event of events) this.events.push(event);
+    this.otherBytes += eventBytes;
+    return answer;
+  }
+}

@@ -1,0 +1,104 @@
+import type { Peers } from '../peers.js';
+import { firstWith } from '../../storage/keyspace.js';
+import type { WriteSet } from '../../storage/write-set.js';
+import type { TableSummary } from '../../wire/index.js';
+import {
+  dropDerived,
+  named,
+  rowPrefix,
+  type Catalog,
+  type CatalogIndex,
+  type CatalogTable,
+} from '../../definition/catalog.js';
+import { presenceKey } from '../../handlers/derived-entries.js';
+import type { DeclaredIndex, TableSchema } from '../../definition/table-schema.js';
+
+/** Changes a copy of the catalog. */
+export type CatalogChange = (catalog: Catalog, writes: WriteSet) => void;
+
+/** The next step that brings the catalog in line with this node's code. Undefined: it is. */
+export function nextChange(
+  catalog: Catalog,
+  schemas: readonly TableSchema[],
+  peers: Peers,
+): CatalogChange | undefined {
+  const { hasEarlierRelease } = peers;
+  if (hasEarlierRelease !== (catalog.hasEarlierRelease === true))
+    return (copy) => {
+      copy.hasEarlierRelease = hasEarlierRelease || undefined;
+      for (const table of copy.tables) dropDerived(copy, table);
+    };
+  for (const schema of schemas) {
+    const table = named(catalog.tables, schema.storedAs);
+    if (table === undefined) return addTable(schema, peers);
+    if (table.clearing !== undefined) continue;
+    let change = dropUnused(schema, table, peers);
+    for (const index of schema.indexes) change ??= addIndex(catalog, table, index);
+    if (change !== undefined) return change;
+  }
+  return undefined;
+}
+
+function addTable({ storedAs: name, shape: own }: TableSchema, { codes }: Peers): CatalogChange {
+  const shape = Math.min(own, ...codes.map(({ tables }) => named(tables, name)?.shape ?? Infinity));
+  return ({ tables }) => void tables.push({ name, shape, oldestShape: shape, indexes: [] });
+}
+
+function dropUnused(schema: TableSchema, table: CatalogTable, peers: Peers): CatalogChange | undefined {
+  const { name, oldestShape } = table;
+  // An absent node may still use an index.
+  const noneUses = (uses: (code: TableSummary) => boolean): boolean =>
+    peers.lacking(({ tables }) => named(tables, name) === undefined || !uses(named(tables, name)!)).length ===
+    0;
+  const index = table.indexes.find(
+    ({ signature }) =>
+      !schema.indexes.some((own) => own.signature === signature && own.since <= oldestShape) &&
+      noneUses(({ indexes, since }) =>
+        indexes.some((each, at) => each === signature && (since?.[at] ?? 0) <= oldestShape),
+      ),
+  );
+  if (index !== undefined)
+    return ({ tables, dropped }) => {
+      named(tables, name)!.indexes.splice(table.indexes.indexOf(index), 1);
+      dropped.push(index.id);
+    };
+  const derived = table.derived?.find(
+    ({ signature, since, derivation }) =>
+      (since <= oldestShape && table.indexes.some((other) => other.signature === signature)) ||
+      (!schema.indexes.some((own) => own.derivation === derivation) &&
+        noneUses(({ derivations }) => derivations?.includes(derivation) === true)),
+  );
+  return derived && ((copy) => dropDerived(copy, named(copy.tables, name)!, derived.id));
+}
+
+function addIndex(
+  { hasEarlierRelease }: Catalog,
+  table: CatalogTable,
+  { fields, unique, signature, since, derivation }: DeclaredIndex,
+): CatalogChange | undefined {
+  const { name } = table;
+  const isStored = since <= table.oldestShape;
+  if (isStored && table.indexes.some((index) => index.signature === signature)) return undefined;
+  const entered = (catalog: Catalog, writes: WriteSet): CatalogIndex => ({
+    ...{ fields, unique, signature, id: catalog.nextIndexId++ },
+    ...(firstWith(writes, rowPrefix(name)) !== undefined && { backfill: { cursor: '' } }),
+  });
+  const derived = table.derived?.find((index) => index.derivation === derivation);
+  if (derived === undefined) {
+    if (isStored) return (copy, writes) => void named(copy.tables, name)!.indexes.push(entered(copy, writes));
+    if (hasEarlierRelease === true) return undefined;
+    return (copy, writes) => {
+      const index = { ...entered(copy, writes), since, derivation, auxiliaryId: copy.nextIndexId++ };
+      (named(copy.tables, name)!.derived ??= []).push(index);
+      writes.set(presenceKey(index), '');
+    };
+  }
+  if (!isStored || derived.backfill !== undefined || derived.hasPending === true) return undefined;
+  // The migration has ended, so the entries are those of the stored rows.
+  return ({ tables, dropped }) => {
+    const copy = named(tables, name)!;
+    copy.derived = copy.derived!.filter(({ id }) => id !== derived.id);
+    copy.indexes.push({ fields, unique, signature, id: derived.id });
+    dropped.push(derived.auxiliaryId);
+  };
+}

@@ -1,0 +1,217 @@
+import type { Client } from '../../../ports/clients.js';
+import type { Counter, Timer } from '../../../ports/runtime.js';
+import type { NodeId } from '../../../ring.js';
+import type { ActionRunner, Attempt } from '../actions/action-runner.js';
+import { ActionScheduler, type ActionPlan } from '../actions/action-scheduler.js';
+import type { CallStatistics } from '../call-statistics.js';
+import type { StepSender } from '../form.js';
+import type { Trials } from '../isolation/trials.js';
+import type { Peers } from '../peers.js';
+import type { Ports } from '../ports.js';
+import { MIGRATE_LINE } from '../../wire/index.js';
+import { Batch } from './batch.js';
+import { CallQueue, type Taken } from './call-queue.js';
+import type { TableMachine } from './machine.js';
+import { EMPTY_RECORD, encodeRecord, type CommitRecord } from './record.js';
+import { runCall } from './run-call.js';
+import type { Runtime } from '../../handlers/runtime.js';
+import { Scheduled } from './scheduled.js';
+import { SchemaChanges } from './schema-changes.js';
+import { isShifting } from './shift-progress.js';
+import { continueShift } from './time-shift.js';
+
+/**
+ * Every member pays for each record, and little for each call in it. So, as in Nagle's algorithm, calls wait while this node's last
+ * record is not safe yet, but only for so long after it: a slow disk or network keeps its pipeline.
+ */
+const MAX_GATHER_MS = 25;
+/** After a record with fewer calls, the load is light, and latency counts more. */
+const MIN_CALLS_TO_GATHER = 3;
+
+/** What runs beside the transactions on this node. */
+export interface ExecutorDependencies {
+  readonly runner: ActionRunner;
+  readonly statistics: CallStatistics;
+  readonly trials: Trials;
+  /** True for a client that may call internal commands. */
+  isAction(client: Client): boolean;
+}
+
+/**
+ * Runs this node's transactions, with optimistic concurrency control. A record names the revision that it has read, and all members
+ * reject it if there is a later one: that alone makes transactions serialisable.
+ *
+ * The rest is for progress. A node runs its batch when the token arrives, so it has usually seen all earlier records. If its record
+ * is stale nevertheless, as a large one that takes several rotations would always be, the node joins a queue that all members
+ * follow. While there is one, only its first node sends records, and the others send a claim to join it.
+ */
+export class Executor {
+  readonly calls = new CallQueue();
+  readonly scheduled: Scheduled;
+  private readonly schemaChanges: SchemaChanges;
+  private readonly actions: ActionScheduler;
+  private readonly conflicts: Counter;
+  /** The running attempts whose calls may have killed another node. */
+  private readonly suspects = new Set<Attempt>();
+  /** It runs while calls gather for the next record. */
+  private readonly gathering: Timer;
+  private records = 0;
+  private turns: NodeId[] = [];
+  /** True: a record or a claim of this node is underway. */
+  private underway = false;
+  /** What that record leads to if it is committed. */
+  private pending: (Pick<Batch, 'errors' | 'outcomes'> & ActionPlan) | undefined;
+  /** After a timeout, the next batch ends before the transaction that was stopped. */
+  private maxCount = Infinity;
+
+  constructor(
+    private readonly runtime: Runtime,
+    private readonly machine: () => TableMachine,
+    private readonly peers: Peers,
+    private readonly ports: Ports,
+    private readonly sender: StepSender,
+    private readonly dependencies: ExecutorDependencies,
+  ) {
+    this.actions = new ActionScheduler(runtime.version.actions, dependencies.runner, ports.Cluster);
+    this.scheduled = new Scheduled(
+      runtime.version,
+      peers,
+      ports.Cluster.nodeId,
+      ports.Clock,
+      dependencies.trials,
+    );
+    this.schemaChanges = new SchemaChanges(runtime.schemas, peers);
+    this.conflicts = ports.Counters.counter('conflicts');
+    this.gathering = ports.Timers.timer(() => this.gathered());
+  }
+
+  /** When there is something to do without any call. */
+  get due(): number {
+    const { started, callers, store, catalog } = this.machine();
+    if (!started) return this.runtime.version.cron.size > 0 ? 0 : Infinity;
+    if (callers.gone.length > 0 || isShifting(store)) return 0;
+    return Math.min(this.scheduled.due(store), this.actions.due(store), this.schemaChanges.due(catalog));
+  }
+
+  /** The ring has changed, so all members ignore what is underway. */
+  reset(): void {
+    this.calls.refuseAll();
+    this.calls.settled(false);
+    this.gathering.stop();
+    this.turns = [];
+    this.pending = undefined;
+    this.underway = false;
+  }
+
+  atToken(): void {
+    const { sender, turns } = this;
+    const place = turns.indexOf(this.ports.Cluster.nodeId);
+    if (this.underway || place > 0) return;
+    if (!sender.writable()) {
+      this.calls.refuseAll();
+      if (place === 0) this.commit(EMPTY_RECORD);
+    } else if (place < 0 && !this.hasCalls && this.due > sender.now()) return;
+    else if (place < 0 && turns.length > 0) this.claim();
+    else this.execute();
+  }
+
+  /** A record or a claim was delivered. For a committed record of this node, returns what has to hear whether it is safe. */
+  delivered(
+    kind: 'commit' | 'claim',
+    from: NodeId,
+    committed: boolean,
+  ): ((safe: boolean) => void) | undefined {
+    const { nodeId } = this.ports.Cluster;
+    const whenSafe = from === nodeId && committed ? this.committed() : undefined;
+    const place = this.turns.indexOf(from);
+    if (committed && place >= 0) this.turns.splice(place, 1);
+    if (!committed && place < 0) this.turns.push(from);
+    if (from === nodeId) {
+      this.underway = false;
+      this.calls.settled(committed);
+      this.pending = undefined;
+      if (!committed && kind === 'commit') this.conflicts.value++;
+    }
+    if (this.hasCalls || this.turns[0] === nodeId || this.dependencies.runner.finished.size > 0)
+      this.sender.requestToken();
+    return whenSafe;
+  }
+
+  /** True: calls wait for the token, and for nothing else. */
+  get hasCalls(): boolean {
+    return !this.calls.isEmpty && !this.gathering.running;
+  }
+
+  private gathered(): void {
+    this.gathering.stop();
+    if (!this.calls.isEmpty) this.sender.requestToken();
+  }
+
+  private committed(): ((safe: boolean) => void) | undefined {
+    if (this.pending === undefined) return undefined;
+    const { errors, outcomes, leased, reported, suspects } = this.pending;
+    const { runner, statistics } = this.dependencies;
+    for (const error of errors) this.runtime.environment.threw(...error);
+    for (const attempt of suspects) this.suspects.add(attempt);
+    for (const attempt of reported) this.suspects.delete(attempt);
+    const start = runner.committed(leased, reported);
+    const { records } = this;
+    return (safe) => {
+      if (records === this.records) this.gathered();
+      for (const outcome of outcomes) statistics.add(...outcome);
+      if (!safe) for (const attempt of suspects) this.suspects.delete(attempt);
+      start(safe);
+    };
+  }
+
+  private execute(): void {
+    const { runtime, calls, schemaChanges } = this;
+    const now = this.sender.now();
+    const newBatch = (): Batch => new Batch(this.machine(), runtime, this.ports.Clock, now, this.maxCount);
+    let batch = newBatch();
+    let runs = 0;
+    let taken: Taken[] = [];
+    let plan: ActionPlan = { leased: [], reported: [], suspects: [] };
+    const finished = runtime.limited(() => {
+      if (runs++ > 0) batch = newBatch();
+      schemaChanges.declare(batch);
+      if (isShifting(batch.writes)) {
+        batch.beginPhase(calls.isEmpty ? 1 : 1 / 2);
+        continueShift(batch);
+      } else {
+        batch.beginPhase(1 / 4);
+        plan = this.actions.run(batch);
+        batch.beginPhase(1 / 2);
+        this.scheduled.run(batch);
+      }
+      batch.beginPhase(calls.isEmpty ? 1 : 2 / 3);
+      schemaChanges.run(batch);
+      batch.beginPhase(1);
+      taken = calls.fill(batch, (line, caller, number, { client, arrived }) => {
+        if (line === MIGRATE_LINE) return schemaChanges.migrate(batch);
+        const fromAction = this.dependencies.isAction(client);
+        const isSuspect = fromAction && this.suspects.size > 0;
+        const call = { line, caller, number, arrived, fromAction, isSuspect };
+        return runCall(batch, call, this.peers, this.dependencies.trials);
+      });
+    });
+    this.maxCount = finished ? Infinity : Math.max(1, batch.count);
+    // The token has waited long enough: the next attempt comes at its next visit.
+    if (!finished) return this.claim();
+    this.pending = { errors: batch.errors, outcomes: batch.outcomes, ...plan };
+    this.commit(batch.record());
+    calls.sent(taken);
+    this.records++;
+    if (batch.outcomes.length >= MIN_CALLS_TO_GATHER && batch.hasRoom) this.gathering.start(MAX_GATHER_MS);
+  }
+
+  private commit(record: CommitRecord): void {
+    this.underway = true;
+    this.sender.send({ kind: 'commit', readRevision: this.machine().revision, record: encodeRecord(record) });
+  }
+
+  private claim(): void {
+    this.underway = true;
+    this.sender.send({ kind: 'claim', readRevision: this.machine().revision });
+  }
+}

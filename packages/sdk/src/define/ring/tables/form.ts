@@ -1,0 +1,218 @@
+import type { Client } from '../../../ports/clients.js';
+import type { NodeId } from '../../../ring.js';
+import { ActionPool } from '../actions/action-pool.js';
+import { ActionRunner } from '../actions/action-runner.js';
+import { Loopback } from '../actions/loopback.js';
+import { CallStatistics } from '../call-statistics.js';
+import type { EngineDescription, SettingValues } from '../../definition/spec.js';
+import type { Applied, Form, StepSender } from '../form.js';
+import { unusable, type HandlerEnvironment } from '../../handlers/invocation.js';
+import type { Quarantine } from '../isolation/quarantine.js';
+import { Trials } from '../isolation/trials.js';
+import { timeLimitOf, type Ports } from '../ports.js';
+import { Feed } from '../reads/feed.js';
+import { NodeReads } from '../reads/node-reads.js';
+import { Inspections } from '../repair/inspections.js';
+import { Repairs } from '../repair/repairs.js';
+import type { Replica } from '../replica.js';
+import { reply } from '../replies.js';
+import { Prefix } from '../../storage/keyspace.js';
+import type { Version } from '../../definition/version.js';
+import { TABLES_VERSION, type CallBatch, type Step } from '../../wire/index.js';
+import { WorkReport } from '../work/work-report.js';
+import { allSchemas } from '../../definition/catalog.js';
+import { Executor } from './executor.js';
+import { decodeRecord } from './record.js';
+import { Runtime } from '../../handlers/runtime.js';
+import { storedIn } from '../../definition/table-schema.js';
+import { SchemaReport } from './schema-report.js';
+import { SizeGauges } from './size-gauges.js';
+
+/** A command is a transaction on its caller's node, and the members apply its effects. */
+export class TablesForm implements Form {
+  readonly stepVersion = TABLES_VERSION;
+  readonly runtime: Runtime;
+  readonly loopback: Loopback;
+  readonly runner: ActionRunner;
+  readonly reads: NodeReads;
+  readonly feed: Feed;
+  readonly inspections: Inspections;
+  private readonly repairs: Repairs;
+  private readonly gauges: SizeGauges;
+  private readonly schemaReport: SchemaReport;
+  private readonly work: WorkReport;
+  private readonly trials: Trials;
+  private readonly executor: Executor;
+  /** True: this node has just started, or a member has left. */
+  private hasLostNode = true;
+
+  constructor(
+    engine: EngineDescription,
+    version: Version,
+    private readonly replica: Replica,
+    environment: HandlerEnvironment,
+    private readonly ports: Ports,
+    private readonly sender: StepSender,
+    private readonly quarantine: Quarantine,
+  ) {
+    this.runtime = new Runtime(
+      version,
+      environment,
+      (limitMs) => timeLimitOf(ports, limitMs),
+      () => (replica.tables.started ? replica.tables.settings : (ports.Config.section as SettingValues)),
+      replica.limits,
+    );
+    const loopback = (this.loopback = new Loopback(ports));
+    const statistics = new CallStatistics(version, ports);
+    // Actions end outside of any handler, and perhaps after the engine.
+    const report = ports.Timers.timer(() => sender.requestToken());
+    this.runner = new ActionRunner(ports, {
+      pool: new ActionPool(engine, version, ports, loopback, () => environment.injected(version)),
+      statistics,
+      settings: this.runtime.settings,
+      report: () => void (report.running || report.start(0)),
+    });
+    this.gauges = new SizeGauges(engine.name, ports, replica, this.runtime.schemas);
+    this.schemaReport = new SchemaReport(engine.name, ports, replica, this.runtime.schemas);
+    this.work = new WorkReport(engine.name, ports, () => replica.tables.store, replica.peers);
+    this.trials = new Trials(this.runtime, quarantine, ports, {
+      keyspace: () => replica.tables.store,
+      now: () => sender.now(),
+      decided: () => void (report.running || report.start(0)),
+    });
+    const source = { safe: replica.safe, isCurrent: () => sender.isCurrent(), now: () => sender.now() };
+    const reads = (this.reads = new NodeReads(version, environment, ports, source, this.trials));
+    this.feed = new Feed(ports.Timers, {
+      ...source,
+      version,
+      hasThreads: () => reads.hasThreads,
+      isOpen: () => replica.usesTables && quarantine.isEmpty,
+      report: reads.report,
+    });
+    replica.safe.changed = () => this.feed.update();
+    this.repairs = this.runtime.repairs = new Repairs(this.runtime, ports, replica, this.trials);
+    this.inspections = new Inspections(this.runtime, replica, ports.Cluster);
+    const dependencies = {
+      trials: this.trials,
+      runner: this.runner,
+      statistics,
+      isAction: (client: Client) => loopback.owns(client),
+    };
+    this.executor = new Executor(
+      this.runtime,
+      () => replica.tables,
+      replica.peers,
+      ports,
+      sender,
+      dependencies,
+    );
+  }
+
+  get due(): number {
+    return this.executor.due;
+  }
+
+  get contents(): object {
+    const { tables } = this.replica;
+    const all = allSchemas(this.runtime.schemas, tables.catalog);
+    return Object.fromEntries(all.map(({ name, storedAs }) => [name, tables.dump(storedAs)]));
+  }
+
+  /** @throws CoterieError COTERIE_E_STATE_UNUSABLE if the tables were migrated beyond this code */
+  private checkShapes(): void {
+    for (const { name, shape } of this.replica.tables.catalog.tables)
+      if (shape > (storedIn(this.runtime.schemas, name)?.shape ?? shape))
+        throw unusable(`its table ${name} has had migration ${shape}, which the code of this node lacks`);
+  }
+
+  synchronised(): void {
+    this.checkShapes();
+    this.feed.update();
+    if (!this.replica.tables.started) return;
+    this.report();
+    this.quarantine.announce();
+    if (this.hasLostNode) this.executor.scheduled.suspectDue(this.sender.now());
+    this.hasLostNode = false;
+  }
+
+  /** Soon shows the operator how the tables are. */
+  private report(): void {
+    this.gauges.changed();
+    this.schemaReport.changed();
+    this.work.changed();
+  }
+
+  stop(): void {
+    this.runner.stop();
+    this.reads.stop();
+    this.feed.stop();
+    this.gauges.stop();
+    this.loopback.close();
+    this.schemaReport.stop();
+    this.work.stop();
+    this.trials.stop();
+    this.quarantine.stop();
+  }
+
+  wake(): void {
+    this.sender.requestToken();
+  }
+
+  submit(batch: CallBatch, client: Client): void {
+    this.executor.calls.add(client, this.ports.Sessions.of(client), batch, this.ports.Clock.now());
+    if (this.executor.hasCalls) this.sender.requestToken();
+  }
+
+  drop(client: Client): void {
+    this.executor.calls.drop(client);
+    this.repairs.disconnected(client);
+    this.inspections.disconnected(client);
+  }
+
+  apply(step: Step): Applied | undefined {
+    const { tables } = this.replica;
+    const { kind, session } = step;
+    if (kind === 'shift') return tables.shift(step) ? { events: [], significant: true } : undefined;
+    if (kind !== 'commit' && kind !== 'claim') return { events: [], unknownCaller: !tables.apply(step) };
+    const record = kind === 'commit' ? decodeRecord(step.record) : undefined;
+    const replies = kind === 'commit' && record !== undefined ? tables.commit(step, record) : undefined;
+    const whenSafe = this.executor.delivered(kind, session.node, replies !== undefined);
+    if (replies === undefined) return undefined;
+    if (session.node === this.ports.Cluster.nodeId) this.repairs.committed(replies);
+    // Members of an earlier release do not know this node's memory.
+    this.replica.share.check();
+    const answer = (safe: boolean): void => {
+      for (const { session: caller, first, answers } of replies) {
+        const client = this.ports.Sessions.client(caller);
+        if (client !== undefined) reply(client, first, answers, safe);
+      }
+      whenSafe?.(safe);
+    };
+    const { events, answers, writes } = record!;
+    const significant =
+      answers.length + events.length > 0 ||
+      writes.some((write) => write[0] === Prefix.row || write[0] === Prefix.leases);
+    if (writes.length > 0) this.report();
+    return {
+      events,
+      significant,
+      writes,
+      reply: session.node === this.ports.Cluster.nodeId ? answer : undefined,
+    };
+  }
+
+  atToken(): void {
+    this.executor.atToken();
+  }
+
+  /** @param left the members that the ring has lost */
+  ringChanged(left: readonly NodeId[]): void {
+    this.hasLostNode ||= left.length > 0;
+    this.feed.update();
+    this.reset();
+  }
+
+  reset(): void {
+    this.executor.reset();
+  }
+}

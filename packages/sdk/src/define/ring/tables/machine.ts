@@ -1,0 +1,161 @@
+import { attempt } from '../../../diagnostics/attempt.js';
+import type { Session } from '../../../ports/sessions.js';
+import type { Callers } from '../callers.js';
+import type { SettingValues } from '../../definition/spec.js';
+import { decodeKey, encodePart } from '../../storage/keys.js';
+import { Prefix, writeLine } from '../../storage/keyspace.js';
+import { PagedStore } from '../../storage/paged-store.js';
+import type { StoredText } from '../../storage/memory/stored-text.js';
+import { WINDOW, type Step, type StepOf } from '../../wire/index.js';
+import { CallerRows } from './caller-rows.js';
+import { isOutdated, named, readCatalog, validRowPrefix, type Catalog } from '../../definition/catalog.js';
+import type { CommitRecord } from './record.js';
+import { storedRow } from '../../handlers/rows.js';
+import { beginShift, isShifting } from './shift-progress.js';
+
+export interface Reply {
+  readonly session: Session;
+  readonly first: number;
+  readonly answers: readonly string[];
+}
+
+interface Head {
+  revision: number;
+  now: number;
+}
+
+/** The replicated state machine of an engine with tables. All of it is in its store, and it runs none of the author's code. */
+export class TableMachine {
+  /** Parsed from the store when they are first needed. */
+  private cache: {
+    head?: Head;
+    rows?: CallerRows;
+    catalog?: readonly [text: string | undefined, Catalog];
+    settings?: SettingValues;
+  } = {};
+
+  constructor(readonly store = new PagedStore()) {}
+
+  get started(): boolean {
+    return !this.store.isEmpty;
+  }
+
+  /** The number of records that were committed. A record names the one that it has read. */
+  get revision(): number {
+    return this.head.revision;
+  }
+
+  get now(): number {
+    return this.head.now;
+  }
+
+  get isTimeProvisional(): boolean {
+    return this.store.get(Prefix.provisionalTime) !== undefined;
+  }
+
+  get callers(): Callers {
+    return this.rows.callers;
+  }
+
+  get settings(): SettingValues {
+    return (this.cache.settings ??= JSON.parse(this.store.get(Prefix.settings) ?? '{}') as SettingValues);
+  }
+
+  /** The same object as long as it has not changed. */
+  get catalog(): Catalog {
+    const { cache, store } = this;
+    const text = store.get(Prefix.catalog);
+    if (cache.catalog === undefined || cache.catalog[0] !== text || isOutdated(cache.catalog[1], store))
+      cache.catalog = [text, readCatalog(store)];
+    return cache.catalog[1];
+  }
+
+  load(entry: StoredText): void {
+    this.store.load(entry);
+    this.cache = {};
+  }
+
+  /** The rows of a table in the shapes in which they are stored. */
+  dump(table: string): Map<unknown, unknown> {
+    const prefix = validRowPrefix(named(this.catalog.tables, table) ?? { name: table });
+    return new Map(
+      Array.from(this.store.scan(prefix), ([key, row]) => [
+        decodeKey(key.slice(prefix.length)),
+        storedRow(row),
+      ]),
+    );
+  }
+
+  /** Applies a step that is no record. False: it was refused. */
+  apply(step: Step): boolean {
+    const now = Math.max(this.now, step.now);
+    const writes = step.kind === 'attach' ? this.takeGone(now) : [];
+    if (step.kind === 'settings') {
+      this.cache.settings = attempt(() => ({ ...(JSON.parse(step.json) as SettingValues) })) ?? this.settings;
+      writes.push(writeLine(Prefix.settings, JSON.stringify(this.settings)));
+    }
+    if (step.kind === 'provisional')
+      writes.push(writeLine(Prefix.provisionalTime, step.isProvisional ? '1' : undefined));
+    const accepted = this.callers.apply(step, now);
+    this.write(step.kind === 'ended' ? writes : writes.concat(this.takeGone(now)), now);
+    return accepted;
+  }
+
+  /** Undefined: the record is stale, and has changed nothing. */
+  commit(step: StepOf<'commit'>, { groups, answers, writes }: CommitRecord): Reply[] | undefined {
+    const { callers } = this;
+    const sessions = groups.map(([client, life]): Session => ({ node: step.session.node, life, client }));
+    if (step.readRevision !== this.revision || sessions.some((session) => callers.of(session) === undefined))
+      return undefined;
+    let next = 0;
+    const replies = groups.map(([, , first, oldestPending, count], at): Reply => {
+      const session = sessions[at]!;
+      return {
+        session,
+        first,
+        answers:
+          callers.run(
+            session,
+            { firstCall: first, oldestPending },
+            Math.min(count, WINDOW),
+            () => answers[next++],
+          ) ?? [],
+      };
+    });
+    const now = Math.max(this.now, step.now);
+    if (groups.length + writes.length > 0) this.head.revision++;
+    this.write(writes.concat(this.takeGone(now)), now, groups.length > 0);
+    return replies;
+  }
+
+  /** Moves the time. Records then move the deadlines. False: those of an earlier shift have yet to follow. */
+  shift({ now, byMs }: StepOf<'shift'>): boolean {
+    if (isShifting(this.store)) return false;
+    this.callers.shift(byMs);
+    this.head.revision++;
+    this.write([beginShift(this.store, byMs)], Math.max(this.now, now) + byMs);
+    return true;
+  }
+
+  private get head(): Head {
+    return (this.cache.head ??= JSON.parse(this.store.get(Prefix.head) ?? '{"revision":0,"now":0}') as Head);
+  }
+
+  private get rows(): CallerRows {
+    return (this.cache.rows ??= new CallerRows(this.store));
+  }
+
+  /** Each row says from when on some node should run `gone`. */
+  private takeGone(now: number): string[] {
+    return this.callers.takeGone(now).map((id) => writeLine(Prefix.gone + encodePart(id), `${now}`));
+  }
+
+  /** A step that changes nothing costs no write to the disk. */
+  private write(own: readonly string[], now: number, headChanged = false): void {
+    const writes = own.concat(this.rows.flush());
+    if (writes.length === 0 && this.started && !headChanged) return;
+    this.head.now = now;
+    writes.push(writeLine(Prefix.head, JSON.stringify(this.head)));
+    this.store.apply(writes);
+  }
+}

@@ -1,0 +1,68 @@
+import { describe } from '../../handlers/invocation.js';
+import { lineBytes } from '../../storage/tally.js';
+import type { WriteSet } from '../../storage/write-set.js';
+import { visitSlice } from './backfills.js';
+import type { Batch } from './batch.js';
+import { indexValues, named, type CatalogTable, type MigrationCheck } from '../../definition/catalog.js';
+import { OpenTable } from '../../handlers/open-table.js';
+import { decodeRow, encodeRow, inRow } from '../../handlers/rows.js';
+import { storedIn, type TableSchema } from '../../definition/table-schema.js';
+
+/* Before its point of no return, `migrate` tries every row. The rows that are written meanwhile have passed the same tests. */
+
+const MAX_FAULTS_SHOWN = 5;
+const MAX_FAULT_CHARS = 300;
+
+/** Checks the next slice of rows. */
+export function advanceCheck(batch: Batch, schemas: readonly TableSchema[]): void {
+  const check = structuredClone(batch.catalog.check!);
+  const [name] = check.shapes[check.checkedTables]!;
+  const [schema, table] = [storedIn(schemas, name)!, named(batch.catalog.tables, name)!];
+  const result = batch.transact(`check ${check.began} ${name} ${check.cursor}`, '', ({ writes }) =>
+    checkSlice(writes, schema, table, check),
+  );
+  if (typeof result !== 'string') addFault(check, schema, result.error);
+  check.cursor = typeof result === 'string' ? result : '';
+  if (check.cursor === '') check.checkedTables++;
+  if (check.checkedTables === check.shapes.length || check.faults.length > MAX_FAULTS_SHOWN)
+    check.ended = batch.now;
+  batch.alter((catalog) => (catalog.check = check));
+}
+
+/** Why the migration must not begin. Undefined: it may. */
+export function verdictOf({ faults, growthBytes }: MigrationCheck, { quota }: Batch): string | undefined {
+  const more = faults.length > MAX_FAULTS_SHOWN ? '; and others' : '';
+  if (faults.length > 0) return faults.slice(0, MAX_FAULTS_SHOWN).join('; ') + more;
+  const { bytes, limitBytes } = quota.sizes;
+  if (growthBytes <= 0 || bytes + growthBytes <= limitBytes) return undefined;
+  return `the rows would grow by ${growthBytes} bytes, and there is room for ${Math.max(0, limitBytes - bytes)}`;
+}
+
+function checkSlice(
+  writes: WriteSet,
+  schema: TableSchema,
+  table: CatalogTable,
+  check: MigrationCheck,
+): string {
+  const open = new OpenTable(schema, table, writes, false);
+  return visitSlice(writes, open.prefix, check.cursor, (key, stored) => {
+    try {
+      inRow(key, () => {
+        const row = decodeRow(schema, stored);
+        const migrated = encodeRow(row, schema.shape);
+        for (const index of table.indexes) indexValues(index, row);
+        check.growthBytes += lineBytes(key, migrated) - lineBytes(key, stored);
+        open.claimDerived(key, schema.shape);
+      });
+      open.checkClaims();
+    } catch (error) {
+      addFault(check, schema, error);
+    }
+  });
+}
+
+function addFault(check: MigrationCheck, { name }: TableSchema, error: unknown): void {
+  const fault = `${name}: ${describe(error).message}`.slice(0, MAX_FAULT_CHARS);
+  // Both rows of a duplicate report it.
+  if (check.faults.length <= MAX_FAULTS_SHOWN && !check.faults.includes(fault)) check.faults.push(fault);
+}

@@ -1,0 +1,59 @@
+import type { Emitted } from '../../handlers/invocation.js';
+
+/** Consecutive calls of one client of the sending node. Those that have run before get their kept answers. */
+export type CallGroup = readonly [
+  client: number,
+  life: number,
+  firstCall: number,
+  oldestPending: number,
+  count: number,
+];
+
+/** The effects of some transactions, which all members apply or reject as a whole. */
+export interface CommitRecord {
+  readonly groups: readonly CallGroup[];
+  /** For the calls of the groups that had not run before. */
+  readonly answers: readonly string[];
+  readonly events: readonly Emitted[];
+  readonly writes: readonly string[];
+}
+
+export const EMPTY_RECORD: CommitRecord = { groups: [], answers: [], events: [], writes: [] };
+
+export function encodeRecord({ groups, answers, events, writes }: CommitRecord): string {
+  const header = JSON.stringify([groups, answers.length, events.map(([name]) => name)]);
+  return [header]
+    .concat(
+      answers,
+      events.map(([, line]) => line),
+      writes,
+    )
+    .join('\n');
+}
+
+/** Undefined: it is malformed. */
+export function decodeRecord(text: string): CommitRecord | undefined {
+  const lines = text.split('\n');
+  try {
+    const [groups, answers, names] = JSON.parse(lines[0]!) as [CallGroup[], number, string[]];
+    const writesAt = 1 + answers + names.length;
+    if (
+      !isCount(answers) ||
+      !(writesAt <= lines.length) ||
+      !groups.every((group) => group.length === 5 && group.every(isCount))
+    )
+      return undefined;
+    return {
+      groups,
+      answers: lines.slice(1, 1 + answers),
+      events: names.map((name, at) => [name, lines[1 + answers + at]!]),
+      writes: lines.slice(writesAt),
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+function isCount(value: number): boolean {
+  return Number.isSafeInteger(value) && value >= 0;
+}

@@ -1,0 +1,137 @@
+import { failed, invalid } from '../../handlers/invocation.js';
+import { notOnAllNodes, type Peers } from '../peers.js';
+import { firstWith } from '../../storage/keyspace.js';
+import { writeValue } from '../../wire/values.js';
+import { success } from '../../wire/index.js';
+import { advance, tasksOf, titleOf, type Task } from './backfills.js';
+import type { Batch } from './batch.js';
+import type { RunCall } from './call-queue.js';
+import { nextChange } from './catalog-changes.js';
+import { indexPrefix, named, type Catalog } from '../../definition/catalog.js';
+import { continueClearing } from './clearing.js';
+import { advanceCheck, verdictOf } from './migration-check.js';
+import type { TableSchema } from '../../definition/table-schema.js';
+
+/** For so long the result of a check waits for its caller, who asks again and again. */
+const CHECK_RESULT_MS = 5000;
+
+/** Brings the catalog, the indexes and the rows in line with the code, in slices. Progress is in the catalog, so any node resumes it. */
+export class SchemaChanges {
+  constructor(
+    private readonly schemas: readonly TableSchema[],
+    private readonly peers: Peers,
+  ) {}
+
+  due(catalog: Catalog): number {
+    const { schemas, peers } = this;
+    if (catalog.dropped.length > 0 || catalog.tables.some(({ clearing }) => clearing !== undefined)) return 0;
+    if (nextChange(catalog, schemas, peers) !== undefined || this.isChecking(catalog)) return 0;
+    return Math.min(...tasksOf(catalog, schemas).map(({ backfill }) => backfill.retryAt ?? 0));
+  }
+
+  /** Enters new tables and indexes, and drops indexes that no node declares. It precedes all transactions of a batch. */
+  declare(batch: Batch): void {
+    for (;;) {
+      const change = nextChange(batch.catalog, this.schemas, this.peers);
+      if (change === undefined) return;
+      batch.alter((catalog) => change(catalog, batch.writes));
+    }
+  }
+
+  run(batch: Batch): void {
+    while (batch.hasRoom) {
+      const cleared = batch.catalog.tables.find(({ clearing }) => clearing !== undefined);
+      const task = this.tasks(batch).find(({ backfill }) => (backfill.retryAt ?? 0) <= batch.now);
+      if (cleared !== undefined) continueClearing(batch, cleared);
+      else if (task !== undefined) advance(batch, task);
+      else if (this.isChecking(batch.catalog)) advanceCheck(batch, this.schemas);
+      else if (batch.catalog.dropped.length > 0) purge(batch);
+      else return;
+    }
+  }
+
+  /** The command `migrate`: once all rows have passed a check, they are written in this code's shapes. */
+  migrate(batch: Batch): ReturnType<RunCall> {
+    const changed = this.changed(batch.catalog);
+    if (changed.length > 0) {
+      const refusal = this.refusal(batch, changed) ?? this.check(batch, changed);
+      if (refusal !== undefined) return refusal;
+      batch.alter(({ tables }) => {
+        for (const { storedAs, shape } of changed) {
+          const { derived = [] } = Object.assign(named(tables, storedAs)!, {
+            shape,
+            backfill: { cursor: '' },
+          });
+          // The row at which one was stuck has passed the check.
+          for (const index of derived) index.backfill &&= { cursor: index.backfill.cursor };
+        }
+      });
+    }
+    const tasks = this.tasks(batch);
+    const stuck = tasks.find(({ backfill }) => backfill.error !== undefined);
+    if (stuck !== undefined && changed.length === 0)
+      return failed(new Error(`${titleOf(stuck)} is stuck: ${stuck.backfill.error}`), true);
+    const isRunning = tasks.length > 0 || batch.catalog.tables.some(({ clearing }) => clearing !== undefined);
+    return success(writeValue(isRunning ? 'running' : 'done'));
+  }
+
+  private tasks({ catalog }: Batch): Task[] {
+    return tasksOf(catalog, this.schemas);
+  }
+
+  private changed({ tables }: Catalog): TableSchema[] {
+    return this.schemas.filter(({ storedAs, shape }) => (named(tables, storedAs)?.shape ?? shape) < shape);
+  }
+
+  private refusal({ catalog }: Batch, changed: readonly TableSchema[]): string | undefined {
+    const lacking = this.peers.lacking(({ tables }) =>
+      changed.every(({ storedAs, shape }) => (named(tables, storedAs)?.shape ?? 0) >= shape),
+    );
+    if (lacking.length > 0) return invalid(notOnAllNodes(lacking));
+    const hasDerivedUnique = ({ storedAs, indexes }: TableSchema): boolean =>
+      indexes.some(({ unique, since }) => unique && since > named(catalog.tables, storedAs)!.oldestShape);
+    return catalog.hasEarlierRelease === true && changed.some(hasDerivedUnique)
+      ? invalid(
+          'a migration of a unique field cannot be checked while a node runs an earlier release of Coterie',
+        )
+      : undefined;
+  }
+
+  /** Begins or continues the check. Undefined: all rows have passed it. */
+  private check(batch: Batch, changed: readonly TableSchema[]): ReturnType<RunCall> | undefined {
+    const { now } = batch;
+    if (!this.isOwnCheck(batch.catalog) || now > (batch.catalog.check!.ended ?? now) + CHECK_RESULT_MS)
+      batch.alter((catalog) => {
+        const progress = { checkedTables: 0, cursor: '', growthBytes: 0, faults: [] };
+        catalog.check = { ring: this.peers.ringName, shapes: shapesOf(changed), began: now, ...progress };
+      });
+    this.run(batch);
+    const check = batch.catalog.check!;
+    if (check.ended === undefined) return { blocked: 'the rows are being checked for the migration' };
+    batch.alter((catalog) => delete catalog.check);
+    const verdict = verdictOf(check, batch);
+    return verdict && failed(new Error(`the migration would fail, and has not begun: ${verdict}`), true);
+  }
+
+  private isChecking(catalog: Catalog): boolean {
+    return this.isOwnCheck(catalog) && catalog.check!.ended === undefined;
+  }
+
+  /** A check counts only on its ring, whose members all have the new code and so write no row that would fail it. */
+  private isOwnCheck(catalog: Catalog): boolean {
+    const { check } = catalog;
+    return (
+      check?.ring === this.peers.ringName && check.shapes.join() === shapesOf(this.changed(catalog)).join()
+    );
+  }
+}
+
+function shapesOf(schemas: readonly TableSchema[]): [string, number][] {
+  return schemas.map(({ storedAs, shape }) => [storedAs, shape]);
+}
+
+function purge(batch: Batch): void {
+  const entry = firstWith(batch.writes, indexPrefix(batch.catalog.dropped[0]!));
+  if (entry === undefined) batch.alter(({ dropped }) => dropped.shift());
+  else batch.writes.set(entry[0], undefined, entry[1]);
+}

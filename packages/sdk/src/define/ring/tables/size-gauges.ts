@@ -1,0 +1,55 @@
+import type { Timer } from '../../../ports/runtime.js';
+import { reportProblem } from '../../../diagnostics/problems.js';
+import { fullProblem } from '../limits/full-problem.js';
+import type { Ports } from '../ports.js';
+import type { Replica } from '../replica.js';
+import { Prefix } from '../../storage/keyspace.js';
+import { storedIn, type TableSchema } from '../../definition/table-schema.js';
+
+const REFRESH_MS = 500;
+
+/** Shows the sizes of an engine's data among its counters, and warns when it gets full. */
+export class SizeGauges {
+  private readonly timer: Timer;
+
+  constructor(
+    private readonly engine: string,
+    private readonly ports: Ports,
+    private readonly replica: Replica,
+    private readonly schemas: readonly TableSchema[],
+  ) {
+    this.timer = ports.Timers.timer(() => this.refresh());
+  }
+
+  changed(): void {
+    if (!this.timer.running) this.timer.start(REFRESH_MS);
+  }
+
+  stop(): void {
+    reportProblem(this.ports.Database, this.engine, 'full', undefined);
+  }
+
+  private refresh(): void {
+    const { engine, ports, replica } = this;
+    if (!replica.complete) return;
+    const { store, catalog } = replica.tables;
+    const quota = replica.quota();
+    const { bytes, limitBytes, bookkeeping } = quota.sizes;
+    const show = (name: string, value: number | string = 0): void => {
+      ports.Counters.counter(name).value = Math.max(0, Number(value));
+    };
+    for (const { name } of catalog.tables)
+      show(`table.${storedIn(this.schemas, name)?.name ?? name}.rows`, store.get(Prefix.rowCount + name));
+    show('data.failing_actions', store.get(Prefix.failureCount));
+    show('data.bytes', bytes);
+    show('data.limit_bytes', limitBytes);
+    show('data.key_bytes', bookkeeping.keys);
+    show('data.key_limit_bytes', bookkeeping.keyLimit);
+    show('data.failure_bytes', bookkeeping.failures);
+    show('data.caller_bytes', bookkeeping.callers);
+    const problem = fullProblem(engine, quota);
+    reportProblem(ports.Database, engine, 'full', problem);
+    // Another engine may free the memory.
+    if (problem !== undefined) this.changed();
+  }
+}

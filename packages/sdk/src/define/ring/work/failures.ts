@@ -1,0 +1,73 @@
+import type { NodeId } from '../../../ring.js';
+import { failureOf, moveTimer, setFailure } from '../../storage/action-rows.js';
+import { Prefix, type Keyspace } from '../../storage/keyspace.js';
+import type { Batch } from '../tables/batch.js';
+import { timerWith, type AgreedTimer } from '../../storage/timer-queue.js';
+
+/* Timers, cron jobs and actions fail alike: the timer stays, set for the next attempt, and a second row has the error. */
+
+const FIRST_BACKOFF_MS = 1000;
+const MAX_BACKOFF_MS = 600_000;
+/** The node on which an attempt has failed leaves the next one to the others for so long: its code may be the cause. */
+const YIELD_MS = 500;
+const SHORT_ERROR_CHARS = 40;
+/** When work is due that was given up. Earlier releases keep it too. */
+const NEVER = Number.MAX_VALUE;
+
+export interface FailedAttempt {
+  readonly timer: number;
+  /** From 1. */
+  readonly number: number;
+  readonly node: NodeId;
+  readonly error: string;
+  /** True: no further attempt follows. */
+  readonly terminal?: boolean | undefined;
+  /** As in `ActionFailure`. */
+  readonly lost?: boolean;
+}
+
+/** Keeps the error, and schedules the next attempt, if there is one. */
+export function recordFailure(batch: Batch, attempt: FailedAttempt): void {
+  const { timer, number, terminal } = attempt;
+  const name = timerWith(batch.writes, timer)?.command;
+  if (name === undefined) return;
+  // The jitter keeps work that has failed together from being repeated together.
+  const jitter = 1 - ((Math.imul(timer + number, 0x9e3779b1) >>> 0) / 2 ** 32) * 0.25;
+  const backoffMs = Math.ceil(jitter * Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** (number - 1)));
+  const isLast = terminal === true || number >= (batch.runtime.version.maxAttempts.get(name) ?? Infinity);
+  keep(batch, name, attempt, isLast ? NEVER : batch.now + backoffMs);
+}
+
+/** As {@link recordFailure}, for a cause that passes, such as a full engine. It costs no attempt. */
+export function recordObstacle(
+  batch: Batch,
+  { id, command }: AgreedTimer,
+  node: NodeId,
+  error: string,
+): void {
+  const number = failureOf(batch.writes, id)?.attempts ?? 0;
+  keep(batch, command, { timer: id, number, node, error }, batch.now + FIRST_BACKOFF_MS);
+}
+
+/** When this node may run the timer. */
+export function dueOn(node: NodeId, keyspace: Keyspace, { id, due }: AgreedTimer): number {
+  const anyFailing = (keyspace.get(Prefix.failureCount) ?? '0') !== '0';
+  return anyFailing && failureOf(keyspace, id)?.node === node ? due + YIELD_MS : due;
+}
+
+export function isGivenUp({ due }: AgreedTimer): boolean {
+  return due === NEVER;
+}
+
+function keep({ writes, now, quota }: Batch, name: string, attempt: FailedAttempt, due: number): void {
+  const { timer, number: attempts, node, error, lost } = attempt;
+  setFailure(writes, timer, {
+    action: name,
+    attempts,
+    since: failureOf(writes, timer)?.since ?? now,
+    error: quota.hasRoomForErrors ? error : error.slice(0, SHORT_ERROR_CHARS),
+    node,
+    lost,
+  });
+  moveTimer(writes, timer, due);
+}

@@ -1,0 +1,34 @@
+import type { PagedStore } from './paged-store.js';
+import type { StoredText } from './memory/stored-text.js';
+
+const CHUNK_CHARS = 64 * 1024;
+
+/** The entries of a store at one moment, as far as they can have keys with a prefix. It copies nothing: entries are immutable. */
+export class StoreSnapshot {
+  /** In reverse order, so that what has been read is released. */
+  private readonly parts: Record<'log' | 'pages', (StoredText | string)[]>;
+
+  constructor(store: PagedStore, prefix: string) {
+    this.parts = { log: store.logEntries().reverse(), pages: store.pagesWith(prefix).reverse() };
+  }
+
+  /** The next whole lines of a part. Empty: it has ended. */
+  read(part: 'log' | 'pages'): string {
+    const texts = this.parts[part];
+    let lines = '';
+    while (texts.length > 0) {
+      const text = texts.pop()!.toString();
+      const room = CHUNK_CHARS - lines.length;
+      if (text.length < room) {
+        lines += `${text}\n`;
+        continue;
+      }
+      // A long line has a chunk of its own.
+      const cut =
+        text.lastIndexOf('\n', room) + 1 || (lines === '' ? text.indexOf('\n') + 1 || text.length : 0);
+      if (cut < text.length) texts.push(text.slice(cut));
+      return lines + text.slice(0, cut);
+    }
+    return lines;
+  }
+}

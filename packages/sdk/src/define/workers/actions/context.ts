@@ -1,0 +1,48 @@
+import { clientOn, type EngineClient } from '../../client/client.js';
+import type { EngineDescription, SettingValues } from '../../definition/spec.js';
+import type { ClientHost } from '../../client/host.js';
+import { readValue } from '../../wire/values.js';
+import type { ActionFunction } from '../../definition/action.js';
+
+/** All that one attempt needs, as plain data. */
+export interface AttemptOrder {
+  readonly name: string;
+  readonly id: string;
+  readonly number: number;
+  /** The call, serialised. */
+  readonly line: string;
+  readonly timeout: number;
+  readonly settings: SettingValues;
+}
+
+/** Calls the functions of actions with their contexts, in whichever process. */
+export class ActionContexts {
+  /** All attempts share them. */
+  private readonly clients = new Map<EngineDescription, EngineClient>();
+
+  constructor(
+    private readonly engine: EngineDescription,
+    private readonly hostOf: (service: number) => ClientHost,
+    private readonly injected: () => object,
+  ) {}
+
+  async run(run: ActionFunction, order: AttemptOrder, signal: AbortSignal): Promise<void> {
+    const { id, number: attempt, line, timeout, settings } = order;
+    const use = (engine: EngineDescription): EngineClient => {
+      if (!this.clients.has(engine)) this.clients.set(engine, clientOn(engine, this.hostOf(engine.service)));
+      const close = (): Promise<void> => Promise.resolve();
+      return {
+        ...this.clients.get(engine)!.withOptions({ signal, timeout }),
+        close,
+        [Symbol.asyncDispose]: close,
+      };
+    };
+    const call = (name: string, ...args: unknown[]): Promise<unknown> => use(this.engine).call(name, ...args);
+    const [, ...args] = readValue(line) as never[];
+    await run({ ...this.injected(), settings, id, attempt, signal, use, call } as never, ...args);
+  }
+
+  close(): void {
+    for (const client of this.clients.values()) void client.close();
+  }
+}

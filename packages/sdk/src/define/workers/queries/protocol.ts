@@ -1,0 +1,37 @@
+import type { SettingValues } from '../../definition/spec.js';
+import type { EngineSource } from '../../definition/version.js';
+import type { Evaluation, Report } from '../../handlers/query-job.js';
+
+/** The words that a query thread shares with its owner: the number of the job that runs, from 1, and its id in the kernel. */
+export const RUNNING = 0;
+export const THREAD_ID = 1;
+/** In place of a job: the thread has yet to take its order, or has sent the results. */
+export const NOT_BEGUN = 0;
+export const FINISHED = -1;
+
+export interface ThreadData {
+  readonly source: EngineSource;
+  readonly progress: Int32Array;
+  /** The least nice value that the thread takes. */
+  readonly nice: number;
+}
+
+/** Queries on one snapshot. */
+export interface Order {
+  readonly root: number;
+  readonly now: number;
+  readonly lines: readonly string[];
+  /** The indexes of those that are live queries. */
+  watched?: readonly number[];
+  section?: SettingValues;
+  /** The chunks from the number `first` on. With 0, they are of another store. */
+  memory?: { readonly first: number; readonly chunks: readonly SharedArrayBuffer[] };
+}
+
+/** An array has the results of the first queries of the order. A string stands for an answer alone, and is cheaper to clone. */
+export type ThreadNote = (string | Evaluation)[] | Report | { readonly kind: 'ready' } | Unusable;
+
+export interface Unusable {
+  readonly kind: 'unusable';
+  readonly reason: string;
+}

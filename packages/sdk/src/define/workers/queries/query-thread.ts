@@ -1,0 +1,217 @@
+import { Worker } from 'node:worker_threads';
+import type { Timer, Timers } from '../../../ports/runtime.js';
+import { describe } from '../../handlers/invocation.js';
+import { LimitError } from '../../wire/limit-error.js';
+import type { Arena } from '../../storage/memory/arena.js';
+import { timeLimitExceeded } from '../../handlers/time-limit/terminable.js';
+import type { EngineSource } from '../../definition/version.js';
+import {
+  UNAVAILABLE,
+  answered,
+  failedQuery,
+  type Evaluation,
+  type HeldView,
+  type Job,
+  type Lane,
+  type Report,
+} from '../../handlers/query-job.js';
+import { NOT_BEGUN, RUNNING, type Order, type ThreadData, type ThreadNote } from './protocol.js';
+import { ThreadWatchdog } from './thread-watchdog.js';
+
+const MAX_BATCH_JOBS = 256;
+const START_TIMEOUT_MS = 30_000;
+const EXIT_TIMEOUT_MS = 20_000;
+/** For the thread of long queries. The other one stays, because its start would delay a read. */
+const IDLE_MS = 5 * 60_000;
+/** Commands and short queries get the CPU first. */
+const LONG_NICE = 10;
+/** A thread that is blocked in native code outlives its termination. */
+const MAX_THREADS = 4;
+/** What a query leaves behind may end each thread before it takes the next order. */
+const MAX_BLAMELESS_ENDS = 3;
+
+export interface ThreadOwner {
+  readonly source: EngineSource;
+  readonly timers: Timers;
+  /** The last safe version. Undefined: there is none to read now. */
+  hold(): HeldView | undefined;
+  report(report: Report): void;
+  /** No thread can run the engine's code. The jobs are handed back. */
+  unusable(reason: string, jobs: readonly Job[]): void;
+}
+
+interface Started {
+  readonly worker: Worker;
+  readonly progress: Int32Array;
+  isReady: boolean;
+  /** What it has of shared memory. */
+  arena: Arena | undefined;
+  chunks: number;
+}
+
+/** A lane with a thread of its own, which starts with the first query. A query that exceeds its limit ends that thread. */
+export class QueryThread implements Lane {
+  private queue: Job[] = [];
+  private thread: Started | undefined;
+  private underway: { readonly jobs: readonly Job[]; readonly view: HeldView } | undefined;
+  private threads = 0;
+  private blamelessEnds = 0;
+  private readonly watchdog: ThreadWatchdog;
+  /** For the start of the thread, and then for its idle time. */
+  private readonly deadline: Timer;
+
+  constructor(
+    private readonly owner: ThreadOwner,
+    private readonly isLong: boolean,
+  ) {
+    const errorOf = ({ limitMs }: Job): Error =>
+      timeLimitExceeded(limitMs, isLong ? 'queryTimeout' : undefined);
+    this.watchdog = new ThreadWatchdog(owner.timers, (running, isComputing) =>
+      this.fail(running, errorOf, isComputing ? this.thread!.worker : undefined),
+    );
+    this.deadline = owner.timers.timer(() =>
+      this.thread!.isReady ? this.terminate() : this.giveUp('its import does not end'),
+    );
+  }
+
+  run(jobs: readonly Job[]): void {
+    for (const job of jobs) this.queue.push(job);
+    this.proceed();
+  }
+
+  /** Returns the jobs that have no result. */
+  stop(): Job[] {
+    this.terminate();
+    return this.queue.splice(0);
+  }
+
+  private proceed(): void {
+    const { thread, queue } = this;
+    if (this.underway !== undefined || queue.length === 0) return;
+    if (thread === undefined) return this.start();
+    if (!thread.isReady) return;
+    const view = this.owner.hold();
+    if (view === undefined) return void queue.splice(0).forEach((job) => job.done(UNAVAILABLE));
+    const jobs = queue.splice(0, MAX_BATCH_JOBS);
+    this.underway = { jobs, view };
+    this.deadline.stop();
+    Atomics.store(thread.progress, RUNNING, NOT_BEGUN);
+    thread.worker.postMessage(orderOf(jobs, view, thread));
+    this.watchdog.start(thread.progress, (running) => jobs[Math.max(0, running - 1)]!.limitMs);
+  }
+
+  private start(): void {
+    if (this.threads >= MAX_THREADS) return;
+    const progress = new Int32Array(new SharedArrayBuffer(8));
+    const workerData: ThreadData = { source: this.owner.source, progress, nice: this.isLong ? LONG_NICE : 0 };
+    let worker: Worker;
+    try {
+      worker = new Worker(new URL('query-main.js', import.meta.url), {
+        workerData,
+        name: 'coterie queries',
+        // Rows die young, so a larger nursery would only take memory.
+        resourceLimits: { maxYoungGenerationSizeMb: 12 },
+        // A thread refuses some flags of its process, such as --input-type.
+        execArgv: process.execArgv.some((flag) => flag.startsWith('--input-type')) ? [] : undefined,
+      });
+    } catch (error) {
+      return this.giveUp(describe(error).message);
+    }
+    const thread: Started = (this.thread = { worker, progress, isReady: false, arena: undefined, chunks: 0 });
+    let cause = 'it has exited';
+    this.threads++;
+    worker.on('message', (note: ThreadNote) => this.thread === thread && this.heard(note));
+    worker.on('error', (error) => (cause = describe(error).message));
+    worker.once('exit', () => {
+      this.threads--;
+      if (this.thread !== thread) this.proceed();
+      else if (!thread.isReady) this.giveUp(cause);
+      else this.fail(progress[RUNNING]!, () => new LimitError('FATAL', `it has ended its thread: ${cause}`));
+    });
+    worker.unref();
+    this.deadline.start(START_TIMEOUT_MS);
+  }
+
+  private heard(note: ThreadNote): void {
+    if (Array.isArray(note)) this.finish(note);
+    else if (note.kind === 'unusable') return this.giveUp(note.reason);
+    else if (note.kind !== 'ready') return this.owner.report(note);
+    else {
+      this.thread!.isReady = true;
+      this.deadline.stop();
+    }
+    this.proceed();
+    if (this.isLong && this.thread !== undefined && this.underway === undefined) this.deadline.start(IDLE_MS);
+  }
+
+  private finish(results: readonly (string | Evaluation)[]): void {
+    const jobs = this.takeBack(results.length);
+    this.blamelessEnds = 0;
+    results.forEach((result, at) => jobs[at]!.done(typeof result === 'string' ? answered(result) : result));
+  }
+
+  /**
+   * Ends the thread, and fails the job that it was running. The others run again.
+   * @param computing its exit precedes the answer. A builtin that cannot be interrupted may yet end the process, and only a caller
+   * without an answer has the other nodes try the query first.
+   */
+  private fail(running: number, errorOf: (job: Job) => Error, computing?: Worker): void {
+    const isBlamed =
+      this.underway !== undefined && (running > 0 || ++this.blamelessEnds >= MAX_BLAMELESS_ENDS);
+    this.terminate();
+    if (isBlamed) {
+      const job = this.queue.splice(Math.max(0, running - 1), 1)[0]!;
+      const answer = (): void =>
+        job.done(failedQuery(job.line, errorOf(job), (report) => this.owner.report(report)));
+      if (computing === undefined) answer();
+      else this.afterExit(computing, answer);
+    }
+    this.proceed();
+  }
+
+  private afterExit(worker: Worker, then: () => void): void {
+    const once = (): void => {
+      patience.stop();
+      worker.off('exit', once);
+      then();
+    };
+    const patience = this.owner.timers.timer(once);
+    patience.start(EXIT_TIMEOUT_MS);
+    worker.once('exit', once);
+  }
+
+  private giveUp(reason: string): void {
+    this.owner.unusable(reason, this.stop());
+  }
+
+  private terminate(): void {
+    void this.thread?.worker.terminate();
+    this.thread = undefined;
+    this.deadline.stop();
+    this.takeBack(0);
+  }
+
+  /** Ends the batch, and returns its jobs. All but so many of them are the next to run. */
+  private takeBack(finished: number): readonly Job[] {
+    if (this.underway === undefined) return [];
+    const { jobs, view } = this.underway;
+    this.underway = undefined;
+    this.watchdog.stop();
+    view.release();
+    if (finished < jobs.length) this.queue = jobs.slice(finished).concat(this.queue);
+    return jobs;
+  }
+}
+
+function orderOf(jobs: readonly Job[], { arena, root, now, section }: HeldView, thread: Started): Order {
+  const order: Order = { root, now, lines: jobs.map(({ line }) => line) };
+  const watched = jobs.flatMap(({ began }, at) => (began === undefined ? [] : (began(), [at])));
+  if (watched.length > 0) order.watched = watched;
+  if (section !== undefined) order.section = section;
+  const first = thread.arena === arena ? thread.chunks : 0;
+  if (thread.arena !== arena || first < arena.chunks.length)
+    order.memory = { first, chunks: arena.memoryFrom(first) };
+  thread.arena = arena;
+  thread.chunks = arena.chunks.length;
+  return order;
+}

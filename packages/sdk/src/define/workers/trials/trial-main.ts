@@ -1,0 +1,113 @@
+/** The trial process: it runs jobs that may end a process, on data that it reads from its node, and forgets their effects. */
+import { readSync, writeSync } from 'node:fs';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
+import { attempt } from '../../../diagnostics/attempt.js';
+import { Logger, loggerOf } from '../../../ports/runtime.js';
+import { refuseExit } from '../../../diagnostics/stray-errors.js';
+import { resolve } from '../../handlers/invocation.js';
+import { successor, type Keyspace, type Pair } from '../../storage/keyspace.js';
+import { readCatalog } from '../../definition/catalog.js';
+import { Runtime } from '../../handlers/runtime.js';
+import { runTerminable } from '../../handlers/time-limit/terminable.js';
+import { RealTimeLimit } from '../../handlers/time-limit/time-limit.js';
+import { Transaction } from '../../handlers/transaction.js';
+import type { Version } from '../../definition/version.js';
+import { sourceOfChild } from '../child.js';
+import { importVersion } from '../../definition/source.js';
+import { STOPPED, TRIAL_FD, type TrialAnswer, type TrialOrder, type TrialRequest } from './protocol.js';
+
+const NEWLINE = 10;
+const buffer = Buffer.alloc(64 * 1024);
+/** For so long the callbacks that a job has left behind count as part of it. */
+const MAX_LINGER_MS = 1000;
+const exit = process.exit.bind(process);
+// These cost a node nothing either.
+refuseExit(() => true);
+for (const event of ['uncaughtException', 'unhandledRejection']) process.on(event, () => undefined);
+
+function ask(request: TrialRequest): TrialAnswer {
+  const line = Buffer.from(`${JSON.stringify(request)}\n`);
+  for (let at = 0; at < line.length;) at += writeSync(TRIAL_FD, line, at);
+  const chunks: Buffer[] = [];
+  while (chunks.at(-1)?.at(-1) !== NEWLINE) {
+    const length = readSync(TRIAL_FD, buffer);
+    if (length === 0) exit();
+    chunks.push(Buffer.from(buffer.subarray(0, length)));
+  }
+  return JSON.parse(Buffer.concat(chunks).toString()) as TrialAnswer;
+}
+
+/** It reads ahead, because a scan seeks once for each row. */
+class RemoteKeyspace implements Keyspace {
+  private ahead: Pair[] = [];
+  /** The seek that {@link ahead} answers. */
+  private expected = '';
+
+  get(key: string): string | undefined {
+    return (ask(['get', key]) as string | null) ?? undefined;
+  }
+
+  seek(from: string, to: string, reverse = false): Pair | undefined {
+    if (this.ahead.length === 0 || this.expected !== JSON.stringify([from, to, reverse]))
+      this.ahead = ask(['seek', from, to, reverse]) as Pair[];
+    const pair = this.ahead.shift();
+    if (pair !== undefined)
+      this.expected = JSON.stringify(reverse ? [from, pair[0], true] : [successor(pair[0]), to, false]);
+    return pair;
+  }
+}
+
+/** A handler that logs before its fatal step has to get there. Of other ports it can use nothing. */
+function injected({ spec }: Version): object {
+  const silent = loggerOf(() => undefined);
+  return Object.fromEntries(
+    Object.entries(spec.inject ?? {}).map(([key, token]) => [key, token === Logger ? silent : undefined]),
+  );
+}
+
+/** The timers, sockets and requests that keep this process running. */
+function pending(): number {
+  return process.getActiveResourcesInfo().length;
+}
+
+async function serve(version: Version): Promise<never> {
+  let order: TrialOrder;
+  const environment = { injected, randomId: () => '', threw: () => undefined };
+  const runtime = new Runtime(
+    version,
+    environment,
+    () => new RealTimeLimit(Infinity),
+    () => order.settings,
+  );
+  for (;;) {
+    order = ask(['next']) as TrialOrder;
+    const resources = pending();
+    // The terminated job may have left an answer unread.
+    if (!runTerminable(() => attempt(() => run(runtime, order)), order.limitMs)) exit(STOPPED);
+    const until = performance.now() + MAX_LINGER_MS;
+    do {
+      // What is left must not count against the next job.
+      if (performance.now() > until) exit(STOPPED);
+      await sleep(1);
+      await setImmediate();
+    } while (pending() > resources);
+  }
+}
+
+function run(runtime: Runtime, { kind, line, caller, now }: TrialOrder): void {
+  const keyspace = new RemoteKeyspace();
+  const isQuery = kind === 'query';
+  runtime.transaction = new Transaction(keyspace, readCatalog(keyspace), now, isQuery ? undefined : caller);
+  const invocation = resolve(
+    line,
+    runtime.version,
+    isQuery ? kind : 'timer',
+    kind === 'timer' ? 'none' : 'lossless',
+  );
+  if (typeof invocation !== 'string') runtime.answer(invocation);
+  runtime.transaction.close();
+}
+
+const version = await importVersion(sourceOfChild());
+if (version === undefined) exit(1);
+await serve(version!);

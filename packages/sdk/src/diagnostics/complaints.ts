@@ -1,0 +1,46 @@
+import type { Clock, Logger } from '../ports/runtime.js';
+
+const INTERVAL_MS = 60_000;
+/** With more topics than these within one interval, further ones are not logged. */
+const MAX_TOPICS = 256;
+
+/**
+ * Rate-limited warnings, for problems that may recur with every packet or request: one a minute for each topic. The
+ * field `before` of a line counts the warnings that were suppressed since the previous one.
+ */
+export class Complaints {
+  /** The oldest first. */
+  private readonly topics = new Map<string, { readonly at: number; suppressed: number }>();
+
+  constructor(
+    private readonly log: Logger,
+    private readonly clock: Clock,
+  ) {}
+
+  /** Warns, unless it has warned about the topic within the last minute. True: it has warned now. */
+  warn(message: string, topic = message): boolean {
+    const now = this.clock.now();
+    const last = this.topics.get(topic);
+    if (last !== undefined && now - last.at < INTERVAL_MS) {
+      last.suppressed++;
+      return false;
+    }
+    this.topics.delete(topic);
+    if (!this.makeRoom(now)) return false;
+    this.topics.set(topic, { at: now, suppressed: 0 });
+    if (last?.suppressed) this.log.warn(message, { before: last.suppressed });
+    else this.log.warn(message);
+    return true;
+  }
+
+  /** Forgets earlier warnings, so that the next one is logged. */
+  clear(): void {
+    this.topics.clear();
+  }
+
+  private makeRoom(now: number): boolean {
+    if (this.topics.size < MAX_TOPICS) return true;
+    const [topic, { at }] = this.topics.entries().next().value!;
+    return now - at >= INTERVAL_MS && this.topics.delete(topic);
+  }
+}

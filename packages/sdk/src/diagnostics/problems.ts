@@ -1,0 +1,29 @@
+import { value, type Database } from '../ports/database.js';
+
+/** The keys are `runtime.problem.SOURCE.KIND`. Each has what is wrong, a line break, and the remedy. */
+export const PROBLEM_KEYS = 'runtime.problem.';
+const MAX_CHARS = 1000;
+
+/** Something that an operator should mend, in whole sentences. */
+export interface Problem {
+  readonly what: string;
+  readonly hint: string;
+}
+
+/**
+ * Shows a problem of a plugin in `coterie status` on every node, and in the metric `coterie_problem`, until it is reported as
+ * undefined. Equal texts of several nodes are shown once.
+ * @param source the name of the plugin
+ * @param kind a word of a-z, 0-9 and `_`
+ */
+export function reportProblem(
+  database: Database,
+  source: string,
+  kind: string,
+  problem: Problem | undefined,
+): void {
+  const key = `${PROBLEM_KEYS}${source}.${kind}`;
+  if (problem === undefined) return void database.delete(key);
+  const line = (text: string): string => text.replaceAll(/[\0\n]/g, ' ').slice(0, MAX_CHARS);
+  database.set(key, value.string(`${line(problem.what)}\n${line(problem.hint)}`));
+}

@@ -1,0 +1,42 @@
+import type { Session } from '../ports/sessions.js';
+
+/** A value for each session. An engine that indexes its state with it finds what an ended session owned without a scan. */
+export class BySession<T> {
+  private readonly all = new Map<string, readonly [Session, T]>();
+
+  get size(): number {
+    return this.all.size;
+  }
+
+  get(session: Session): T | undefined {
+    return this.all.get(keyOf(session))?.[1];
+  }
+
+  set(session: Session, value: T): void {
+    this.all.set(keyOf(session), [session, value]);
+  }
+
+  delete(session: Session): void {
+    this.all.delete(keyOf(session));
+  }
+
+  clear(): void {
+    this.all.clear();
+  }
+
+  /** The entries of the sessions that have ended. It takes the arguments of a listener of `Sessions.onEnd`. */
+  ended(ended: (session: Session) => boolean, only?: Session): (readonly [Session, T])[] {
+    if (only === undefined) return [...this].filter(([session]) => ended(session));
+    const entry = this.all.get(keyOf(only));
+    return entry === undefined ? [] : [entry];
+  }
+
+  /** In order of insertion. */
+  [Symbol.iterator](): Iterator<readonly [Session, T]> {
+    return this.all.values();
+  }
+}
+
+export function keyOf({ node, life, client }: Session): string {
+  return `${node}.${life}.${client}`;
+}

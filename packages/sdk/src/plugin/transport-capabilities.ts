@@ -1,0 +1,107 @@
+import type { TotemTransportSettings } from '../ports/transport.js';
+
+/** What a transport can do. The daemon checks corosync.conf against it before any code of the plugin runs. */
+export interface TransportCapabilities {
+  /** How many links a node may have, up to 8. Default 1. */
+  readonly links?: number;
+  /** It gets the key, `crypto_cipher` and `crypto_hash`. Needs `reconfigure`, because a reload may bring another key. */
+  readonly encryption?: boolean;
+  /** It sends to an IP multicast group: `mcastaddr` is checked, and `ttl` is allowed. */
+  readonly multicast?: boolean;
+  /** It has `Transport.reconfigure`. Otherwise a change of its settings needs a restart. */
+  readonly reconfigure?: boolean;
+  /** The default of `totem.ip_version`. Default `ipv6-4`. */
+  readonly ipVersion?: TotemTransportSettings['ipVersion'];
+  /** Each node needs a `nodeid` up to this number; none is derived from an address. */
+  readonly maxNodeId?: number;
+  /** The range and the default of `totem.netmtu`, in bytes. */
+  readonly netmtu?: {
+    readonly min?: number;
+    readonly max?: number;
+    readonly default?: number;
+    /** By the name of a cipher or hash: how much lower the default is with it. */
+    readonly overhead?: Readonly<Record<string, number>>;
+  };
+  /** Its own keys in `totem`. */
+  readonly totem?: TransportKeys;
+  /** Its own keys in `totem.interface`. */
+  readonly interface?: TransportKeys;
+}
+
+/** The JSON Schema of each key. */
+export interface TransportKeys {
+  readonly [key: string]: {
+    readonly [keyword: string]: unknown;
+    readonly default?: unknown;
+    /** 0 in the file means the default, as with most numbers of corosync. */
+    readonly 'x-zero-is-default'?: boolean;
+    /** A reload does not change it. */
+    readonly 'x-restart'?: boolean;
+    /** Other values are valid in corosync.conf, but the transport does not implement them. */
+    readonly 'x-supported'?: readonly unknown[];
+  };
+}
+
+const flag = { type: 'boolean', description: 'true or false' };
+
+function range(minimum: number, maximum: number): object {
+  return { type: 'integer', minimum, maximum, description: `a number from ${minimum} to ${maximum}` };
+}
+
+const bytes = range(256, 65_536);
+const keys = {
+  type: 'object',
+  propertyNames: { pattern: '^[a-z][a-z0-9_]{0,59}$', description: 'a key of a-z, 0-9 and _' },
+  additionalProperties: {
+    type: 'object',
+    properties: {
+      type: { enum: ['string', 'integer', 'number', 'boolean'], description: 'the type of a single value' },
+      'x-zero-is-default': flag,
+      'x-restart': flag,
+      'x-supported': { type: 'array', minItems: 1, description: 'a list of values' },
+    },
+    description: 'a JSON Schema like { "type": "integer", "default": 3 }',
+  },
+  description: 'an object with a JSON Schema for each key',
+};
+
+/** The part of the manifest's schema for {@link TransportCapabilities}. */
+export const capabilitiesSchema = {
+  type: 'object',
+  properties: {
+    links: range(1, 8),
+    encryption: flag,
+    multicast: flag,
+    reconfigure: flag,
+    ipVersion: { enum: ['ipv4', 'ipv6', 'ipv4-6', 'ipv6-4'], description: 'a value of totem.ip_version' },
+    maxNodeId: range(1, 0xffff_ffff),
+    netmtu: {
+      type: 'object',
+      properties: {
+        min: bytes,
+        max: bytes,
+        default: bytes,
+        overhead: {
+          type: 'object',
+          additionalProperties: range(0, 65_536),
+          description: 'an object like { "sha256": 32 }',
+        },
+      },
+      additionalProperties: false,
+      description: 'an object like { "default": 1400, "max": 9000 }',
+    },
+    totem: keys,
+    interface: keys,
+  },
+  additionalProperties: false,
+  description: 'an object with capabilities like { "links": 2 }',
+};
+
+/** Finds conflicts that a schema cannot express. */
+export function capabilityConflicts([name, declared]: [string, TransportCapabilities]): string[] {
+  const { encryption, reconfigure, netmtu: { min = 0, max = Infinity } = {} } = declared;
+  return [
+    ...(encryption && !reconfigure ? ['encryption needs "reconfigure": true'] : []),
+    ...(min > max ? [`netmtu has the empty range ${min}..${max}`] : []),
+  ].map((conflict) => `coterie.transports.${name}.${conflict}`);
+}
