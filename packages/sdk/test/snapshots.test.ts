@@ -114,10 +114,10 @@ describe('the entries of a store', () => {
     const committed: StoredText[] = [];
     store.changed = (_, entry) => void (entry && committed.push(entry));
     overwrite(10);
-    committed[1]!.giveBack();
+    committed[1]!.release();
     for (let round = 11; round < 20; round++) overwrite(round);
     assert.match(String(committed[0]), /\t10é/);
-    assert.throws(() => String(committed[1]), /given back/);
+    assert.throws(() => String(committed[1]), /after its release/);
   });
 
   it('need no second copy when a transfer brings them again, and are freed if it does not', () => {

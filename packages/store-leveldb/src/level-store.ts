@@ -29,6 +29,7 @@ import { Tally } from './tally.js';
 
 /** How long to wait for a process that still has the store, such as the one that this one replaces. */
 const LOCK_WAIT_MS = 30_000;
+const REOPEN_BYTES = 32 * 1024 * 1024;
 
 export interface LevelStoreOptions {
   readonly folder: string;
@@ -186,7 +187,9 @@ export class LevelStore implements DurableStore {
     if (commit < this.attempted) throw new Corruption(`it ends at commit ${commit} of ${this.attempted}`);
     this.attempted = this.committed = commit;
     this.state = 'committed';
-    database.scheduleCompaction(this.tally.bytes);
+    // The tables that were read stay mapped, and count as resident memory, until the database closes.
+    if (this.tally.bytes > REOPEN_BYTES) await this.release();
+    (this.database ?? (await this.reopen())).scheduleCompaction(this.tally.bytes);
     return records;
   }
 

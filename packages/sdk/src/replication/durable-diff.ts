@@ -32,14 +32,15 @@ export class DurableDiff<T> {
     }
   }
 
-  /** As {@link take}, for the whole state. */
-  *compare(entries: readonly Keyed<T>[]): Generator<undefined, void> {
+  /** As {@link take}, for the whole state. @param release gets each entry that the store has already */
+  *compare(entries: readonly Keyed<T>[], release?: (entry: T) => void): Generator<undefined, void> {
     const before = this.stored;
     this.stored = new Map();
     let count = 0;
     for (const [key, entry] of entries) {
       this.stored.set(key, entry);
       if (before.get(key) !== entry) this.unwritten.set(key, entry);
+      else release?.(entry);
       if (++count % AT_ONCE === 0) yield;
     }
     for (const key of before.keys()) {
@@ -70,10 +71,10 @@ export class DurableDiff<T> {
     }
   }
 
-  /** @param stored gets each entry of the commit */
-  committed(stored?: (entry: T) => void): void {
-    if (stored !== undefined)
-      for (const entry of this.unwritten.values()) if (entry !== undefined) stored(entry);
+  /** @param release gets each entry of the commit */
+  committed(release?: (entry: T) => void): void {
+    if (release !== undefined)
+      for (const entry of this.unwritten.values()) if (entry !== undefined) release(entry);
     this.unwritten.clear();
   }
 

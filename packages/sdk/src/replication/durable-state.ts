@@ -46,7 +46,7 @@ export interface DurableData<T> {
   readonly track?:
     | ((changed: (key: string, entry: T | undefined) => void, rescan: () => void) => void)
     | undefined;
-  readonly stored?: ((entry: T) => void) | undefined;
+  readonly release?: ((entry: T) => void) | undefined;
   readonly partial?: (() => boolean) | undefined;
 }
 
@@ -131,7 +131,7 @@ export class DurableState<T> implements Keeper, Disk {
         port,
         cluster.agreement!,
         (error) => this.setFailure(error?.message),
-        this.data.stored,
+        this.data.release,
       );
     this.acks = new DurableAcks(
       port,
@@ -204,7 +204,9 @@ export class DurableState<T> implements Keeper, Disk {
     if (!this.isWritable || !this.cluster.quorate) return undefined;
     const entries = [...this.data.keyed()];
     const head = this.head();
-    return entries.length === 0 ? [] : backupRecords(head, entries, this.data.codec(head.wire));
+    return entries.length === 0
+      ? []
+      : backupRecords(head, this.releasing(entries), this.data.codec(head.wire));
   };
 
   flush(then: () => void): void {
@@ -315,10 +317,19 @@ export class DurableState<T> implements Keeper, Disk {
       const entry = entryOf(codec, bytes);
       this.writer!.diff.loaded(key.slice(ENTRY.length), isCurrent ? entry : undefined);
       yield* data.add(entry, wire) ?? [];
+      data.release?.(entry);
       work += bytes.length + ENTRY_COST_BYTES;
       if (work < LOAD_SLICE_BYTES) continue;
       work = 0;
       yield;
+    }
+  }
+
+  /** Releases each entry when the next one is requested. */
+  private *releasing(entries: readonly Keyed<T>[]): Generator<Keyed<T>, void> {
+    for (const keyed of entries) {
+      yield keyed;
+      this.data.release?.(keyed[1]);
     }
   }
 

@@ -45,8 +45,11 @@ export interface ReplicatedEntries<T> {
    * make the same number of calls.
    */
   track?(changed: (key: string, entry: T | undefined) => void, rescan: () => void): void;
-  /** The disk has an entry from `changed` or `keyed`. Its commit reads it no more. */
-  stored?(entry: T): void;
+  /**
+   * Called when replication has finished reading an entry: at most once for each time that the entry came from `entries`, `keyed`
+   * or `changed`, or was passed to `add`. An engine can use it to reuse the entry's memory. It may never be called for some entries.
+   */
+  release?(entry: T): void;
   /** True: {@link keyed} leaves out entries. After a restart, a ring then waits a while for nodes that may still have them. */
   partial?(): boolean;
 }
@@ -123,6 +126,8 @@ class EntryTransfer<T> implements Synchroniser {
   /** A message has changed the state that this node is about to have. */
   private changedSince = false;
   private sender: EntrySender<T> | undefined;
+  /** The entries that the sender got from the state. */
+  private sending: readonly T[] = [];
   private receiver: EntryReceiver<T> | undefined;
   private durable: DurableState<T> | undefined;
 
@@ -164,7 +169,7 @@ class EntryTransfer<T> implements Synchroniser {
       complete: () => this.held === undefined,
       merged: false,
       track: state.track?.bind(state),
-      stored: state.stored?.bind(state),
+      release: state.release?.bind(state),
       partial: state.partial?.bind(state),
     }));
   }
@@ -286,7 +291,7 @@ class EntryTransfer<T> implements Synchroniser {
 
   private beginSending(digests: boolean): void {
     const { cluster, held, state, last } = this;
-    const entries = held?.entries ?? [...state.entries()];
+    const entries = held?.entries ?? (this.sending = [...state.entries()]);
     const sender = new EntrySender(cluster, last.ring, agreedCodec(this.codecs, cluster), entries);
     this.sender = sender;
     const steps = sender.send(digests);
@@ -325,6 +330,9 @@ class EntryTransfer<T> implements Synchroniser {
   private completed(node: NodeId): void {
     this.behind.delete(node);
     if (node === this.cluster.nodeId && this.receiver !== undefined) {
+      this.release(this.receiver.entries);
+      // A sender on this node still reads the held entries.
+      if (this.sender === undefined) this.release(this.held!.entries);
       this.receiver = undefined;
       this.held = undefined;
       this.election.changed = this.winnerChanged || this.changedSince;
@@ -333,7 +341,17 @@ class EntryTransfer<T> implements Synchroniser {
       this.epochs.completed();
       this.agreement.complete();
     }
-    if (this.behind.size === 0) this.sender = undefined;
+    if (this.behind.size === 0) this.endSending();
+  }
+
+  private endSending(): void {
+    this.release(this.sending);
+    this.sending = [];
+    this.sender = undefined;
+  }
+
+  private release(entries: readonly T[]): void {
+    for (const entry of entries) this.state.release?.(entry);
   }
 
   /** The ring has changed. */
@@ -341,7 +359,7 @@ class EntryTransfer<T> implements Synchroniser {
     const { receiver, held } = this;
     const entries = receiver?.entries.filter((entry) => entry !== undefined) ?? [];
     if (held !== undefined && entries.length > held.spare.length) held.spare = entries;
-    this.sender = undefined;
+    this.endSending();
     this.receiver = undefined;
   }
 }

@@ -23,7 +23,7 @@ export class StoreWriter<T> {
     private readonly port: Durability,
     private readonly agreement: Pick<Agreement, 'work'>,
     private readonly retrying: Done,
-    private readonly stored?: (entry: T) => void,
+    private readonly release?: (entry: T) => void,
   ) {}
 
   /** True: the next commit needs all entries. */
@@ -37,7 +37,7 @@ export class StoreWriter<T> {
     this.enqueue(() => {
       const steps = this.fill(head, entries, codec, whole, (error) => {
         if (error === undefined) {
-          this.diff.committed(this.stored);
+          this.diff.committed(this.release);
           this.lost &&= !whole;
         }
         this.next();
@@ -68,7 +68,7 @@ export class StoreWriter<T> {
     done: Done,
   ): Generator<undefined, void> {
     if (whole) this.diff = new DurableDiff();
-    if (Array.isArray(entries)) yield* this.diff.compare(entries);
+    if (Array.isArray(entries)) yield* this.diff.compare(entries, this.release);
     else this.diff.take(entries);
     const batch = this.store.batch(whole);
     yield* this.diff.fill(batch, codec);

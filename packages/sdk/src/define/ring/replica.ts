@@ -75,7 +75,7 @@ export class Replica {
           this.adopt(new TableMachine(this.tables.store.successor()));
         },
         add: (entry) => this.load(entry),
-        stored: (entry) => entry instanceof StoredText && entry.giveBack(),
+        release: (entry) => entry instanceof StoredText && entry.release(),
         ...(this.latest.tables !== undefined && {
           track: (changed, rescan) => {
             this.tables.store.changed = changed;

@@ -17,7 +17,9 @@ export class StoreSnapshot {
     const texts = this.parts[part];
     let lines = '';
     while (texts.length > 0) {
-      const text = texts.pop()!.toString();
+      const next = texts.pop()!;
+      const text = next.toString();
+      if (typeof next !== 'string') next.release();
       const room = CHUNK_CHARS - lines.length;
       if (text.length < room) {
         lines += `${text}\n`;

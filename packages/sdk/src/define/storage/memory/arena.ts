@@ -51,14 +51,19 @@ export class Arena {
     this.chunkOf(address).words[wordOffset(address) + index] = value;
   }
 
-  /**
-   * This thread has dropped the arena. V8 does not count shared memory, so a quiet thread would never collect it. Memory that it
-   * does count, and that is never touched, starts a collection.
-   */
+  /** Called when this thread has dropped the arena, which a quiet thread would otherwise never collect. */
   abandon(): void {
     const bytes = this.chunks.reduce((sum, chunk) => sum + chunk.bytes.length, 0);
-    if (bytes > MAX_CHUNK_BYTES) void new ArrayBuffer(3 * MAX_CHUNK_BYTES);
+    if (bytes > MAX_CHUNK_BYTES) promptCollection();
   }
+}
+
+/**
+ * Starts an incremental garbage collection of this thread's heap. V8 does not count shared memory, but it counts this buffer, which
+ * is never touched and so takes no memory.
+ */
+export function promptCollection(): void {
+  void new ArrayBuffer(3 * MAX_CHUNK_BYTES);
 }
 
 /** Where a block begins in the `words` of its chunk. */

@@ -33,7 +33,8 @@ export class StoredText {
   }
 
   /** One of them reads it no more. Without this, every rewritten page would become garbage in V8's old generation. */
-  giveBack(): void {
+  release(): void {
+    if (this.loans === 0) throw new Error('an entry is released more often than it was lent');
     this.loans--;
   }
 
@@ -75,7 +76,7 @@ export class StoredText {
   }
 
   private get ownCopy(): string {
-    if (this.copy === undefined) throw new Error('an entry is read after it was given back');
+    if (this.copy === undefined) throw new Error('an entry is read after its release');
     return this.copy;
   }
 }
