@@ -15,7 +15,10 @@ import {
 import { cluster, type SimulatedCluster } from '@coterie/testkit';
 
 const SERVICE = 1501;
+const DELETE_KEY_0 = 0xffffffff;
 const Number32 = struct({ value: u32 });
+/** Nodes that only their own nodelist has, as replicas without a vote. */
+let unlisted: readonly NodeId[] = [];
 
 /** Gives each number that it is told a key, and takes it away again. */
 @ServiceEngine({ name: 'passing', service: SERVICE })
@@ -23,7 +26,12 @@ class PassingEngine {
   readonly map = new LastWriter(Number32);
   readonly sync = this.map.sync;
 
-  constructor(@inject(Cluster) private readonly cluster: Cluster) {}
+  constructor(@inject(Cluster) private readonly cluster: Cluster) {
+    const connect = this.sync.connect!.bind(this.sync);
+    const nodes = () => cluster.nodes!.filter((node) => node === cluster.nodeId || !unlisted.includes(node));
+    this.sync.connect = (ring) =>
+      connect(new Proxy(ring, { get: (_, key) => (key === 'nodes' ? nodes() : Reflect.get(ring, key)) }));
+  }
 
   @Request(0, Number32, { flowControl: true, oneWay: true })
   pass(number: Infer<typeof Number32>): void {
@@ -32,6 +40,7 @@ class PassingEngine {
 
   @Delivery(0, Number32)
   passed({ value }: Infer<typeof Number32>): void {
+    if (value === DELETE_KEY_0) return this.map.delete('key 0');
     this.map.set(`key ${value}`, { value });
     if (value > 0) this.map.delete(`key ${value}`);
   }
@@ -62,6 +71,29 @@ describe('deleted keys of a map in which the last write counts', () => {
     c.start();
     await c.settled();
     c.node(2).connect(SERVICE).request(0, Number32, { value: 0 });
+  });
+
+  afterEach(() => (unlisted = []));
+
+  it('are not brought back by an unlisted node that was cut off', async () => {
+    await c.run(100);
+    unlisted = [3];
+    c.crash(2);
+    await c.settled();
+    c.start(2);
+    await c.settled();
+    c.partition([1, 2], [3]);
+    await c.settled();
+    c.node(1).connect(SERVICE).request(0, Number32, { value: DELETE_KEY_0 });
+    await pass(2500);
+    c.heal();
+    await c.settled();
+    assert.deepEqual(
+      c.ids.flatMap((id) => engine(id).map.keys()),
+      [],
+    );
+    await pass(1500);
+    for (const id of c.ids) assert.ok(remembered(id) <= 1000, `${remembered(id)} on node ${id}`);
   });
 
   it('are forgotten when all nodes have heard of them', async () => {

@@ -36,7 +36,7 @@ const utf8 = new TextDecoder();
  *
  * The map remembers a deleted key until all nodes of the nodelist know of the deletion, so that no part of the
  * cluster brings the key back. While a node is down, or if there is no nodelist, it remembers all of them: use few
- * keys then, or the same ones again. A replica outside the nodelist that was cut off can bring one back.
+ * keys then, or the same ones again. A replica outside the nodelist counts too, until every node that has met it has restarted.
  * With a million different keys the snapshot comes near to its limit of 64 MiB;
  * above it the members cannot agree any more.
  *
@@ -56,6 +56,8 @@ export class LastWriter<V> {
   /** For each member, the number of writes of this ring that it has reported; and the number that all have seen. */
   private readonly heard = new Map<NodeId, number>();
   private heardByAll = 0;
+  /** The members that this node has met without having them in its nodelist. */
+  private readonly unlisted = new Set<NodeId>();
 
   constructor(private readonly codec: Codec<V>) {
     const sync: Synchroniser = replicate(Entries, {
@@ -67,6 +69,14 @@ export class LastWriter<V> {
     sync.connect = (cluster) => {
       this.cluster = cluster;
       connect?.(cluster);
+    };
+    const init = sync.init.bind(sync);
+    sync.init = (view) => {
+      const { nodes = [], nodeId = 0 } = this.cluster ?? {};
+      // Two unlisted nodes must not wait for each other's report.
+      for (const node of view.members) if (node > nodeId) this.unlisted.add(node);
+      for (const node of nodes) this.unlisted.delete(node);
+      init(view);
     };
     // Outside of synchronisation an empty piece reports how many writes its sender has seen. Older members ignore it.
     const deliveries = sync.deliveries?.map((delivery) => ({
@@ -124,8 +134,11 @@ export class LastWriter<V> {
   }
 
   private tell(): void {
-    const { ring, written } = this;
-    const told = this.cluster?.multicast(PIECE, Piece, { ring, total: 0, offset: written, data: NOTHING });
+    const { ring, written, heard, cluster } = this;
+    // Only listed nodes' reports decide, alike on all members. So each stands for the unlisted nodes that its sender knows.
+    const offset = Math.min(written, ...Array.from(this.unlisted, (node) => heard.get(node) ?? 0));
+    if (cluster === undefined || offset <= (heard.get(cluster.nodeId) ?? 0)) return;
+    const told = cluster.multicast(PIECE, Piece, { ring, total: 0, offset, data: NOTHING });
     // If there is no room now, the next deletion tries again.
     if (told) this.deleted = 0;
   }
