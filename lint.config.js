@@ -272,10 +272,13 @@ export default defineConfig({
       rules: imports(
         outsideOwnPackage,
         onlyOurs([
-          ...['sdk', 'cli-kit', 'config', 'observe', 'core', 'testkit', 'create-coterie'],
+          ...['sdk', 'cli-kit', 'config', 'observe', 'core', 'testkit', 'create-coterie', 'store-leveldb'],
           ...['engine-admin', 'engine-cfg', 'engine-confdb', 'engine-cpg', 'engine-history', 'engine-quorum'],
         ]),
-        { regex: '^@coterie/engine-[a-z]+$', message: 'Import the client of an engine, not the engine.' },
+        {
+          regex: '^@coterie/(?:engine|store)-[a-z]+$',
+          message: 'Import the client of an engine, not the engine.',
+        },
       ),
     },
     {

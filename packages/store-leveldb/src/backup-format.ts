@@ -2,13 +2,13 @@ import { struct, u32, type StoreRecord } from '@coterie/sdk';
 import { decode, encode, keyBytes, keyText } from './format.js';
 
 /** A backup is this line, frames, and the SHA-256 of both. */
-const MAGIC = Buffer.from('coterie backup 1\n');
+export const MAGIC = Buffer.from('coterie backup 1\n');
 export const HASH = 'sha256';
 
 /** The key of a frame `store` is the name of an engine, whose records follow. */
-const Kind = { end: 0, store: 1, record: 2 } as const;
-const Frame = struct({ kind: u32, keySize: u32, valueSize: u32 });
-const FRAME_SIZE = 12;
+export const Kind = { end: 0, store: 1, record: 2 } as const;
+export const Frame = struct({ kind: u32, keySize: u32, valueSize: u32 });
+export const FRAME_SIZE = 12;
 const NOTHING = new Uint8Array();
 
 /** The bytes of a backup without its hash. Stores without records are left out. */

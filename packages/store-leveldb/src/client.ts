@@ -6,6 +6,8 @@ import { EMPTY_BACKUP } from './backup-format.js';
 import './errors.js';
 import { SERVICE, StoreRequest } from './wire.js';
 
+export { backupEntries } from './backup-entries.js';
+
 /**
  * Writes the durable state of all engines to a new file, while the cluster works. Returns its size in bytes. `coterie restore`
  * reads it.

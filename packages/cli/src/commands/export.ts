@@ -1,6 +1,6 @@
 import { Args, DaemonCommand, Flags, paint } from '@coterie/cli-kit';
 import type { TableSnapshot } from '@coterie/sdk/define';
-import { backupEntries } from '../data/backup-entries.js';
+import { backupEntries } from '@coterie/store-leveldb/client';
 import { STANDARD_STREAM, openSeekable } from '../data/files.js';
 import { rowsText } from '../data/progress.js';
 import { exportToFile, exportToOutput } from '../data/table-export.js';

@@ -1,45 +1,37 @@
 import { createHash } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
+import { FRAME_SIZE, Frame, HASH, Kind, MAGIC } from './backup-format.js';
+import { decode, keyText } from './format.js';
 
-/* The format of `coterie backup`, which has to stay readable. A restore loads a whole file; this reads one piece at a time. */
-
-const MAGIC = Buffer.from('coterie backup 1\n');
-const Kind = { end: 0, store: 1, record: 2 } as const;
-/** The kind, and the sizes of the key and the value. */
-const FRAME_BYTES = 12;
 const CHUNK_BYTES = 1024 * 1024;
 /** Far more than any key or entry of an engine with tables. */
 const MAX_PART_BYTES = 16 * 1024 * 1024;
 const ENTRY = '/';
 
-/** The entries of one engine. @throws RangeError with what is wrong, at the latest after the last entry */
+/**
+ * Streams the entries of one engine from a backup, without loading the file.
+ * @throws RangeError with what is wrong, at the latest after the last entry
+ */
 export async function* backupEntries(file: FileHandle, engine: string): AsyncGenerator<Uint8Array, void> {
   const reader = new Reader(file, (await file.stat()).size);
   if (reader.left < MAGIC.length || !MAGIC.equals(await reader.take(MAGIC.length)))
     throw new RangeError('it does not begin as a backup');
   const engines: string[] = [];
   for (;;) {
-    const frame = await reader.take(FRAME_BYTES);
-    const [kind, keyBytes, valueBytes] = [
-      frame.readUInt32LE(0),
-      frame.readUInt32LE(4),
-      frame.readUInt32LE(8),
-    ];
+    const { kind, keySize, valueSize } = decode(Frame, await reader.take(FRAME_SIZE))!;
     if (kind === Kind.end) break;
-    if (kind > Kind.record || keyBytes % 2 !== 0 || keyBytes > MAX_PART_BYTES)
+    if (kind > Kind.record || keySize % 2 !== 0 || keySize > MAX_PART_BYTES)
       throw new RangeError('it is damaged');
-    const key = Buffer.from(await reader.take(keyBytes))
-      .swap16()
-      .toString('utf16le');
+    const key = keyText(await reader.take(keySize));
     if (kind === Kind.store) engines.push(key);
     if (
       kind === Kind.record &&
       engines.at(-1) === engine &&
       key.startsWith(ENTRY) &&
-      valueBytes <= MAX_PART_BYTES
+      valueSize <= MAX_PART_BYTES
     )
-      yield await reader.take(valueBytes);
-    else await reader.skip(valueBytes);
+      yield await reader.take(valueSize);
+    else await reader.skip(valueSize);
   }
   const digest = reader.hash.copy().digest();
   if (reader.left !== digest.length || !digest.equals(await reader.take(digest.length)))
@@ -49,7 +41,7 @@ export async function* backupEntries(file: FileHandle, engine: string): AsyncGen
 }
 
 class Reader {
-  readonly hash = createHash('sha256');
+  readonly hash = createHash(HASH);
   private buffer = Buffer.alloc(0);
   private position = 0;
 
