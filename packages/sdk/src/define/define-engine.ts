@@ -34,8 +34,9 @@ const WATCHDOG_MARGIN_MS = 10_000;
 type Nothing = Record<never, never>;
 
 /**
- * Makes a replicated service of one `state` object, on which every member runs every command. New engines use `tables`.
- * @throws TypeError that says what is wrong with the definition
+ * Defines a replicated service with one `state` object, on which every member runs every command. New engines
+ * should use `tables`.
+ * @throws TypeError if the definition is invalid
  */
 export function defineEngine<
   S extends object,
@@ -128,7 +129,7 @@ function checkFirstState({ name, state }: Spec): void {
   }
 }
 
-/** What an author would write with decorators. */
+/** Builds the decorated engine class that an author would write with the low-level SDK. */
 function classOf(description: EngineDescription, versions: readonly Version[]): Injectable<DefinedEngine> {
   const wanted = versions.flatMap(({ spec }) => Object.values(spec.inject ?? {}));
   const optional: symbol[] = Object.values(OPTIONAL_PORTS);
@@ -155,7 +156,7 @@ function classOf(description: EngineDescription, versions: readonly Version[]): 
   return Object.defineProperty(Defined, 'name', { value: name });
 }
 
-/** Without defaults: those of the version in force count, and not those of the node that has started last. */
+/** The schema has no defaults: those of the version in force apply, not those of the node that started last. */
 function schemaOf(
   settings: readonly (readonly [string, unknown])[],
 ): NonNullable<EngineDefinition['schema']> {

@@ -36,14 +36,14 @@ import {
   type QueryOutcome,
 } from '../wire/index.js';
 
-/** Before a refused call is sent again. */
+/** The delay before a refused call is retried. */
 const RESEND_DELAY_MS = 50;
 const MAX_PENDING_CALLS = 100_000;
-/** Queries that are underway at once: their answers have to fit into the daemon's queue. */
+/** The most queries in flight: their answers have to fit into the daemon's queue. */
 const QUERY_WINDOW = 32;
-/** Of the commands that are underway at once: a refusal makes the client send them all again. */
+/** Limits the commands in flight, because a refusal makes the client resend them all. */
 const MAX_SENT_CHARS = 2 * 1024 * 1024;
-/** An invalid call in place of one that nobody waits for any more: numbers must have no gaps. */
+/** An invalid call that replaces an abandoned one, because call numbers must have no gaps. */
 const NO_OP_CALL = 'j[]';
 
 const NO_QUORUM = 'the node has no quorum, or its ring changes';
@@ -55,8 +55,9 @@ const REFUSALS: Readonly<Record<number, string>> = {
 };
 
 /**
- * The client's side of the protocol. It attaches its id to each connection, through the ring, and then sends its commands in
- * numbered batches. After any refusal or loss it attaches again, and repeats all that has no answer: see `Callers`.
+ * The client's side of the protocol. It attaches its id to each connection, through the ring, and then sends
+ * its commands in numbered batches. After any refusal or lost connection it attaches again, and resends all
+ * unanswered commands: see `Callers`.
  */
 export class Caller {
   private readonly commands = new Calls(({ signal }) => this.countSignal(signal, -1));
@@ -64,13 +65,13 @@ export class Caller {
     this.countSignal(signal, -1);
     this.asked.delete(number);
   });
-  /** The queries that are underway on this link. */
+  /** The queries in flight on this link. */
   private readonly asked = new Set<number>();
   private readonly signals = new Map<AbortSignal, number>();
   private readonly queryNames: ReadonlySet<string>;
   private readonly policy = ReconnectPolicy.unbounded();
   private id: string;
-  /** True: the members have known {@link id}. */
+  /** Whether an attach with {@link id} has succeeded, so that the members should know it. */
   private known = false;
   private link: Link | undefined;
   private phase: 'idle' | 'connecting' | 'open' | 'attaching' | 'attached' | 'closed' = 'idle';
@@ -143,7 +144,7 @@ export class Caller {
     );
   }
 
-  /** The client listens to other events now. */
+  /** Sends the node the current list of events that the client listens to. */
   subscribe(): void {
     this.link?.send(RequestId.listen, Listen, { events: this.subscriptions.names });
     this.flushSoon();
@@ -164,7 +165,10 @@ export class Caller {
     await link?.close();
   }
 
-  /** The shortcut for an inline query that has nothing to wait for. Whatever fails here takes the way of all calls. */
+  /**
+   * The fast path for an inline query that has nothing to wait for. On any failure, the query takes the
+   * normal path.
+   */
   private resultOf(
     name: string,
     args: readonly unknown[],
@@ -201,7 +205,7 @@ export class Caller {
     const { idempotencyKey: key, idempotencyExpires: expires } = options;
     const call = writeValue([name, ...args]);
     if (key === undefined || this.queryNames.has(name)) return call;
-    // It is idempotent by itself, and nodes know it only without a key.
+    // `migrate` is idempotent by itself, and nodes recognise it only without a key.
     if (call === MIGRATE_LINE && this.engine.tables !== undefined) return call;
     if (!isIdempotencyKey(key)) throw new TypeError('an idempotency key has 1 to 255 characters');
     return encodeKeyedCommand({ call, key, expires });
@@ -303,7 +307,7 @@ export class Caller {
     });
   }
 
-  /** Nobody can tell any more which calls have run, so none of those that were sent is repeated. */
+  /** The members no longer know which calls have run, so no call that was sent is retried. */
   private sessionExpired(): void {
     const { commands } = this;
     let lastInDoubt = 0;
@@ -361,7 +365,7 @@ export class Caller {
     if (connected) subscriptions.resync();
   }
 
-  /** Repeats a command that has taken effect, to get the answer that its idempotency key has. */
+  /** Resends a command that has taken effect, to fetch the answer stored under its idempotency key. */
   private recall(number: number): void {
     const call = this.commands.take(number);
     if (call === undefined) return;
@@ -373,7 +377,10 @@ export class Caller {
     this.countSignal(call.signal, 1);
   }
 
-  /** Fails a blocked call, and the others of its name that cannot have run. False: it has to wait here. */
+  /**
+   * With `failWhenBlocked`, fails a blocked call and the other calls of its name that cannot have run.
+   * Returns false if the call has to keep waiting.
+   */
   private evict(calls: Calls, blocked: number, reason: string): boolean {
     if (!this.failWhenBlocked) return false;
     const { name } = calls.get(blocked) ?? {};
@@ -420,7 +427,7 @@ export class Caller {
           `${engine.name}.${name}: no answer within ${timeout / 1000} s${why}`,
         );
       });
-    // Each round looks at all calls, so many calls make the rounds rarer.
+    // Each round scans all calls, so the rounds get rarer as the calls get more.
     if (this.expiresAt < Infinity)
       this.expiry.start(Math.ceil(Math.max(this.expiresAt - now, (commands.size + queries.size) / 1000)));
     this.flush();

@@ -5,27 +5,38 @@ import { readValue } from '../wire/values.js';
 import { decodeAnswer, type Failure } from '../wire/index.js';
 
 export interface CallOptions<U = Identity> {
-  /** Calls, watches and listens for this end user, who reaches only what the engine exposes. Handlers get it as `auth`. */
+  /**
+   * The end user for whom the client calls, watches and listens. Only what the engine exposes is allowed.
+   * Handlers get the identity as `auth`. An explicit `undefined` is refused.
+   */
   readonly auth?: U;
-  /** Milliseconds, in place of the client's. */
+  /**
+   * Milliseconds for which a call waits before it fails with `COTERIE_E_CALL_TIMEOUT`. Default: the client's
+   * timeout.
+   */
   readonly timeout?: number | undefined;
-  /** Ends the wait. A command that was sent may still take effect. */
+  /** Aborts the wait with `COTERIE_E_CALL_ABORTED`. A command that was sent may still take effect. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * For commands of an engine with tables: 1 to 255 characters. For 24 hours after a call with this key has succeeded, the same
-   * call from any client gets its answer and does not run.
+   * Deduplicates a command of an engine with tables. 1 to 255 characters. For 24 hours after a call with this
+   * key has succeeded, the same call from any client gets the stored answer and does not run.
    */
   readonly idempotencyKey?: string | undefined;
   /**
-   * With `idempotencyKey`: the key is kept only until this time, in milliseconds since 1970 by the engine's clock. Until then a
-   * repeated call also gets the first one's error. Afterwards it is refused, and the error has the field `now`.
+   * When the `idempotencyKey` expires, in whole milliseconds since 1970 by the engine's clock. A key is still
+   * kept for 24 hours at most. Before the expiry, a retry also gets the first call's error. Afterwards the
+   * call is refused, and the error has the engine's time in `now`.
    */
   readonly idempotencyExpires?: number | undefined;
-  /** For queries: it sees every command that any client has had an answer to. That costs a message through the ring. */
+  /**
+   * Whether a query sees every command that was answered to any client. This costs a message through the
+   * ring. Default false.
+   */
   readonly linearizable?: boolean | undefined;
   /**
-   * For queries of a member's program: runs the handler in the calling thread, which is fastest. It has no time limit there, so
-   * an endless query blocks the program. Where the tables are in another process, the option has no effect.
+   * Whether a member's program runs a query in the calling thread, which is fastest. There is no time limit
+   * there, so an endless query blocks the program. Has no effect if the tables are in another process.
+   * Default false.
    */
   readonly inline?: boolean | undefined;
 }
@@ -38,17 +49,17 @@ export interface ClientOptions extends CallOptions {
 export interface Call {
   readonly name: string;
   readonly line: string;
-  /** Only counts for a query. */
+  /** Applies only to a query. */
   readonly linearizable: boolean;
   readonly inline: boolean;
   readonly timeout: number;
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;
-  /** Has the stack of the program that has called. */
+  /** Captures the stack of the call site. */
   readonly site: Error;
-  /** For a query: the number of the last command before it. */
+  /** The number of the last command that was made before this call. Only queries use it. */
   readonly after: number;
-  /** How often it was sent and not refused. Above 0, a command may have taken effect. */
+  /** How often the call was sent and not refused. Above 0, a command may have taken effect. */
   unresolvedSends: number;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: Error) => void;
@@ -56,11 +67,11 @@ export interface Call {
 
 /** The commands or the queries of a client that wait for their answers, by consecutive numbers. */
 export class Calls {
-  /** The number of the first call that waits, of the next one to send, and of the latest one. */
+  /** The numbers of the oldest pending call, of the next one to send, and of the latest one. */
   floor = 1;
   unsent = 1;
   last = 0;
-  /** Characters of the commands that were sent and wait. */
+  /** The characters of the pending commands that were sent. */
   sentChars = 0;
   private readonly waiting = new Map<number, Call>();
 
@@ -78,7 +89,7 @@ export class Calls {
     this.waiting.set(++this.last, call);
   }
 
-  /** All that waits has to be sent again. */
+  /** Marks all pending calls as unsent. */
   rewind(): void {
     this.unsent = this.floor;
     this.sentChars = 0;
@@ -108,7 +119,7 @@ export class Calls {
     }
   }
 
-  /** The call waits no longer. */
+  /** Removes a pending call, and returns it. */
   take(number: number): Call | undefined {
     const call = this.waiting.get(number);
     if (call === undefined) return undefined;
@@ -121,7 +132,10 @@ export class Calls {
   }
 }
 
-/** The error has the data fields of the thrown one, except those that it has itself. Its `cause` has all. */
+/**
+ * Makes the client's error. It gets the data fields of the thrown error, except those that it has itself. Its
+ * `cause` has all of them.
+ */
 export function errorOf({ kind, message, name, code, data = '' }: Failure): CoterieError {
   const fields = { ...(readValue(data) as object | undefined), ...(name && { name }), ...(code && { code }) };
   const cause =

@@ -23,9 +23,15 @@ const CALL_OPTIONS = [
 ];
 
 export interface UseOptions {
-  /** Milliseconds for which a call waits for quorum, a connection and its answer. Default 30,000. */
+  /**
+   * Milliseconds for which a call waits for quorum, a connection and its answer. Then it fails with
+   * `COTERIE_E_CALL_TIMEOUT`. Default 30,000.
+   */
   readonly timeout?: number;
-  /** A call that has to wait for an index or a trial fails with `COTERIE_E_CALL_BLOCKED`, and so holds up no later ones. */
+  /**
+   * Whether a call that would wait for an index or a trial fails with `COTERIE_E_CALL_BLOCKED`, so that it
+   * does not delay later calls. Default false.
+   */
   readonly failWhenBlocked?: boolean;
 }
 
@@ -33,25 +39,34 @@ export interface UseOptions {
 export interface ClientBase<E = EventTypes, U = Identity> extends AsyncDisposable {
   /** Calls a command or a query by its name. */
   call(name: string, ...args: unknown[]): Promise<unknown>;
-  /** The same client, with options for the calls made through the result: `bank.withOptions({ idempotencyKey }).pay(30)`. */
+  /**
+   * Returns a view of this client whose calls have these options:
+   * `bank.withOptions({ idempotencyKey }).pay(30)`.
+   * @throws TypeError for an unknown option or an invalid `auth`, and RangeError unless `timeout` is positive
+   */
   withOptions(options: CallOptions<U>): this;
   /**
-   * Calls `listener` for each such event from now on. Returns the function that removes it.
-   * @param onError gets the reason if the listener is refused for good, which removes it
+   * Calls `listener` for each event of this name from now on. Returns a function that removes the listener.
+   * @param onError gets the error if the listener is refused permanently, which also removes it
+   * @throws Error if the event is unknown or not exposed to the user, and there is no `onError`
    */
   on<K extends keyof E & string>(
     name: K,
     listener: (payload: PayloadOf<E[K]>) => void,
     onError?: (error: Error) => void,
   ): () => void;
-  /** As {@link on}, for `for await`. The loop ends with the client, and throws if the daemon refuses it for good. */
+  /**
+   * Like {@link on}, for `for await`. The loop ends when the client closes, and throws if the daemon refuses
+   * the client permanently.
+   */
   events<K extends keyof E & string>(name: K): AsyncIterableIterator<PayloadOf<E[K]>, undefined>;
   /**
-   * Calls `listener` after each reconnection, and when events were lost in a change of the ring. `gone` may have run for this
-   * client: announce again what it has removed, and read again what you follow by events.
+   * Calls `listener` after each reconnection, and when events were lost in a change of the ring. `gone` may
+   * have run for this client: restore what it has removed, and reread the data that you follow by events.
+   * Returns a function that removes the listener.
    */
   onResync(listener: () => void): () => void;
-  /** Calls that still wait fail with COTERIE_E_CLIENT_CLOSED. */
+  /** Closes the client. Pending calls fail with `COTERIE_E_CLIENT_CLOSED`. */
   close(): Promise<void>;
 }
 
@@ -59,7 +74,10 @@ export interface ClientBase<E = EventTypes, U = Identity> extends AsyncDisposabl
 export type EngineClient<D extends EngineDescription = EngineDescription> =
   D extends EngineDefinition<unknown, infer Calls, infer E, infer U> ? Calls & ClientBase<E, U> : ClientBase;
 
-/** As `use`, on other connections and clocks than real ones. The testkit makes its clients so. */
+/**
+ * Like `use`, but with the connections and the clock of `host`. The testkit makes its clients with this.
+ * @throws RangeError unless `timeout` is positive
+ */
 export function clientOn<D extends EngineDescription>(
   engine: D,
   host: ClientHost,
@@ -109,7 +127,7 @@ export function clientOn<D extends EngineDescription>(
   };
   const names = [...engine.commands, ...engine.queries];
   const clientWith = (options: ClientOptions): object => ({
-    // First, because a definition with `state` may have a command of this name.
+    // This comes first, because a definition with `state` may have a command of this name.
     withOptions: (more: CallOptions) => clientWith({ ...options, ...checked(engine.name, more) }),
     ...Object.fromEntries(names.map((name) => [name, methodOf(name, options)])),
     ...baseWith(options),

@@ -10,7 +10,7 @@ import type { HeldView, Report } from '../handlers/query-job.js';
 /** A program's end of a `Feed`. */
 export class Subscription {
   readonly name = `coterie-tables-${randomBytes(12).toString('base64url')}`;
-  /** Undefined: no node in this process has answered. */
+  /** Undefined until a node in this process has answered. */
   node: { readonly source: EngineSource; readonly hasThreads: boolean } | undefined;
   private readonly channel = new BroadcastChannel(this.name).unref();
   private control: Control | undefined;
@@ -21,7 +21,7 @@ export class Subscription {
     this.channel.onmessage = (message) => this.heard((message as { data: FeedNote }).data);
   }
 
-  /** Takes the notes that wait, without a turn of the event loop. False: there was none. */
+  /** Handles the queued notes, without a turn of the event loop. Returns whether there were any. */
   drain(): boolean {
     let count = 0;
     // Node.js takes a channel in place of a port.
@@ -31,7 +31,7 @@ export class Subscription {
     return count > 0;
   }
 
-  /** The last safe version. Undefined: the node has to be asked. */
+  /** Pins the last safe version. Returns undefined if the query has to go to the node. */
   hold(reader: Reader): HeldView | undefined {
     const { control, arena } = this;
     if (control === undefined) return undefined;

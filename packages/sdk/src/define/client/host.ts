@@ -5,7 +5,7 @@ import type { QueryOutcome } from '../wire/index.js';
 /** One connection to an engine. */
 export interface Link {
   send<T>(id: number, codec: Codec<T>, value: T): void;
-  /** Sends a request, and tells the `CsError` of its answer unless the connection ends first. */
+  /** Sends a request. `answered` gets the `CsError` of the response, unless the connection ends first. */
   ask<T>(id: number, codec: Codec<T>, value: T, answered: (error: number) => void): void;
   on<T>(id: number, codec: Codec<T>, handler: (event: T) => void): void;
   close(): Promise<void>;
@@ -13,7 +13,7 @@ export interface Link {
 
 export interface LinkListener {
   opened(link: Link): void;
-  /** The attempt has failed, or the link has ended. */
+  /** Called when the attempt to connect has failed, or the link has ended. */
   ended(reason: Error): void;
 }
 
@@ -28,17 +28,17 @@ export interface LocalReads {
 
 /** The connections and the time of a client: real ones for `use`, simulated ones in the testkit. */
 export interface ClientHost extends Timers {
-  /** Calls the listener later, not during this call. */
+  /** Opens a connection. Must call the listener asynchronously. */
   connect(listener: LinkListener): void;
   readonly reads?: LocalReads | undefined;
   /** Monotonic milliseconds. */
   now(): number;
-  /** Runs `step` after the calls that the program makes at this moment. */
+  /** Runs `step` after the program's current burst of calls, so that these share a batch. */
   soon(step: () => void): void;
-  /** A name that no other caller has. */
+  /** Returns a unique caller id. */
   id(): string;
-  /** The client waits for so many answers, and listens to events or not. */
+  /** Reports how many calls are pending, and whether the client listens to events or live queries. */
   waiting(calls: number, listening: boolean): void;
-  /** The client is closed. */
+  /** Called when the client is closed. */
   end?(): void;
 }

@@ -61,13 +61,13 @@ class Results implements AsyncIterableIterator<unknown, undefined> {
   }
 }
 
-/** The live queries of a client. It begins them again on each new connection. */
+/** The live queries of a client, which are restarted on each new connection. */
 export class LiveQueries {
   private readonly all = new Map<number, Results>();
   private last = 0;
   private link: Link | undefined;
 
-  /** @param changed called when the first one begins, and when the last one ends */
+  /** @param changed called when the first live query begins, and when the last one ends */
   constructor(private readonly changed: () => void) {}
 
   get size(): number {
@@ -95,7 +95,7 @@ export class LiveQueries {
     return results;
   }
 
-  /** Undefined: the connection has ended. */
+  /** @param link undefined if the connection has ended */
   connected(link: Link | undefined): void {
     this.link = link;
     link?.on(EventId.watched, WatchResult, ({ watch, answer }) => this.all.get(watch)?.put(answer));

@@ -13,21 +13,24 @@ import { QueryThread } from '../workers/queries/query-thread.js';
 import { remoteEnvironment } from '../handlers/remote-environment.js';
 import { Subscription } from './feed-subscription.js';
 
-/** A node in another process shares nothing, but this process may take its place. */
+/**
+ * The delay before a failed subscription is retried. A node in another process shares nothing, but this
+ * process may take its place.
+ */
 const RESUBSCRIBE_MS = 5000;
 const TO_THE_NODE: Evaluation = { outcome: undefined };
 
 interface Attached {
   readonly subscription: Subscription;
   readonly connection: Connection;
-  /** For short and for long queries. Undefined: the node runs them. */
+  /** The threads for short and for long queries. Undefined if the node runs the queries. */
   threads: readonly [QueryThread, QueryThread] | undefined;
 }
 
 /** Answers the queries of a member's program from shared memory, without the ring's thread. */
 export class ProgramReads implements LocalReads {
   private attached: Attached | undefined;
-  /** Present while it subscribes: the queries that wait for that. */
+  /** The queries that wait for the subscription. Undefined unless one is being set up. */
   private waiting: (() => void)[] | undefined;
   private retryAt = 0;
   private runner: QueryRunner | undefined;
@@ -157,7 +160,7 @@ export class ProgramReads implements LocalReads {
 type Open = NonNullable<DaemonOptions['open']>;
 const shared = new WeakMap<Open, Map<Version, { readonly reads: ProgramReads; clients: number }>>();
 
-/** All clients of one engine on one member share a subscription and its threads. Each has to close what it gets. */
+/** All clients of one engine on one member share a subscription and its threads. Each client must close the result. */
 export function programReads(version: Version, service: number, open: Open, timers: Timers): LocalReads {
   const ofMember = shared.get(open) ?? new Map<Version, { readonly reads: ProgramReads; clients: number }>();
   const entry = ofMember.get(version) ?? {

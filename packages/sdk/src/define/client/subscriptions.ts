@@ -2,11 +2,11 @@ import { EventQueue } from '../../client/event-queue.js';
 import { LiveQueries } from './live-queries.js';
 import { readValue } from '../wire/values.js';
 
-/** Events that wait for a loop which is slow to read them. */
+/** The most events that are buffered for a slow `for await` loop. */
 const MAX_UNREAD_EVENTS = 8192;
 
 type Listener = (payload: unknown) => void;
-/** False: the event is for other users. */
+/** Returns false for an event that is meant for other users. */
 export type Accepts = (payload: unknown) => boolean;
 
 interface Subscription {
@@ -89,7 +89,7 @@ export class Subscriptions {
     this.changed = changed;
   }
 
-  /** One without `onError` stays, for a later connection. */
+  /** Removes the listeners that have `onError`. The others stay, for a later connection. */
   private refuseListeners(reason: Error): void {
     for (const [name, all] of this.listeners)
       for (const subscription of all) {
@@ -107,7 +107,7 @@ export class Subscriptions {
   }
 }
 
-/** An error of a listener must not keep events from the others: it is thrown as errors of event handlers are. */
+/** A listener's error must not keep the event from other listeners, so it is rethrown as an uncaught exception. */
 function safely(listener: Listener, payload: unknown): void {
   try {
     listener(payload);

@@ -4,7 +4,7 @@ import type { ClientHost, LocalReads } from './host.js';
 
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
-/** They keep no program running. */
+/** Timers that do not keep the process running. */
 export const systemTimers: Timers = {
   timer(expire: () => void): Timer {
     let handle: NodeJS.Timeout | undefined;
@@ -43,7 +43,10 @@ export class SystemHost implements ClientHost {
     return performance.now();
   }
 
-  /** From a promise's continuation, that is after those of all calls that were answered with it. */
+  /**
+   * When called from a promise's continuation, `step` runs after the continuations of all calls that were
+   * answered together.
+   */
   soon(step: () => void): void {
     // Under load, the calls of all requests in this turn of the event loop share a frame.
     if (this.callsUnderway > 1) setImmediate(step);

@@ -13,11 +13,12 @@ import { SystemHost, systemTimers } from './system-host.js';
 import { JsonResponse, RequestId } from '../wire/index.js';
 
 /**
- * Returns the client of an engine, with a method for each of its commands and queries. It connects when it is first used, and
- * again after a loss. Its commands take effect once, in the order of the calls. It keeps the program running only while it waits
- * for an answer or listens to events.
- *
+ * Returns the client of an engine, with a method for each of its commands and queries. The client connects
+ * when it is first used, and reconnects after a lost connection. Its commands take effect once, in the order
+ * of the calls. It keeps the program running only while it waits for an answer, listens to events or watches
+ * a query.
  * @param daemon where the daemon is, or a member. Default: the local daemon.
+ * @throws RangeError unless `options.timeout` is positive
  */
 export function use<D extends EngineDescription>(
   engine: D,
@@ -31,8 +32,9 @@ export function use<D extends EngineDescription>(
 }
 
 /**
- * Asks a running engine what it offers, for a program that lacks its definition: `use` takes the result.
- * @throws CoterieError as `connect`
+ * Fetches the description of a running engine, for a program that lacks its definition. Pass the result to
+ * `use`.
+ * @throws CoterieError like `connect`
  */
 export async function describeEngine(
   { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },
@@ -46,7 +48,7 @@ export async function describeEngine(
   }
 }
 
-/** Only the first connection waits for the daemon, and follows the signal. */
+/** Only the first connection waits for the daemon, and can be aborted by the signal. */
 function connector(service: number, daemon: DaemonOptions): ClientHost['connect'] {
   const { signal: _, ...later } = { ...daemon, wait: 0 };
   let connected = false;
@@ -73,7 +75,7 @@ function linkOf(connection: Connection): Link {
       try {
         connection.send(id, codec, value)?.catch(() => undefined);
       } catch {
-        // Also if too much is waiting: the next connection begins with the first call that has no answer.
+        // The send buffer may also be full. The next connection resumes with the first unanswered call.
         void connection.close();
       }
     },

@@ -1,10 +1,10 @@
 import { token } from '../../ports/token.js';
 
-/** Limits of one action. */
+/** The limits of one action. */
 export interface ActionOptions {
-  /** Milliseconds after which an attempt has failed, and its signal aborts. Default 30,000. */
+  /** Milliseconds after which an attempt fails and its signal aborts. 1 ms to 24 hours. Default 30,000. */
   readonly timeout?: number;
-  /** Attempts that run at once in the whole cluster, up to 256. Default 16. */
+  /** The most attempts that run at once in the whole cluster. 1 to 256. Default 16. */
   readonly concurrency?: number;
 }
 
@@ -16,7 +16,7 @@ export interface Action extends Required<ActionOptions> {
   readonly run: ActionFunction;
 }
 
-/** Gives the function that runs in place of an action. Only the testkit offers it. */
+/** Returns the function that runs in place of an action. Only the testkit offers this port. */
 export type ActionFakes = (engine: string, action: string) => ActionFunction;
 export const ActionFakes = token<ActionFakes>('ActionFakes');
 

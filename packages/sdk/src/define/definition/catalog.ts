@@ -3,21 +3,27 @@ import { Prefix, type Keyspace } from '../storage/keyspace.js';
 import type { WriteSet } from '../storage/write-set.js';
 import { storedIn, type IndexSchema, type TableSchema } from './table-schema.js';
 
-/** The revision up to which the derived indexes are maintained. Records of an earlier release leave it behind. */
+/**
+ * The key of the revision up to which the derived indexes are maintained. Records of an earlier release do
+ * not update it.
+ */
 const MAINTAINED_KEY = `${Prefix.catalog}r`;
 /** The stored shape of a table that is being cleared. An earlier release would take its rows for valid, and refuses this shape. */
 const CLEARING_SHAPE = 1_000_000;
 
 /** A pass over all rows of a table. */
 export interface Backfill {
-  /** The encoded key at which it goes on. */
+  /** The encoded key at which the pass resumes. */
   cursor: string;
-  /** Why it is stuck, and when it is tried again. */
+  /** Why the pass is stuck, and when it is retried. */
   error?: string;
   retryAt?: number;
 }
 
-/** Every node maintains it, whether its code declares it or not. It is computed from the rows as they are stored. */
+/**
+ * An index that is computed from the rows as they are stored. Every node maintains it, whether its code
+ * declares it or not.
+ */
 export interface CatalogIndex extends IndexSchema {
   readonly id: number;
   backfill?: Backfill;
@@ -27,17 +33,17 @@ export interface CatalogIndex extends IndexSchema {
 export interface DerivedIndex extends CatalogIndex {
   readonly since: number;
   readonly derivation: string;
-  /** For the keys of `derived-entries.ts`. */
+  /** The id under which the auxiliary keys are stored: see `handlers/derived-entries.ts`. */
   readonly auxiliaryId: number;
-  /** True: code that cannot compute its entries has written rows. */
+  /** Whether rows were written by code that cannot compute this index's entries. */
   hasPending?: boolean;
 }
 
-/** See `clearing.ts`. */
+/** The progress of clearing a table: see `ring/tables/clearing.ts`. */
 export interface Clearing {
-  /** The rows that the table has after it are kept like the entries of an index with this id. */
+  /** Rows that are written after the `clear` are staged like the entries of an index with this id. */
   readonly stagingId: number;
-  /** The encoded key from which they have yet to be copied. Absent: the old rows are being deleted. */
+  /** The encoded key from which staged rows have yet to be copied. Absent while the old rows are being deleted. */
   readonly copyCursor?: string;
 }
 
@@ -54,7 +60,7 @@ export interface MigrationCheck {
 }
 
 export interface CatalogTable {
-  /** `storedAs` of its schema. */
+  /** The `storedAs` of the table's schema. */
   readonly name: string;
   /** Rows are written in this shape, and none has an earlier one than `oldestShape`. */
   shape: number;
@@ -72,14 +78,14 @@ export interface Catalog {
   nextIndexId: number;
   /** The ids of indexes whose entries have yet to be deleted. */
   readonly dropped: number[];
-  /** True: a member knows neither derived indexes nor clearing. */
+  /** Whether some member supports neither derived indexes nor clearing. */
   hasEarlierRelease?: true | undefined;
   check?: MigrationCheck;
 }
 
 type StoredTable = CatalogTable & { shapeAfterClearing?: number };
 
-/** Without the derived indexes, if an earlier release has written past them. */
+/** Reads the catalog. Omits the derived indexes if an earlier release has written without maintaining them. */
 export function readCatalog(keyspace: Keyspace): Catalog {
   const catalog = parseCatalog(keyspace.get(Prefix.catalog));
   if (isOutdated(catalog, keyspace)) for (const table of catalog.tables) dropDerived(catalog, table);
@@ -113,17 +119,17 @@ export function hasDerived({ tables }: Catalog): boolean {
   return tables.some(({ derived }) => derived !== undefined && derived.length > 0);
 }
 
-/** Says that the record of these writes maintains the derived indexes. */
+/** Marks the record of these writes as one that maintains the derived indexes. */
 export function noteMaintained(writes: WriteSet): void {
   writes.put(MAINTAINED_KEY, `${revisionOf(writes) + 1}`);
 }
 
-/** True: a record has not maintained its derived indexes. */
+/** Whether a record was committed without maintaining the derived indexes. */
 export function isOutdated(catalog: Catalog, keyspace: Keyspace): boolean {
   return hasDerived(catalog) && revisionOf(keyspace) > Number(keyspace.get(MAINTAINED_KEY));
 }
 
-/** @param only the id of one. Default: all of the table. */
+/** @param only the id of the one index to drop. Default: all derived indexes of the table. */
 export function dropDerived({ dropped }: Catalog, table: CatalogTable, only?: number): void {
   if (table.derived === undefined) return;
   const gone = table.derived.filter(({ id }) => id === (only ?? id));
@@ -146,7 +152,7 @@ export function rowCountOf(keyspace: Keyspace, table: string): number {
   return Number(keyspace.get(Prefix.rowCount + table) ?? 0);
 }
 
-/** What the keys of a table's valid rows begin with. */
+/** The key prefix of a table's valid rows. */
 export function validRowPrefix({ name, clearing }: Pick<CatalogTable, 'name' | 'clearing'>): string {
   return clearing === undefined ? rowPrefix(name) : indexPrefix(clearing.stagingId);
 }
@@ -171,7 +177,10 @@ export function indexPrefix(id: number): string {
   return `${Prefix.index}${id}/`;
 }
 
-/** Undefined: the row is not in the index. @throws TypeError for a field that cannot be a key */
+/**
+ * Encodes a row's indexed values. Returns undefined if the row is not in the index.
+ * @throws TypeError for a field that cannot be a key
+ */
 export function indexValues({ fields }: IndexSchema, row: unknown): string | undefined {
   if (typeof row !== 'object' || row === null) return undefined;
   let values = '';

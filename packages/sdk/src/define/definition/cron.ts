@@ -1,13 +1,14 @@
 import { createRequire } from 'node:module';
 import { DAY_MS, TimeZone } from './time-zone.js';
 
-/** The first time of a schedule after this one, both in milliseconds since 1970. Infinity: there is none. */
+/** Returns the first scheduled time after `after`, or Infinity if there is none. Both are milliseconds since 1970. */
 export type Schedule = (after: number) => number;
 
 /**
- * A cron expression, in UTC unless `CRON_TZ=Europe/Berlin` precedes it. When the clocks change, a local time that is skipped runs at
- * the change, and one that is repeated runs once. A schedule for every hour keeps its intervals instead.
- * @throws Error with what is wrong
+ * Parses a cron expression, in UTC unless a zone such as `CRON_TZ=Europe/Berlin` precedes it. When the clocks
+ * change, a local time that is skipped runs at the change, and one that is repeated runs once. A schedule for
+ * every hour keeps its intervals instead.
+ * @throws Error if the expression is invalid or never matches
  */
 export function scheduleOf(expression: string): Schedule {
   const [, timezone, pattern] = /^(?:CRON_TZ=(\S+)\s+)?([^:]*)$/.exec(expression.trim()) ?? [];

@@ -2,8 +2,8 @@ type Path = readonly string[];
 type Fields = Record<string, unknown>;
 
 /**
- * The path of a field that a schema has dropped without reading it, as schemas do with fields that they do not know. One that it
- * has read and left out was transformed on purpose.
+ * Returns the path of a field that a schema has dropped without reading it, as schemas do with unknown
+ * fields. A field that the schema has read and left out was transformed on purpose.
  */
 export function droppedField(
   input: unknown,
@@ -18,7 +18,7 @@ export function droppedField(
   return path?.map((key) => `/${key}`).join('');
 }
 
-/** Returns `input`, or a copy in which the fields that `output` lacks note that they are read. */
+/** Returns `input`, or a copy in which the fields that `output` lacks are getters that record each read. */
 function spyOnMissing(input: unknown, output: unknown, path: Path, unread: Set<Path>): unknown {
   if (input === output || typeof input !== 'object' || input === null) return input;
   if (input instanceof Map)

@@ -1,9 +1,12 @@
 import type { Identity } from './identity.js';
 
-/** Who hears an event: all users, or those for whom each of these fields of the payload matches the named field of their identity. */
+/**
+ * Which end users receive an event. With `true`, all do. An object maps fields of the payload to fields of
+ * the identity, and a user receives the event if every pair matches.
+ */
 export type EventFilter = true | Readonly<Record<string, string>>;
 
-/** What an engine opens to end users. */
+/** The calls and events that an engine exposes to end users. */
 export interface Exposure {
   readonly calls: readonly string[];
   readonly events: Readonly<Record<string, EventFilter>>;
@@ -35,12 +38,15 @@ export function exposureOf(
   return { calls: [...calls], events };
 }
 
-/** Undefined: no user may listen to it. */
+/** Returns undefined if the event is not exposed to end users. */
 export function filterOf(exposure: Exposure | undefined, event: string): EventFilter | undefined {
   return exposure !== undefined && Object.hasOwn(exposure.events, event) ? exposure.events[event] : undefined;
 }
 
-/** A list on either side matches by any of its items. A missing field matches nothing. */
+/**
+ * Whether a user receives an event. A list on either side matches by any of its items. A missing field
+ * matches nothing.
+ */
 export function hears(filter: EventFilter, auth: Identity, payload: unknown): boolean {
   if (filter === true) return true;
   return Object.entries(filter).every(([field, claim]) => {

@@ -5,12 +5,12 @@ import type { Version } from './version.js';
 export const VERSIONS = Symbol.for('@coterie/sdk/versions@1');
 const FIRST_SERVICE = 1024;
 
-/** True for what `defineEngine` of any copy of the SDK has returned. */
+/** Whether a value was returned by `defineEngine`, in any copy of the SDK. */
 export function isEngineDefinition(value: unknown): value is EngineDefinition {
   return versionsOf(value) !== undefined;
 }
 
-/** The service number of an engine that names none: FNV-1a of its name, in the range for everybody. */
+/** Returns the default service number of an engine: the FNV-1a hash of its name, mapped to 1024 to 65535. */
 export function serviceOf(name: string): number {
   let hash = 0x811c9dc5;
   for (const byte of Buffer.from(name)) hash = Math.imul(hash ^ byte, 0x01000193);

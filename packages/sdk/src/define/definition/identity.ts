@@ -1,30 +1,36 @@
 import { writeValue } from '../wire/values.js';
 
 const MAX_ID_CHARS = 255;
-/** It travels with each call, and stays with each live query. */
+/** An identity travels with each call, and is kept with each live query. */
 const MAX_IDENTITY_CHARS = 8192;
 
-/** The end user for whom a call is made: plain data, with an `id` that no other user has. */
+/**
+ * The end user for whom a call is made: plain data of at most 8,192 characters when serialised, with a unique
+ * `id` of 1 to 255 characters.
+ */
 export interface Identity {
   readonly id: string;
-  // As the rows of a table without a type.
+  // Claims are `any`, like the rows of an untyped table.
   // oxlint-disable-next-line typescript/no-explicit-any
   readonly [claim: string]: any;
 }
 
 declare const identifies: unique symbol;
 
-/** Declares that the users of an engine are `U`. */
+/** Declares that the end users of an engine have the type `U`. {@link identity} returns it. */
 export interface IdentityType<U> {
   readonly [identifies]?: U;
 }
 
-/** For `expose.auth` of a definition: `identity<{ id: string; tenant: string }>()`. */
+/** Declares the type of an engine's end users, for `expose.auth`: `identity<{ id: string; tenant: string }>()`. */
 export function identity<U extends { readonly id: string } = Identity>(): IdentityType<NoInfer<U>> {
   return {};
 }
 
-/** Returns the identity, serialised. @throws TypeError unless it is one */
+/**
+ * Validates an {@link Identity}, and returns it serialised.
+ * @throws TypeError if the value is not plain data, lacks a valid `id`, or has over 8,192 characters
+ */
 export function checkIdentity(value: unknown): string {
   if (!isIdentity(value))
     throw new TypeError(`an identity is an object whose "id" is a string of 1 to ${MAX_ID_CHARS} characters`);

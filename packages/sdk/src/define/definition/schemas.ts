@@ -4,7 +4,10 @@ import { droppedField } from './dropped-fields.js';
 import { compileSchema } from './json-schemas.js';
 import { toPlainJson } from '../wire/plain-json.js';
 
-/** Returns the value that the handler gets. @throws Error with what is wrong */
+/**
+ * Validates a value, and returns what the handler gets.
+ * @throws Error if the value is invalid
+ */
 type Check = (value: unknown) => unknown;
 
 /** The part of https://standardschema.dev that is needed here. */
@@ -13,7 +16,7 @@ interface Standard {
     value: unknown,
   ): { readonly value?: unknown; readonly issues?: readonly Issue[] } | Promise<unknown>;
 }
-/** Its extension for JSON Schemas, which Zod and ArkType have. */
+/** The JSON Schema extension of Standard Schema, which Zod and ArkType implement. */
 interface StandardJson {
   readonly jsonSchema?: { input(options: { readonly target: string }): object };
 }
@@ -22,7 +25,7 @@ interface Issue {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[];
 }
 
-/** @param lossless refuses an argument of which its schema would drop a field */
+/** @param lossless whether to refuse an argument from which its schema would drop a field */
 export type ArgumentCheck = (args: unknown[], lossless: boolean) => unknown[];
 
 /** Compiles a schema for each argument into a function that returns the arguments, or throws. @throws Error for an invalid schema */
@@ -44,7 +47,10 @@ export function argumentCheck(schemas: readonly ArgumentSchema[]): ArgumentCheck
   };
 }
 
-/** A JSON Schema describes a result as HTTP has it, and a Standard Schema the value itself. Neither changes it. */
+/**
+ * A JSON Schema validates the result as HTTP would send it, and a Standard Schema the value itself. Neither
+ * changes the result.
+ */
 export function resultCheck(schema: ArgumentSchema): (result: unknown) => void {
   const check = checkOf(schema);
   const isJson = schema !== true && !('~standard' in schema);
@@ -81,7 +87,7 @@ function jsonSchemaOf(schema: ArgumentSchema): object {
   );
 }
 
-/** As {@link jsonSchemaOf}. In JSON, a result that is undefined becomes null. */
+/** Like {@link jsonSchemaOf}, but an optional result may be null, because JSON has no undefined. */
 function resultSchemaOf(schema: ArgumentSchema): object {
   const json = jsonSchemaOf(schema);
   const isOptional = json !== schema && attempt(() => (checkOf(schema)(undefined), true)) === true;

@@ -4,7 +4,7 @@ import { token } from '../../ports/token.js';
 import type { EngineSource, Version } from './version.js';
 
 /**
- * Offered by a host whose engines come from modules that may be imported once more: a daemon, and the thread of a member. In the
+ * Offered by a host that may import its engines' modules again: a daemon, or the thread of a member. In the
  * thread of a program, such a module may be the program itself.
  */
 export const ImportableEngines = token<true>('ImportableEngines');
@@ -18,7 +18,10 @@ export function noteDefinition(version: Version): void {
   collector[DEFINED]?.push(version);
 }
 
-/** For a fresh thread or process. Undefined: the modules do not define the engine by themselves, or several like it. */
+/**
+ * Imports an engine's code in a fresh thread or process. Returns undefined unless the import defines exactly
+ * one engine with this name and version.
+ */
 export async function importVersion({ name, version, modules }: EngineSource): Promise<Version | undefined> {
   const defined = (collector[DEFINED] ??= []);
   for (const url of modules) {
@@ -40,7 +43,7 @@ export function callingModules(below: (...args: never[]) => unknown): string[] {
     const trace: { stack?: NodeJS.CallSite[] } = {};
     Error.captureStackTrace(trace, below);
     const files = (trace.stack ?? []).map((site) => (site.isAsync() ? 'node:' : (site.getFileName() ?? '')));
-    // Below a frame of Node.js is whoever has loaded the module.
+    // The frames below one of Node.js belong to whoever has loaded the module.
     const end = files.findIndex((file) => file.startsWith('node:'));
     const own = files.slice(0, end < 0 ? undefined : end).filter((file) => file !== '');
     return [...new Set(own.map((file) => (isAbsolute(file) ? pathToFileURL(file).href : file)))];

@@ -8,12 +8,12 @@ import type { Identity, IdentityType } from './identity.js';
 
 declare const carries: unique symbol;
 
-/** Declares an event that carries a `T`. */
+/** Declares an event whose payload is a `T`. {@link event} returns it. */
 export interface EventType<T> {
   readonly [carries]?: T;
 }
 
-/** For `events` of a definition: `{ joined: event<string>() }`. */
+/** Declares an event and the type of its payload, for `events` of a definition: `{ joined: event<string>() }`. */
 export function event<T = void>(): EventType<T> {
   return {};
 }
@@ -31,79 +31,100 @@ export type Widened<T> = {
 // oxlint-disable-next-line typescript/no-explicit-any
 export type Handlers<Context> = Readonly<Record<string, (context: Context, ...args: any[]) => unknown>>;
 
-/** The first parameter of a query, which must not change the state. */
+/** The first parameter of a query of an engine with `state`. A query must not change the state. */
 export interface QueryContext<S, T = unknown> {
   readonly state: S;
-  /** Milliseconds since 1970. In commands it is the same on all members, and never goes back. */
+  /**
+   * The engine's time, in milliseconds since 1970. In commands it is the same on all members, and goes back
+   * only if an operator resets the clock.
+   */
   readonly now: number;
-  /** The engine's section of corosync.conf. All members use that of the node that has started or reloaded last. */
+  /** The engine's section of corosync.conf. All members use the section of the node that started or reloaded last. */
   readonly settings: T;
 }
 
-/** The first parameter of a command. All of it is the same on every member. */
+/** The first parameter of a command of an engine with `state`. Its values are the same on every member. */
 export interface CommandContext<
   S,
   N extends string = string,
   E = EventTypes,
   T = unknown,
 > extends QueryContext<S, T> {
-  /** Identifies the client that has called. Empty in a command that a timer runs. */
+  /** The id of the calling client. Empty in a command that a timer runs. */
   readonly caller: string;
-  /** As `Math.random`. Not for secrets. */
+  /** Like `Math.random`, but with the same numbers on every member. Not for secrets. */
   readonly random: () => number;
-  /** Runs a command once, so many milliseconds from now or later. Returns the timer's number. */
+  /**
+   * Schedules a command to run once, after at least `milliseconds`. Returns the timer's number, for `cancel`.
+   * @throws RangeError if the delay is not finite
+   */
   readonly after: (milliseconds: number, command: N, ...args: unknown[]) => number;
-  /** False: the timer has run, or was cancelled before. */
+  /** Cancels a timer. Returns false if the timer has already run or been cancelled. */
   readonly cancel: (timer: number) => boolean;
-  /** Sends an event to the clients that listen, on all nodes, as soon as the command is safe. */
+  /**
+   * Sends an event to the listening clients on all nodes, as soon as the command is safe.
+   * @throws TypeError if `events` does not declare the event
+   */
   readonly emit: <K extends keyof E & string>(
     name: K,
     ...payload: undefined extends PayloadOf<E[K]> ? [payload?: PayloadOf<E[K]>] : [payload: PayloadOf<E[K]>]
   ) => void;
 }
 
-/** A Standard Schema (Zod, Valibot, ArkType) that validates synchronously, or a JSON Schema. `true` takes any argument. */
+/**
+ * A Standard Schema (Zod, Valibot, ArkType) that validates synchronously, or a JSON Schema. `true` accepts
+ * any value.
+ */
 export type ArgumentSchema = object | true;
 
-/** What `defineEngine` takes for a `state`. Handlers are synchronous, and commands use nothing but their context and arguments. */
+/**
+ * The argument of `defineEngine` for an engine with `state`. Handlers are synchronous, and commands may use
+ * only their context and arguments.
+ */
 export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
-  /** A lower-case letter, then 1 to 39 of a-z, 0-9 and `-`. */
+  /** The engine's name: a lower-case letter, then 1 to 39 of a-z, 0-9 and `-`. */
   readonly name: string;
-  /** 1024 to 65535. Default: `serviceOf(name)`. */
+  /** The service number, 1024 to 65535. Default: `serviceOf(name)`. */
   readonly service?: number;
-  /** Returns the first state: an object of plain data, which commands change in place. */
+  /** Returns the initial state: a new object of plain data, which commands change in place. */
   readonly state: () => S;
-  /** Every member runs them, in the same order. The caller gets what they return or throw. */
+  /**
+   * The handlers that change the state. Every member runs them, in the same order. The caller gets what they
+   * return or throw.
+   */
   readonly commands: C & Readonly<Record<N, unknown>>;
-  /** They read the copy of the caller's node. */
+  /** The handlers that only read. They run on the caller's node, on its copy of the state. */
   readonly queries?: Q;
   readonly events?: E;
   /** Runs as a command when `caller` has closed its client or lost its connection, or its node has left. */
   readonly gone?: NoInfer<(context: CommandContext<S, N, E, Widened<T>> & Injected<I>) => void>;
-  /** For commands and queries by name: a schema for each argument. */
+  /** A schema for each argument, by the name of the command or query. */
   readonly schemas?: NoInfer<{ readonly [K in N | keyof Q]?: readonly ArgumentSchema[] }>;
   /** The keys of the engine's section in corosync.conf, with their defaults. */
   readonly settings?: T;
-  /** Adds objects of the executive or of other plugins to the context: `{ log: Logger }`. */
+  /** Adds objects of the executive or of other plugins to the context, by token: `{ log: Logger }`. */
   readonly inject?: I;
-  /** True: the state survives a stop of all nodes. See docs/durable.md. */
+  /** Whether the data survives a stop of all nodes. Default false. See docs/durable.md. */
   readonly durable?: boolean;
-  /** 1 to 255. Default: 1, or one more than that of `upgrade.from`. */
+  /** The version of this definition, 1 to 255. Default: 1, or one more than that of `upgrade.from`. */
   readonly version?: number;
-  /** The earlier version runs until every member has this one. Then all migrate, at the same place in the order. */
+  /**
+   * The previous version, and the function that converts its state. That version runs until every member has
+   * this one. Then all migrate, at the same point in the message order.
+   */
   readonly upgrade?: {
     readonly from: { readonly engine: Injectable<{ readonly state: Old }> };
     readonly migrate: (state: Old) => NoInfer<S>;
   };
-  /** For failures of the engine as a whole, which a command that throws is not. Default `disable`. */
+  /** What happens if the engine as a whole fails. A command that throws is not such a failure. Default `disable`. */
   readonly onFailure?: FailurePolicy;
   /** Milliseconds of CPU time after which the watchdog stops commands as an endless loop. Default 10,000. */
   readonly handlerTimeout?: number;
 }
 
-/** The part of a context that says for whom a call runs. */
+/** The part of a context that names the end user of a call. */
 export interface AuthContext<U = Identity> {
-  /** The end user. Undefined: the call is from a program, a token of an operator, a timer or an action. */
+  /** The end user. Undefined if the call comes from a program, an operator's token, a timer or an action. */
   readonly auth?: U | undefined;
 }
 
@@ -122,7 +143,11 @@ export type TransactionContext<
 > = TablesOf<B> &
   Omit<AuthContext<U>, keyof B> &
   Omit<CommandContext<never, never, E, T>, 'state' | 'random' | 'after'> & {
-    /** Runs an internal command or an action, so many milliseconds from now or later. Returns the timer's number. */
+    /**
+     * Schedules an internal command or an action, to run after at least `milliseconds`. Returns the timer's
+     * number, for `cancel`.
+     * @throws RangeError if the delay is not finite
+     */
     readonly after: <K extends keyof P>(
       milliseconds: number,
       command: K,
@@ -134,21 +159,21 @@ type ArgumentsOf<H> = H extends (context: never, ...args: infer A) => unknown ? 
 
 /** The first parameter of an action of an engine with the internal commands `P`, and the commands and queries `Names`. */
 export interface ActionContext<P = Record<never, never>, T = unknown, Names extends string = string & {}> {
-  /** The same in each attempt, and no other action has it: send it along as an idempotency key. */
+  /** The unique id of this scheduled action, which is the same in each attempt. Use it as an idempotency key. */
   readonly id: string;
-  /** From 1. */
+  /** The number of this attempt, from 1. */
   readonly attempt: number;
-  /** Aborts when the attempt has ended: also at its timeout, and when the node stops or loses quorum. */
+  /** Aborts when the attempt ends, times out, or its node stops or loses quorum. */
   readonly signal: AbortSignal;
   readonly settings: T;
-  /** Calls a command or a query of this engine, also an internal command. */
+  /** Calls a command or a query of this engine. Internal commands are allowed. */
   call<K extends (keyof P & string) | Names>(
     name: K,
     ...args: K extends keyof P ? ArgumentsOf<P[K]> : unknown[]
   ): Promise<unknown>;
-  /** The same, for a name that is only known at run time. */
+  /** Calls a command or a query whose name is only known at run time. */
   call<S extends string>(name: string extends S ? S : never, ...args: unknown[]): Promise<unknown>;
-  /** The client of another engine on this node. */
+  /** Returns a client of another engine on this node. Its calls are aborted when the attempt ends. */
   readonly use: <Calls>(engine: EngineDefinition<unknown, Calls>) => Calls & OptionsOf<Calls>;
 }
 
@@ -160,19 +185,26 @@ interface OptionsOf<Calls> {
   }): Calls;
 }
 
-/** What end users may call and hear, of an engine with the commands and queries `Names` and the events `E`. */
+/** What end users may call and listen to, in an engine with the commands and queries `Names` and the events `E`. */
 export interface ExposeSpec<U, Names, E> {
   /** The type of `auth` in the context: `identity<Customer>()`. */
   readonly auth?: IdentityType<U>;
-  /** Every user may call these, so their handlers have to look at `auth`. */
+  /** The commands and queries that every end user may call. Their handlers must check `auth`. */
   readonly calls?: NoInfer<readonly Names[]>;
-  /** `true`: all users hear it. `{ owner: 'id' }`: those whose `id` is the payload's `owner`. A list on either side matches by any item. */
+  /**
+   * The events that end users may listen to. With `true`, all users receive the event. With
+   * `{ owner: 'id' }`, only those whose `id` is the payload's `owner`. A list on either side matches by any
+   * item.
+   */
   readonly events?: NoInfer<{
     readonly [K in keyof E]?: true | { readonly [F in keyof PayloadOf<E[K]>]?: keyof U & string };
   }>;
 }
 
-/** What `defineEngine` takes. Handlers are synchronous. One may run several times for a call, and only its last run counts. */
+/**
+ * The argument of `defineEngine` for an engine with tables. Handlers are synchronous. A handler may run
+ * several times for one call, and only its last run counts.
+ */
 export interface TablesSpec<
   B,
   N extends string,
@@ -192,43 +224,71 @@ export interface TablesSpec<
   EngineSpec<never, never, never, Q, E, T, I, never>,
   'name' | 'service' | 'events' | 'settings' | 'inject' | 'durable' | 'version' | 'onFailure'
 > {
-  /** Each is a member of the context: `{ accounts: table<Account>() }`. */
+  /** The tables, each of which becomes a property of the context: `{ accounts: table<Account>() }`. */
   readonly tables: B;
-  /** Commands for `after`, which no client can call. Write them above `commands`, which take their types from here. */
+  /**
+   * Commands for timers and actions, which no client can call. Write them above `commands`, which take their
+   * types from here.
+   */
   readonly internal?: P &
     Readonly<Record<N, unknown>> &
     Handlers<NoInfer<TransactionContext<B, Record<N | M, unknown>, E, Widened<T>, U> & Injected<I>>>;
   /**
-   * Async functions for `after`, which may do I/O. Each starts when its command is safe, on one node, and is repeated until it
-   * succeeds. Write them between `internal` and `commands`.
+   * Async functions that may do I/O, scheduled with `after`. An action starts on one node when the command
+   * that scheduled it is safe, and is retried until it succeeds, throws a `TerminalError` or reaches
+   * `maxAttempts`. Write them between `internal` and `commands`.
    */
   readonly actions?: A &
     Readonly<Record<M, unknown>> &
     Handlers<NoInfer<ActionContext<P, Widened<T>, Commands | Queries | keyof Migratable> & Injected<I>>>;
   readonly actionOptions?: NoInfer<{ readonly [K in M]?: ActionOptions }>;
-  /** Schedules for commands and actions without arguments: `{ report: '0 3 * * *' }`. UTC, or `CRON_TZ=Europe/Oslo 0 3 * * *`. */
+  /**
+   * Cron schedules for commands and actions without arguments: `{ report: '0 3 * * *' }`. Times are UTC
+   * unless a zone is given: `CRON_TZ=Europe/Oslo 0 3 * * *`.
+   */
   readonly cron?: NoInfer<{ readonly [K in N | M | keyof C]?: string }>;
-  /** After so many failed attempts, a timer, cron job or action of this name waits for an operator. Default: no limit. */
+  /**
+   * The number of failed attempts after which a timer, cron job or action of this name waits for an operator.
+   * Default: no limit.
+   */
   readonly maxAttempts?: NoInfer<{ readonly [K in N | M | keyof C]?: number }>;
-  /** Milliseconds for long queries by name, in place of `handlerTimeout`. These run in a thread of their own, and delay no other call. */
+  /**
+   * Time limits for long queries by name, in place of `handlerTimeout`: 10 to 600,000 ms. These queries share
+   * a separate thread, so they delay neither commands nor short queries.
+   */
   readonly queryTimeout?: NoInfer<{ readonly [K in keyof Q]?: number }>;
-  /** Each is a serialisable transaction on its caller's node. One that throws changes nothing. */
+  /**
+   * The handlers that write. Each call is a serialisable transaction on its caller's node, and is rolled back
+   * if it throws.
+   */
   readonly commands: C &
     Readonly<Record<Commands, unknown>> &
     Handlers<NoInfer<TransactionContext<B, P & A, E, Widened<T>, U> & Injected<I>>>;
-  /** They read the copy of the caller's node. */
+  /** The handlers that only read. They run on the caller's node, on its copy of the tables. */
   readonly queries?: Q & Readonly<Record<Queries, unknown>>;
-  /** What end users reach. Default: nothing. */
+  /** The calls and events that end users may use. Default: none. */
   readonly expose?: ExposeSpec<U, Commands | Queries, E>;
-  /** For commands and queries by name: a schema for the result, which OpenAPI shows. A call fails if its result does not fit. */
+  /**
+   * A schema for the result, by the name of the command or query. OpenAPI shows it, and a call fails if its
+   * result does not match.
+   */
   readonly returns?: NoInfer<{ readonly [K in keyof C | keyof Q]?: ArgumentSchema }>;
   /** Runs as a command when `caller` has closed its client or lost its connection, or its node has left. */
   readonly gone?: NoInfer<(context: TransactionContext<B, P & A, E, Widened<T>, U> & Injected<I>) => void>;
-  /** For commands and queries by name: a schema for each argument. A call is refused if its schema would drop a field. */
+  /**
+   * A schema for each argument, by the name of the command or query. A call is refused if its schema would
+   * drop a field.
+   */
   readonly schemas?: NoInfer<{ readonly [K in keyof C | keyof Q]?: readonly ArgumentSchema[] }>;
-  /** Serialised bytes of all rows, indexes, timers and idempotency keys, beyond which nothing may grow. Default 256 MiB. */
+  /**
+   * The limit for the serialised bytes of all rows, indexes and timers. A command that would exceed it fails
+   * with `COTERIE_E_CALL_FULL`. Idempotency keys have a separate limit. Default 256 MiB.
+   */
   readonly maxBytes?: number;
-  /** Milliseconds after which a handler is stopped, and its call fails. The ring waits so long. Default 250. */
+  /**
+   * Milliseconds after which a handler is stopped, and its call fails with `COTERIE_E_CALL_TIME_LIMIT`. A
+   * command blocks the ring while it runs. 10 to 60,000, or Infinity. Default 250.
+   */
   readonly handlerTimeout?: number;
   /** Takes over the data of a definition with `state`, which stays in force until `migrate` is called. */
   readonly upgrade?: {
@@ -237,31 +297,35 @@ export interface TablesSpec<
   };
 }
 
-/** What the client of every engine with tables has. */
+/** The method that the client of every engine with tables has. */
 export interface Migratable {
   /**
-   * Starts the migrations that the code has and the data lacks. Earlier code cannot run afterwards. It fails unless every node
-   * runs this code. Call it again to learn whether migrations and new indexes are done.
+   * Starts the migrations that the code has and the data lacks. Earlier code cannot run afterwards. The call
+   * fails unless every node runs this code. Call it again to learn whether migrations and new indexes are
+   * done.
    */
   migrate(): Promise<'running' | 'done'>;
 }
 
-/** What a client has to know of an engine. */
+/** What a client needs to know about an engine. Every definition is one, and `describeEngine` fetches one. */
 export interface EngineDescription {
   readonly name: string;
   readonly service: number;
   readonly commands: readonly string[];
   readonly queries: readonly string[];
   readonly events: readonly string[];
-  /** Absent: it has `state`. */
+  /** The names of the tables. Absent for an engine with `state`. */
   readonly tables?: readonly string[];
-  /** For each command and query: the number of its parameters before the first default, without the context. */
+  /** The number of parameters of each command and query, up to the first default and without the context. */
   readonly arity: Readonly<Record<string, number>>;
-  /** From `describeEngine`: a JSON Schema for each argument of the commands and queries that have `schemas`. */
+  /**
+   * A JSON Schema for each argument of the commands and queries that have `schemas`. Only `describeEngine`
+   * sets this.
+   */
   readonly argumentSchemas?: Readonly<Record<string, readonly object[]>>;
-  /** From `describeEngine`: a JSON Schema for each result that `returns` describes. */
+  /** A JSON Schema for each result that `returns` describes. Only `describeEngine` sets this. */
   readonly resultSchemas?: Readonly<Record<string, object>>;
-  /** Absent: end users reach nothing. */
+  /** What end users may use. Absent if the definition has no `expose`. */
   readonly exposed?: Exposure;
 }
 
@@ -271,14 +335,14 @@ declare const typed: unique symbol;
 export interface EngineDefinition<S = unknown, Calls = unknown, E = unknown, U = unknown>
   extends Plugin, EngineDescription {
   readonly [typed]?: { readonly calls: Calls; readonly events: E; readonly auth: U };
-  /** The class, for tests: `node.engine(limiter.engine).state`. */
+  /** The engine's class, for tests: `node.engine(limiter.engine).state`. */
   readonly engine: Injectable<{ readonly state: S }>;
-  /** The definition itself. So it has the form of a plugin of the testkit. */
+  /** The definition itself, so that it has the shape that the testkit expects of a plugin. */
   readonly plugin: Plugin;
-  /** The versions that it can run. */
+  /** The range of versions that this definition can run. */
   readonly wire: { readonly min: number; readonly max: number };
   readonly durable: boolean;
-  /** The JSON Schema of its section in corosync.conf. Absent: it has no settings. */
+  /** The JSON Schema of the engine's section in corosync.conf. Absent if the engine has no settings. */
   readonly schema?: { readonly type: 'object'; readonly properties: Readonly<Record<string, object>> };
   /** The key `coterie` of a package.json, without `entry`, `sdk` and `config`. */
   readonly manifest: {
@@ -291,14 +355,14 @@ export interface EngineDefinition<S = unknown, Calls = unknown, E = unknown, U =
   readonly module: string | undefined;
 }
 
-/** Handlers as a client calls them. */
+/** The client methods for the handlers `H`: they take no context, and return promises. */
 export type CallsOf<H> = {
   readonly [K in keyof H]: H[K] extends (context: never, ...args: infer A) => infer R
     ? (...args: A) => Promise<R extends { by: (...fields: never) => unknown } ? void : R>
     : never;
 } & {};
 
-/** What the methods for queries have. */
+/** Adds `watch` to the client method of each query in `Q`. */
 export type WatchesOf<Q> = {
   readonly [K in keyof Q]: Q[K] extends (context: never, ...args: infer A) => infer R
     ? Watchable<A, R>
@@ -306,6 +370,9 @@ export type WatchesOf<Q> = {
 };
 
 export interface Watchable<Args extends unknown[] = unknown[], Result = unknown> {
-  /** Yields the query's result now, and whenever it changes. A slow loop gets only the latest. If the query throws, the loop does. */
+  /**
+   * Yields the query's current result, and then each changed result. A slow consumer gets only the latest. If
+   * the query throws, so does the iterator.
+   */
   watch(...args: Args): AsyncIterableIterator<Result, undefined>;
 }

@@ -13,18 +13,18 @@ export interface IndexSchema {
 }
 
 export interface DeclaredIndex extends IndexSchema {
-  /** The first shape whose rows have its fields as this code sees them. */
+  /** The first shape in which rows have the indexed fields as this code sees them. */
   readonly since: number;
-  /** Equal in code that derives the same entries from rows of earlier shapes. */
+  /** A digest that is equal in all code that derives the same entries from rows of earlier shapes. */
   readonly derivation: string;
 }
 
 /** A table as this node's code declares it. */
 export interface TableSchema {
   readonly name: string;
-  /** Its name in the store and among the members. */
+  /** The table's name in the store and in messages between members. */
   readonly storedAs: string;
-  /** The number of its migrations. */
+  /** The number of the table's migrations. */
   readonly shape: number;
   readonly migrations: readonly RowMigration[];
   readonly indexes: readonly DeclaredIndex[];

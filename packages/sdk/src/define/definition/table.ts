@@ -1,17 +1,20 @@
-/** Keys of one type are ordered by value, strings by UTF-16 code units, and tuples part by part. */
+/**
+ * A key, or one part of a tuple key. Keys of one type are ordered by value, strings by UTF-16 code units, and
+ * tuples part by part.
+ */
 export type KeyPart = string | number | boolean | Date;
 export type RowKey = KeyPart | readonly KeyPart[];
 
 /** A key, or the first parts of a tuple. */
 export type KeyBound<K> = K extends readonly unknown[] ? Readonly<Partial<K>> : K;
 
-/** A bound that is null or undefined is no bound. */
+/** The bounds of a range of keys. A bound that is null or undefined is ignored. */
 export interface KeyBounds<K> {
   readonly gt?: KeyBound<K> | null | undefined;
   readonly gte?: KeyBound<K> | null | undefined;
   readonly lt?: KeyBound<K> | null | undefined;
   readonly lte?: KeyBound<K> | null | undefined;
-  /** The beginning of a string, or the first parts of a tuple. */
+  /** Selects the strings that begin with this text, or the tuples that begin with these parts. */
   readonly prefix?: KeyBound<K> | null | undefined;
 }
 
@@ -20,22 +23,22 @@ export interface KeyRange<K> extends KeyBounds<K> {
   readonly limit?: number | undefined;
 }
 
-/** `limit` is 50 by default. */
+/** The range of one page. `limit` is a whole number from 1, and defaults to 50. */
 export interface PageRange<K> extends KeyRange<K> {
-  /** `next` of the page before. A client that sends anything else gets `COTERIE_E_CALL_INVALID`. */
+  /** The `next` cursor of the previous page. Any other text fails the call with `COTERIE_E_CALL_INVALID`. */
   readonly after?: string | null | undefined;
 }
 
 export interface TablePage<K, Row> {
   readonly items: [K, Row][];
-  /** An opaque cursor. Null: this is the last page. */
+  /** An opaque cursor, to pass as `after`. Null on the last page. */
   readonly next: string | null;
 }
 
 /** A field of the rows, or several for a compound index. A row in which one is null or undefined is not in the index. */
 export type IndexFields<Row> = (keyof Row & string) | readonly (keyof Row & string)[];
 
-/** The fields of each index of a table. This one stands for indexes that the compiler does not know. */
+/** Stands for the fields of an index that the compiler does not know. */
 type AnyIndex = string[];
 /** The fields that have an index of their own. */
 type SingleFields<Indexes> = Indexes extends [infer Field]
@@ -46,14 +49,20 @@ type SingleFields<Indexes> = Indexes extends [infer Field]
 
 /** Finds the rows of a table by the values of fields. Rows with equal values come in the order of their keys. */
 export interface TableIndex<Row, K, Value> {
-  /** The first row with this value. */
+  /**
+   * Returns the first row with this value.
+   * @throws TypeError if the value is null or undefined, or lacks a part of a compound index
+   */
   get(value: Value): Row | undefined;
-  /** The keys and rows with this value. */
+  /**
+   * Yields the keys and rows with this value.
+   * @throws TypeError like {@link get}
+   */
   all(value: Value): IterableIterator<[K, Row]>;
   range(range?: KeyRange<Value>): IterableIterator<[K, Row]>;
-  /** Unlike a bound, its cursor also continues between rows with equal values. */
+  /** Returns one page of a range. Unlike a bound, its cursor can resume between rows with equal values. */
   page(range?: PageRange<Value>): TablePage<K, Row>;
-  /** It visits the entries in the range, but reads no row. */
+  /** Counts the rows in a range. This visits each index entry in the range, but reads no row. */
   count(bounds?: KeyBounds<Value>): number;
 }
 
@@ -65,19 +74,22 @@ export interface ReadonlyEngineTable<Row, K = string, Indexes = AnyIndex> extend
   keys(range?: KeyRange<K>): IterableIterator<K>;
   values(range?: KeyRange<K>): IterableIterator<Row>;
   entries(range?: KeyRange<K>): IterableIterator<[K, Row]>;
-  /** Successive pages have each row once, whatever is written between them. */
+  /** Returns one page of a range. Successive pages have each row once, whatever is written between them. */
   page(range?: PageRange<K>): TablePage<K, Row>;
-  /** With bounds, it visits the keys in the range. */
+  /** Counts the rows in a range. With bounds, this visits each key in the range. */
   count(bounds?: KeyBounds<K>): number;
   forEach(visit: (row: Row, key: K) => void): void;
-  /** The index on these fields, which the table must declare. */
+  /**
+   * Returns the index on these fields.
+   * @throws TypeError unless the table declares that index
+   */
   by<F extends keyof Row & string & SingleFields<Indexes>>(field: F): TableIndex<Row, K, NonNullable<Row[F]>>;
   by<F extends (keyof Row & string)[] & Indexes>(
     ...fields: F
   ): TableIndex<Row, K, { [At in keyof F]: NonNullable<Row[F[At] & keyof Row]> }>;
 }
 
-/** A table in a command. Changes to a row that it has returned are saved when the command returns. */
+/** A table in a command. Changes in place to a row that was read from it are saved when the command returns. */
 export interface EngineTable<Row, K = string, Indexes = AnyIndex> extends ReadonlyEngineTable<
   Row,
   K,
@@ -85,17 +97,23 @@ export interface EngineTable<Row, K = string, Indexes = AnyIndex> extends Readon
 > {
   set(key: K, row: Row): this;
   delete(key: K): boolean;
-  /** After a large table is cleared, calls that use it wait until its rows are deleted. */
+  /** Deletes all rows. After a large table is cleared, calls that use it wait until its rows are deleted. */
   clear(): void;
 }
 
-/** One change of the shape of a table's rows. Both functions are pure. */
+/** One change of the shape of a table's rows. Both functions must be pure. */
 export interface RowMigration {
-  /** From the earlier shape to this one. */
+  /** Converts a row from the previous shape to this one. */
   readonly up: (row: never) => unknown;
-  /** The inverse, for writes until `migrate` is called. A write fails if `up` would not restore its row. */
+  /**
+   * The inverse of `up`, used for writes until `migrate` is called. A write fails if `up` would not restore
+   * its row.
+   */
   readonly down: (row: never) => unknown;
-  /** The indexed fields that are equal in both shapes. Indexes on others are built anew, and take more room until the migration. */
+  /**
+   * The indexed fields that are equal in both shapes. Indexes on other fields are rebuilt, and take more
+   * space until the migration.
+   */
   readonly keeps?: readonly string[];
 }
 
@@ -103,9 +121,9 @@ export interface EngineTableOptions<Row> {
   readonly indexes?: readonly IndexFields<Row>[];
   /** Indexes in which no two rows may have the same value when a command returns. */
   readonly unique?: readonly IndexFields<Row>[];
-  /** All changes of shape so far, the oldest first. Only append to it. */
+  /** All changes of shape so far, the oldest first. Only append to this list. */
   readonly migrations?: readonly RowMigration[];
-  /** For a table that was renamed: its first name, under which its rows stay. */
+  /** The original name of a renamed table, under which its rows stay stored. Default: the table's name. */
   readonly storedAs?: string;
 }
 
@@ -117,24 +135,33 @@ export interface TableType<Row, K, Indexes = AnyIndex> {
   readonly options: object;
 }
 
-/** What `table` returns. Its methods add an index, as the options do. The compiler then refuses `by` for any other. */
+/**
+ * What `table` returns. Its methods add an index, as the options do, and let the compiler reject `by` on
+ * undeclared fields.
+ */
 export interface TableBuilder<Row, K, Indexes = AnyIndex> extends TableType<Row, K, Indexes> {
   index<F extends [keyof Row & string, ...(keyof Row & string)[]]>(
     ...fields: F
   ): TableBuilder<Row, K, Indexes | F>;
-  /** No two rows may have the same value when a command returns. */
+  /** Adds an index in which no two rows may have the same value when a command returns. */
   unique<F extends [keyof Row & string, ...(keyof Row & string)[]]>(
     ...fields: F
   ): TableBuilder<Row, K, Indexes | F>;
 }
 
-/** For `tables` of a definition: `{ users: table<User>().unique('email') }`. */
-// As in JavaScript, where rows have no declared type.
+/**
+ * Declares a table, for `tables` of a definition: `{ users: table<User>().unique('email') }`. Keys are
+ * strings by default.
+ */
+// Rows default to `any`, as in JavaScript, where they have no declared type.
 // oxlint-disable-next-line typescript/no-explicit-any
 export function table<Row = any, K extends RowKey = string>(
   options?: NoInfer<EngineTableOptions<Row>> & { readonly indexes?: never; readonly unique?: never },
 ): TableBuilder<NoInfer<Row>, NoInfer<K>, never>;
-/** With indexes in the options. TypeScript infers nothing beside an explicit `Row`, so `by` is then checked only at run time. */
+/**
+ * Declares a table with indexes in its options. TypeScript infers nothing beside an explicit `Row`, so `by`
+ * is then checked only at run time.
+ */
 // oxlint-disable-next-line typescript/no-explicit-any
 export function table<Row = any, K extends RowKey = string>(
   options?: NoInfer<EngineTableOptions<Row>>,

@@ -17,7 +17,10 @@ export class TimeZone {
     return (sign === '-' ? -1000 : 1000) * (3600 * Number(hours) + 60 * Number(minutes) + Number(seconds));
   }
 
-  /** The first instant with the offset of `to`. Undefined: `from` has it already. The two must be at most a few days apart. */
+  /**
+   * Returns the first instant with the offset of `to`, or undefined if `from` has that offset. The two must
+   * be at most a few days apart.
+   */
   changeBetween(from: number, to: number): number | undefined {
     const offset = this.offsetAt(from);
     if (this.offsetAt(to) === offset) return undefined;

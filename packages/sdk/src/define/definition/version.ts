@@ -37,7 +37,7 @@ export interface Handler {
   readonly check: ArgumentCheck | undefined;
   /** @throws TypeError for a result that its schema refuses */
   readonly checkResult: ((result: unknown) => void) | undefined;
-  /** True: only timers and actions run it. */
+  /** Whether the command is internal: only timers, actions and administrators run it. */
   readonly internal: boolean;
 }
 
@@ -45,7 +45,7 @@ export interface Handler {
 export interface EngineSource {
   readonly name: string;
   readonly version: number;
-  /** The URLs of the module that has called `defineEngine`, and of those that have called that one. */
+  /** The URLs of the module that called `defineEngine`, and of the modules further up the stack. */
   readonly modules: readonly string[];
 }
 
@@ -55,21 +55,21 @@ export interface Version {
   readonly spec: Spec;
   readonly earlier: Version | undefined;
   readonly source: EngineSource;
-  /** Undefined: it has `state`. */
+  /** Undefined for an engine with `state`. */
   readonly tables: readonly TableSchema[] | undefined;
   readonly commands: ReadonlyMap<string, Handler>;
   readonly queries: ReadonlyMap<string, Handler>;
   readonly actions: ReadonlyMap<string, Action>;
-  /** By the name of a command or an action. */
+  /** The schedules, by the name of the command or action. */
   readonly cron: ReadonlyMap<string, Schedule>;
   readonly maxAttempts: ReadonlyMap<string, number>;
   /** The milliseconds that each long query may take. */
   readonly queryTimeouts: ReadonlyMap<string, number>;
-  /** Undefined: it has no end users. */
+  /** Undefined if the definition has no `expose`. */
   readonly exposed: Exposure | undefined;
 }
 
-/** Below the shortest token timeout, that of a member. */
+/** Stays below the shortest token timeout, which is that of a member. */
 const HANDLER_TIMEOUT_MS = 250;
 const MAX_QUERY_TIMEOUT_MS = 600_000;
 
@@ -85,7 +85,10 @@ const OF_CLIENTS = ['call', 'on', 'events', 'onResync', 'close', 'then'];
 const OF_CONTEXTS = ['state', 'now', 'settings', 'caller', 'random', 'after', 'cancel', 'emit'];
 const OF_ACTIONS = ['id', 'attempt', 'signal', 'call', 'use'];
 
-/** Checks all that a compiler would, because JavaScript has none. @throws TypeError that says what is wrong */
+/**
+ * Validates a definition, including all that a compiler would check, because JavaScript has none.
+ * @throws TypeError if the definition is invalid
+ */
 export function versionOf(
   spec: Spec,
   earlier: Version | undefined,

@@ -10,12 +10,12 @@ import { indexPrefix, type DerivedIndex } from '../definition/catalog.js';
 const VALUES = '=';
 const PENDING = '?';
 
-/** It exists as long as the index is derived. A live query that reads it runs again when that ends. */
+/** A key that exists as long as the index is derived. A live query that reads it runs again when that ends. */
 export function presenceKey({ auxiliaryId }: DerivedIndex): string {
   return indexPrefix(auxiliaryId);
 }
 
-/** The row's key follows. */
+/** The prefix of the marks for pending rows. The row's key follows. */
 export function pendingPrefix({ auxiliaryId }: DerivedIndex): string {
   return indexPrefix(auxiliaryId) + PENDING;
 }
@@ -25,7 +25,7 @@ export function firstPending(keyspace: Keyspace, index: DerivedIndex): string | 
   return firstWith(keyspace, prefix)?.[0].slice(prefix.length);
 }
 
-/** Gives a row the entry with these values, or none. False: it has had that. */
+/** Sets a row's index entry to these values, or deletes it. Returns whether the entry has changed. */
 export function setEntry(
   writes: WriteSet,
   index: DerivedIndex,

@@ -2,7 +2,7 @@ import { describe } from './invocation.js';
 
 const MAX_ERROR_CHARS = 500;
 
-/** The message of `fetch` says nothing without its cause. */
+/** Returns an error's message with that of its cause, because the message of `fetch` says nothing alone. */
 export function explain(error: unknown): string {
   const { message } = describe(error);
   const cause = error instanceof Error && error.cause !== undefined ? describe(error.cause).message : message;

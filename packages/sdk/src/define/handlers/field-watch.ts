@@ -2,14 +2,18 @@
 const UNKNOWN = Symbol('unknown');
 
 /**
- * Finds the rows whose indexed fields a handler has changed in place. JavaScript tells nobody of an assignment, so each lookup has to
- * compare all rows that the handler holds. This does that in flat arrays, at a few nanoseconds a row.
+ * Finds the rows whose indexed fields a handler has changed in place. JavaScript does not report assignments,
+ * so each lookup has to compare all rows that the handler holds. This class does that in flat arrays, at a
+ * few nanoseconds a row.
  */
 export class FieldWatch<Row extends { readonly value: unknown }> {
   private readonly rows: Row[] = [];
   private readonly objects: Record<string, unknown>[] = [];
   private readonly places = new Map<Row, number>();
-  /** For each field, its value in each row as that is stored. A Date can change in place, so its time stands in a box. */
+  /**
+   * One column per field, with the stored value of each row. A Date can change in place, so its time is kept,
+   * boxed in an array.
+   */
   private readonly columns: unknown[][];
 
   constructor(
@@ -20,7 +24,7 @@ export class FieldWatch<Row extends { readonly value: unknown }> {
     for (const row of rows) this.add(row, false);
   }
 
-  /** @param isStored true: the handler has not changed it since it was read or written */
+  /** @param isStored whether the row is unchanged since it was read or written */
   add(row: Row, isStored = true): void {
     if (typeof row.value !== 'object' || row.value === null) return;
     this.places.set(row, this.rows.push(row) - 1);
@@ -29,7 +33,7 @@ export class FieldWatch<Row extends { readonly value: unknown }> {
     if (isStored) this.note(row);
   }
 
-  /** The row was stored as it is now. */
+  /** Records the row's current values as the stored ones. */
   note(row: Row): void {
     const at = this.places.get(row);
     if (at === undefined) return;

@@ -84,21 +84,24 @@ function keyOf(entry: string, { fields }: DeclaredIndex): string {
   return entry.slice(skipParts(entry, 0, fields.length));
 }
 
-/** Undefined: the table is empty. */
+/** Returns undefined if the table is empty and has no complete index. */
 function orderOf(transaction: Transaction, table: OpenTable, declared: DeclaredIndex): Order | undefined {
   const index = completeIndex(transaction, table, declared);
   if (index === undefined) return undefined;
   table.refresh(index);
   return {
     space: indexPrefix(index.id),
-    // Without the names of the fields, so that a cursor outlasts their renaming.
+    // The name omits the fields, so that a cursor survives their renaming.
     name: `${table.schema.storedAs} ${declared.fields.length}`,
     encode: (value) => [value].flat().map(encodePart).join(''),
     table,
   };
 }
 
-/** Undefined: the table is empty. @throws TemporaryError if the index would miss rows */
+/**
+ * Returns undefined if the table is empty and has no complete index.
+ * @throws TemporaryError if the index would miss rows
+ */
 function completeIndex(
   transaction: Transaction,
   table: OpenTable,
@@ -119,7 +122,7 @@ function completeIndex(
     if (!isBehind && failure === undefined) return derived;
     error = failure;
   }
-  // Only now, because a live query that reads the size runs again for each new row.
+  // The size is read last, because a live query that reads it runs again for each new row.
   if (table.size === 0) return undefined;
   if (!isStored && transaction.catalog.hasEarlierRelease === true)
     error = 'a migration changes its fields, and a node runs an earlier release of Coterie';

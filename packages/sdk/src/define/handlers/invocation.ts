@@ -25,9 +25,12 @@ export type Emitted = readonly [name: string, line: string];
 /** What handlers get from their node. Nothing that it returns reaches a `state`. */
 export interface HandlerEnvironment {
   injected(version: Version): object;
-  /** For actions, which only an engine with tables has. */
+  /** Returns an id for an action. Only an engine with tables has actions. */
   randomId(): string;
-  /** A handler has thrown. @param answered a caller gets the error */
+  /**
+   * Reports that a handler has thrown.
+   * @param answered whether a caller gets the error
+   */
   threw(where: string, error: unknown, answered: boolean): void;
 }
 
@@ -35,14 +38,14 @@ export interface Invocation {
   readonly name: string;
   readonly handler: Handler;
   readonly args: unknown[];
-  /** Undefined: the call is for no end user. */
+  /** Undefined unless the call is for an end user. */
   readonly auth: Identity | undefined;
 }
 
 /** `lossless` also refuses an argument of which its schema would drop a field. */
 export type Validation = 'none' | 'schema' | 'lossless';
 
-/** Returns the answer in place of the invocation if the call is invalid. */
+/** Finds the handler and the arguments of a call. Returns the failure answer instead if the call is invalid. */
 export function resolve(
   line: string,
   version: Version,
@@ -77,14 +80,14 @@ export function resolve(
   }
 }
 
-/** Undefined: the line has no identity, or one that is malformed. */
+/** Returns undefined if the line has no identity, or a malformed one. */
 export function authOf(line: string): Identity | undefined {
   const text = identityIn(line);
   const auth = text === undefined ? undefined : attempt(() => readValue(text));
   return isIdentity(auth) ? auth : undefined;
 }
 
-/** The command or query of a line, which may have an identity and an idempotency key. */
+/** The name of the command or query in a line, which may have an identity and an idempotency key. */
 export function nameOf(line: string): string {
   return attempt(() => String((readValue(withoutIdentity(decodeCommand(line).call)) as unknown[])[0])) ?? '?';
 }
@@ -170,7 +173,7 @@ export function unusable(message: string): CoterieError {
   return new CoterieError('COTERIE_E_STATE_UNUSABLE', message);
 }
 
-/** JavaScript can throw anything, also what has no text. */
+/** JavaScript can throw anything, even values that cannot be converted to a string. */
 export function describe(error: unknown): Pick<Failure, 'message' | 'name' | 'code'> {
   try {
     if (!(error instanceof Error)) return { message: String(error) };

@@ -12,7 +12,7 @@ const CHECKSUM_BYTES = 4;
 
 /** The ordered keys of a table or of an index. */
 export interface Order {
-  /** What all its keys begin with. */
+  /** The prefix of all keys in this order. */
   readonly space: string;
   /** Equal for the orders between which a cursor can move, in any version of the code. */
   readonly name: string;
@@ -27,7 +27,10 @@ export interface Interval {
   readonly reverse: boolean;
 }
 
-/** Null is the same as undefined, which JSON lacks. @throws TypeError */
+/**
+ * Validates the options of a range. Null counts as undefined, which JSON lacks.
+ * @throws TypeError for an unknown option
+ */
 export function optionsOf<R extends object>(
   range: R | null | undefined,
   known: readonly string[],
@@ -55,7 +58,7 @@ export function intervalOf(order: Order, { gt, gte, lt, lte, prefix, reverse }: 
   return { from, to, reverse: Boolean(reverse) };
 }
 
-/** A command may write meanwhile. The keys come without their space. */
+/** Yields the pairs of an interval, with `order.space` removed from the keys. A command may write during the scan. */
 export function* scan(
   order: Order,
   { from, to, reverse }: Interval,

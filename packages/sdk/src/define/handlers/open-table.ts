@@ -24,7 +24,10 @@ import { FieldWatch } from './field-watch.js';
 import { decodeRow, downgradeRow, encodeRow, inRow, shapeOf, storedRow } from './rows.js';
 import type { TableSchema } from '../definition/table-schema.js';
 
-/** What a transaction does itself of the work that later records can do: clearing a table, and deriving pending rows. */
+/**
+ * How much of clearing a table, or of deriving pending rows, a transaction does itself. Later records do
+ * larger jobs.
+ */
 const MAX_INLINE_ROWS = 1000;
 const MAX_INLINE_BYTES = 256 * 1024;
 const NO_INDEXES: readonly DerivedIndex[] = [];
@@ -32,7 +35,7 @@ const EMPTY: Keyspace = { get: () => undefined, seek: () => undefined };
 
 /** What a derived index lacks. */
 interface Lag {
-  /** True: too many rows are pending. */
+  /** Whether too many rows are pending to derive them in this transaction. */
   isBehind: boolean;
   /** The first row whose entry cannot be derived, and why. */
   failure: string | undefined;
@@ -42,7 +45,7 @@ interface Lag {
 interface HeldRow {
   readonly key: string;
   readonly value: unknown;
-  /** What the write set has, and the same in this code's shape. */
+  /** The row as the write set has it, and the same row encoded in this code's shape. */
   stored: string | undefined;
   encoded: string | undefined;
 }
@@ -52,14 +55,14 @@ export class OpenTable {
   readonly prefix: string;
   /** The derived indexes whose entries this code can compute. */
   readonly derived: readonly DerivedIndex[];
-  /** True: the table is cleared, and {@link writes} is a write set of its own. */
+  /** Whether the table was cleared, so that {@link writes} is a separate write set. */
   isCleared = false;
   /** A unique index that cannot yet tell whether a value of this transaction is free. */
   incompleteIndex: CatalogIndex | undefined;
   private readonly held = new Map<string, HeldRow>();
   /** The values that this transaction has added to unique indexes. */
   private readonly claims: (readonly [CatalogIndex, string])[] = [];
-  /** By the id of each index that was read. */
+  /** A watch for each index that was read, by index id. */
   private watches: Map<number, FieldWatch<HeldRow>> | undefined;
   private lags: Map<DerivedIndex, Lag> | undefined;
   private added = 0;
@@ -107,7 +110,7 @@ export class OpenTable {
     this.hold(row);
   }
 
-  /** As {@link set}, for a row that is not held and that nobody changes afterwards. */
+  /** Like {@link set}, for a row that is not held and that nobody changes afterwards. */
   replace(key: string, stored: string | undefined, value: unknown): void {
     this.flush({ key, value, stored, encoded: undefined });
   }
@@ -119,7 +122,7 @@ export class OpenTable {
     return stored !== undefined;
   }
 
-  /** @param mayDefer true: later records may delete the rows of a large table */
+  /** @param mayDefer whether later records may delete the rows of a large table */
   clear(mayDefer: boolean): void {
     const isLarge = this.size > MAX_INLINE_ROWS;
     for (const [key] of pairsWith(this.writes, this.prefix)) {
@@ -136,7 +139,7 @@ export class OpenTable {
     watches.get(index.id)!.forEachChanged((row) => this.held.get(row.key) === row && this.flush(row));
   }
 
-  /** That of a command sees the writes between its steps. */
+  /** A command's cursor sees the writes that are made between its steps. */
   cursor(from: string, to: string, reverse: boolean): Cursor {
     const fixed = this.readOnly ? this.writes.baseCursor(from, to, reverse) : undefined;
     // Clearing the table replaces the write set.
@@ -181,7 +184,7 @@ export class OpenTable {
     return values;
   }
 
-  /** Has {@link checkClaims} test a row against the unique indexes that are derived for shapes up to this one. */
+  /** Makes {@link checkClaims} test a row against the unique indexes that are derived for shapes up to this one. */
   claimDerived(key: string, shape: number): void {
     for (const index of this.derived) if (index.since <= shape) this.claim(index, this.derive(index, key));
   }
@@ -207,7 +210,10 @@ export class OpenTable {
     return lag;
   }
 
-  /** Writes the rows that have changed. @throws Error for one that cannot be stored, or violates a unique index */
+  /**
+   * Writes the rows that have changed.
+   * @throws Error for a row that cannot be stored, or violates a unique index
+   */
   close(): void {
     this.held.forEach((row) => typeof row.value === 'object' && this.flush(row));
     this.storeSize();
@@ -223,7 +229,7 @@ export class OpenTable {
       const isBehind = derived !== undefined && this.catchUp(derived).isBehind;
       // While an index is stuck, commands have to be able to repair its rows.
       if (backfill === undefined ? isBehind : backfill.error === undefined) this.incompleteIndex ??= index;
-      // It may have entries that are out of date.
+      // An index that is behind may have outdated entries.
       if (isBehind) continue;
       const first = firstWith(writes, prefix);
       const second = first && writes.seek(successor(first[0]), prefixEnd(prefix));
@@ -270,7 +276,7 @@ export class OpenTable {
     this.write(row.key, row.stored, stored);
     row.stored = stored;
     row.encoded = encoded;
-    // Another watch has not seen this state, and would miss a return to the one before.
+    // Update all watches: one that has not seen this state would miss a change back to the previous one.
     this.watches?.forEach((watch) => watch.note(row));
   }
 }

@@ -8,7 +8,7 @@ import { withoutIdentity, type QueryOutcome } from '../wire/index.js';
 /** A version of the tables, as queries read it. */
 export interface ReadView {
   readonly arena: Arena;
-  /** 0: the engine has no data yet. */
+  /** The address of the snapshot's root, or 0 if the engine has no data yet. */
   readonly root: number;
   /** The engine's time. */
   readonly now: number;
@@ -16,15 +16,15 @@ export interface ReadView {
   readonly section?: SettingValues | undefined;
 }
 
-/** Its version stays readable until it is released. */
+/** A view whose version stays readable until it is released. */
 export interface HeldView extends ReadView {
   release(): void;
 }
 
 export interface Evaluation {
-  /** Undefined: the query uses an injected object, which only the ring's thread has. */
+  /** Undefined if the query uses an injected object, which only the ring's thread has. */
   readonly outcome: QueryOutcome | undefined;
-  /** For a live query: the keys that it has read. */
+  /** The keys that a live query has read. */
   readonly intervals?: readonly KeyInterval[];
 }
 
@@ -32,7 +32,7 @@ export interface Evaluation {
 export interface Job {
   readonly line: string;
   readonly limitMs: number;
-  /** For a live query: its snapshot has just been chosen. */
+  /** Set for a live query, and called when its snapshot has been chosen. */
   readonly began?: (() => void) | undefined;
   done(evaluation: Evaluation): void;
 }
@@ -42,12 +42,12 @@ export interface Lane {
   run(jobs: readonly Job[]): void;
 }
 
-/** What a query has to tell its node's log. */
+/** What a query sends to its node's log. */
 export type Report =
   | { readonly kind: 'threw'; readonly where: string; readonly error: unknown; readonly answered: boolean }
   | { readonly kind: 'log'; readonly level: 'error' | 'warn' | 'info'; readonly message: string };
 
-/** Jobs share a snapshot, and their answers a message, for so long. */
+/** How long consecutive jobs share one snapshot, and one message for their answers. */
 export const SLICE_MS = 4;
 
 export const UNAVAILABLE: Evaluation = { outcome: { kind: 'unavailable' } };
@@ -64,10 +64,10 @@ export function failedQuery(line: string, error: unknown, report: (report: Repor
 
 const PLAIN_NAME = /^j\["([\w$]*)"/;
 
-/** As `nameOf`, and usually without parsing the arguments. */
+/** Like `nameOf`, but usually without parsing the arguments. */
 export function queryName(line: string): string {
   return PLAIN_NAME.exec(withoutIdentity(line))?.[1] ?? nameOf(line);
 }
 
-/** In place of a result: the query has not succeeded here. */
+/** Returned in place of a result if the query has not succeeded in this thread. */
 export const NO_VALUE = Symbol('no value');

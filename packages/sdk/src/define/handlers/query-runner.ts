@@ -13,7 +13,7 @@ import { checkValue } from '../wire/values.js';
 import type { Version } from '../definition/version.js';
 import { NO_VALUE, queryName, type Evaluation, type ReadView } from './query-job.js';
 
-/** Runs queries as read-only transactions on snapshots, in whichever thread has it. It sets no time limit. */
+/** Runs queries as read-only transactions on snapshots, in any thread. It sets no time limit. */
 export class QueryRunner {
   readonly runtime: Runtime;
   private snapshot!: Snapshot;
@@ -35,7 +35,7 @@ export class QueryRunner {
     );
   }
 
-  /** The following queries read this. */
+  /** Selects the snapshot that the following queries read. */
   open({ arena, root, now, section }: ReadView): void {
     // A later version can have its root at the same address.
     const stamp = root === 0 ? 0 : arena.word(root, STAMP);
@@ -77,7 +77,10 @@ export class QueryRunner {
       : { outcome, intervals: cover(read.intervals, MAX_INTERVALS_OF_A_WATCH) };
   }
 
-  /** For a caller in this thread, whose result needs no serialising: its rows have just been parsed. */
+  /**
+   * Runs a query for a caller in this thread. The result needs no serialising, because its rows have just
+   * been parsed.
+   */
   resultOf(line: string): unknown {
     const { runtime } = this;
     const transaction = this.begin(this.snapshot);

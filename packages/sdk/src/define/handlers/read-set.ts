@@ -3,7 +3,10 @@ import { seekingCursor, successor, type Cursor, type Keyspace, type Pair } from 
 /** The keys from `from` up to but not including `to`. */
 export type KeyInterval = [from: string, to: string];
 
-/** Beyond these, a watch covers the keys between those that it has read, and may run without need. */
+/**
+ * Beyond this many intervals, a watch also covers the keys between those that it has read, and may rerun
+ * needlessly.
+ */
 export const MAX_INTERVALS_OF_A_WATCH = 1000;
 
 /** A keyspace that notes which keys were read, and which were found to be absent. */

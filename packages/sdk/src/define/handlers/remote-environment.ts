@@ -4,7 +4,7 @@ import type { Report } from './query-job.js';
 
 const BUG_TYPES = [TypeError, ReferenceError, RangeError];
 
-/** The environment of queries outside the ring's thread. Of the injected objects it has only a logger. */
+/** The environment of queries outside the ring's thread. The logger is its only injected object. */
 export function remoteEnvironment(report: (report: Report) => void): HandlerEnvironment {
   const logger = loggerOf((level, message) => report({ kind: 'log', level, message: String(message) }));
   return {

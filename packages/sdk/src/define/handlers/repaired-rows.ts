@@ -12,7 +12,10 @@ import type { LoadCounts } from '../wire/repair-types.js';
 
 export const NO_ADMINISTRATOR = 'only root and the user of the node may repair data';
 
-/** By its name in the code, or else in the store. @throws InvalidCallError */
+/**
+ * Finds a table by its name in the code, or else by its stored name.
+ * @throws InvalidCallError if there is no such table
+ */
 export function schemaNamed(declared: readonly TableSchema[], catalog: Catalog, name: string): TableSchema {
   const all = allSchemas(declared, catalog);
   const schema = named(declared, name) ?? storedIn(all, name);
@@ -25,7 +28,10 @@ export function noSuchTable(name: string, tables: readonly { readonly name: stri
   return `there is no table "${String(name)}"${others}`;
 }
 
-/** An administrator's mistake is no bug of the engine. @param at the number of the row at fault, from 0 */
+/**
+ * Rethrows errors as InvalidCallError, because an administrator's mistake is not a bug of the engine.
+ * @param at the index of the row that `work` handles
+ */
 export function refusing<T>(work: () => T, at?: number): T {
   try {
     return work();
@@ -34,7 +40,10 @@ export function refusing<T>(work: () => T, at?: number): T {
   }
 }
 
-/** Writes rows through the migrations and indexes of this node's code. @param written hears of each row that it writes */
+/**
+ * Writes rows through the migrations and indexes of this node's code.
+ * @param written called for each row that is written
+ */
 export function load(
   transaction: Transaction,
   declared: readonly TableSchema[],

@@ -7,7 +7,10 @@ import type { TableSchema } from '../definition/table-schema.js';
 
 /* A stored row is the number of its shape, unless that is 0, and its value. */
 
-/** A failure that ends without a change of the call, for example by a migration. A timer that meets one is tried again. */
+/**
+ * A failure that can clear up without a change of the call, for example by a migration. A timer that gets one
+ * is retried.
+ */
 export class TemporaryError extends Error {}
 
 export function isTemporary(error: unknown): boolean {
@@ -58,7 +61,10 @@ export function encodeRow(row: unknown, shape: number): string {
   return shape === 0 ? writeValue(row) : shape + writeValue(row);
 }
 
-/** From this code's shape to an earlier one. @throws TemporaryError if that would lose something */
+/**
+ * Converts a row from this code's shape to an earlier one.
+ * @throws TemporaryError if that would lose data
+ */
 export function downgradeRow(schema: TableSchema, encoded: string, shape: number): string {
   let row = storedRow(encoded);
   for (let at = schema.shape - 1; at >= shape; at--) row = schema.migrations[at]!.down(row as never);

@@ -20,9 +20,9 @@ export class Runtime {
   /** What a handler has started can no longer reach its transaction, so its errors need not suspend the engine. */
   private readonly stray = (error: unknown): void =>
     this.environment.threw('a promise or callback that a handler has left behind', error, false);
-  /** The one on which the context works. */
+  /** The transaction on which the context works. */
   transaction: Transaction | undefined;
-  /** Undefined in a process that only tries handlers. */
+  /** Undefined outside the ring's thread: in a trial process or a query runner. */
   repairs: { run(transaction: Transaction, callNumber: number, repair: Repair): string } | undefined;
 
   constructor(
@@ -72,7 +72,7 @@ export class Runtime {
     );
   }
 
-  /** Runs transactions under the time limit, which may call `work` again. False: the work was terminated. */
+  /** Runs transactions under the time limit, which may call `work` again. Returns false if the work was terminated. */
   limited(work: () => void, timeLimit = this.timeLimit): boolean {
     try {
       return claimingStrayErrors(this.stray, () => timeLimit.run(work));
@@ -86,7 +86,7 @@ export class Runtime {
     return success(writeValue(this.result(invocation)));
   }
 
-  /** As {@link answer}, without serialising. */
+  /** Like {@link answer}, without serialising. */
   result(invocation: Invocation): unknown {
     this.transaction!.auth = invocation.auth;
     const value = invoke(invocation, this.context);

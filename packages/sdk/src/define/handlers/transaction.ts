@@ -13,13 +13,13 @@ import type { IndexSchema, TableSchema } from '../definition/table-schema.js';
 export class Transaction implements Effects {
   readonly writes: WriteSet;
   readonly events: Emitted[] = [];
-  /** What it has to wait for. It then has no result, even if its handler has caught the error. */
+  /** What the transaction has to wait for. If set, it has no result, even if its handler has caught the error. */
   blocked: string | undefined;
-  /** True: it stores an idempotency key that expires within minutes. */
+  /** Whether the transaction stores an idempotency key that expires within minutes. */
   hasBriefKey = false;
-  /** True: its writes have its answer, under an idempotency key. */
+  /** Whether the writes contain the answer, under an idempotency key. */
   storesAnswer = false;
-  /** The end user for whom it runs. */
+  /** The end user of the call. */
   auth: Identity | undefined;
   private readonly tables: OpenTable[] = [];
 
@@ -59,7 +59,10 @@ export class Transaction implements Effects {
     throw new TemporaryError((this.blocked = reason));
   }
 
-  /** Completes the write set. @throws Error if it must not be committed */
+  /**
+   * Completes the write set.
+   * @throws Error if the transaction must not be committed
+   */
   close(): void {
     if (this.blocked !== undefined) throw new TemporaryError(this.blocked);
     for (const table of this.tables) {
@@ -70,9 +73,9 @@ export class Transaction implements Effects {
     }
   }
 
-  /** Leaves a cleared table to `clearing.ts`, with the rows that it has now. */
+  /** Stages the current rows of a cleared table, and leaves the rest to `ring/tables/clearing.ts`. */
   private stage({ writes, prefix, catalog: { name } }: OpenTable): void {
-    // With their index entries, which the later records write.
+    // This size includes the rows' index entries, which the later records write.
     if (writes.bytes > MAX_VALUE_BYTES)
       throw new LimitError('TOO_LARGE', `its changes have more than ${MAX_VALUE_BYTES} bytes`);
     this.alter((catalog) => {

@@ -20,12 +20,12 @@ export function errorForCaller(line: string, error: unknown): unknown {
   return Object.assign(new Error(message), { table, unique });
 }
 
-/** True: the caller does not learn the cause, so the log has to show it. */
+/** Whether the error is a bug whose cause the caller does not see, so that the log has to show it. */
 export function isConcealedBug(line: string, error: unknown): boolean {
   return hasIdentity(line) && error instanceof Error && !(error instanceof LimitError) && isBug(error);
 }
 
-/** Also the errors of Node.js and of the operating system. */
+/** Errors of Node.js and of the operating system count as bugs too. */
 function isBug(error: Error & { code?: unknown }): boolean {
   return (
     BUGS.some((type) => error instanceof type) ||
@@ -34,7 +34,7 @@ function isBug(error: Error & { code?: unknown }): boolean {
   );
 }
 
-/** Authors may use codes with the same prefix. */
+/** Checks the stack, because authors may use codes with the same prefix as Node.js. */
 function isOfNode({ stack = '' }: Error): boolean {
   return /^AssertionError/.test(stack) || /^\s+at .*/m.exec(stack)?.[0].includes('node:') === true;
 }

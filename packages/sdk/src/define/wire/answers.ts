@@ -18,9 +18,9 @@ export interface Failure {
   /** The name of the error that was thrown. */
   readonly name?: string;
   readonly code?: string;
-  /** Its data fields, as a value. */
+  /** The error's data fields, serialised. */
   readonly data?: string;
-  /** True: the call has changed nothing. */
+  /** Whether the call is known to have changed nothing. */
   readonly rolledBack?: boolean;
 }
 
@@ -41,7 +41,10 @@ export function failure(what: Failure): string {
   return FAILURE + JSON.stringify({ ...what, ...limit, message: what.message.slice(0, MAX_MESSAGE_CHARS) });
 }
 
-/** In place of an answer that fits into a record only once, where its idempotency key has it. Clients repeat the call. */
+/**
+ * Replaces an answer that fits into a record only once, under its idempotency key. Clients resend the call to
+ * fetch it.
+ */
 export const ANSWER_UNDER_KEY = failure({
   kind: 'UNANSWERED',
   message: 'it has taken effect: repeat it with its idempotency key to get the answer',

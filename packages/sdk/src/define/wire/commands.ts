@@ -13,7 +13,7 @@ export const DROP_ACTION = '$drop';
 /** A query that every engine with tables has. Its arguments are a call that may have killed another node. */
 export const SUSPECT = '$suspect';
 
-/** Before a call: this character, the idempotency key or `[key, expiry]` in JSON, and a tab. */
+/** Marks a call with an idempotency key. The key or `[key, expiry]` follows in JSON, then a tab and the call. */
 const KEYED = '@';
 const VALIDATED = '=';
 const UNVALIDATED = '?';
@@ -22,7 +22,7 @@ export interface KeyedCommand {
   readonly kind: 'keyed';
   readonly call: string;
   readonly key: string;
-  /** From then on the call must not run. Undefined: its key is kept for the whole retention. */
+  /** The time from which the call must not run. If undefined, the key is kept for the whole retention period. */
   readonly expires: number | undefined;
 }
 
@@ -38,7 +38,7 @@ export function encodeKeyedCommand({ call, key, expires }: Omit<KeyedCommand, 'k
   return `${KEYED}${JSON.stringify(expires === undefined ? key : [key, expires])}\t${call}`;
 }
 
-/** Its `call` keeps the identity. */
+/** The `call` of the result keeps the line's identity. */
 export function decodeCommand(line: string): Command {
   if (!hasIdentity(line)) return decodeKey(line);
   const command = decodeKey(withoutIdentity(line));

@@ -7,7 +7,7 @@ export const EventId = { answers: 0, again: 1, result: 2, emitted: 3, missed: 4,
 /** The answers to commands with consecutive numbers. */
 export interface AnswerBatch {
   readonly firstCall: number;
-  /** A line for each. */
+  /** One line for each answer. */
   readonly lines: string;
 }
 export const AnswerBatch = named<Slots, AnswerBatch>(
@@ -16,12 +16,12 @@ export const AnswerBatch = named<Slots, AnswerBatch>(
   ({ first, text }) => ({ firstCall: first, lines: text }),
 );
 
-/** The client has to attach again, and repeat all commands that have no answer. */
+/** Tells the client to attach again, and to resend all unanswered commands. */
 export interface Again {
-  /** So many calls from this one on have certainly changed nothing. */
+  /** The `refusedCalls` calls from this number on have certainly changed nothing. */
   readonly firstCall: number;
   readonly refusedCalls: number;
-  /** What they wait for, unless that is a ring with quorum. */
+  /** What the refused calls wait for. Undefined if they wait for a ring with quorum. */
   readonly waitReason: string | undefined;
 }
 export const Again = named<Slots, Again>(
@@ -34,7 +34,7 @@ export const Again = named<Slots, Again>(
   }),
 );
 
-/** Without an answer, the query has to be asked again. */
+/** A query that was not answered has to be retried. */
 export type QueryOutcome =
   | { readonly kind: 'answered'; readonly answer: string }
   | { readonly kind: 'unavailable' | 'waitsForIndex' };

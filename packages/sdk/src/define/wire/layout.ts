@@ -2,7 +2,7 @@ import type { Codec, Infer } from '../../codec/codec.js';
 import { safeU64 } from '../../codec/scalars.js';
 import { struct } from '../../codec/struct.js';
 
-/** Messages come in a few blocks of pooled memory. */
+/** Caches a Buffer for each view: messages arrive in a few blocks of pooled memory. */
 const buffers = new WeakMap<DataView, Buffer>();
 
 export function bufferOf(view: DataView): Buffer {
@@ -49,7 +49,7 @@ export function named<L, T>(layout: Codec<L>, write: (value: T) => L, read: (fie
   };
 }
 
-/** What all messages between a client and its node, and the bodies of all steps, consist of. */
+/** The layout of all messages between a client and its node, and of the bodies of all steps. */
 export const Slots = withText(struct({ first: safeU64, second: safeU64 }), { first: 0, second: 0 });
 export type Slots = Infer<typeof Slots>;
 

@@ -17,7 +17,7 @@ export class LimitError extends RangeError {
 /** A caller's argument, such as a cursor, is invalid. That is no bug of the handler, and gives `COTERIE_E_CALL_INVALID`. */
 export class InvalidCallError extends Error {}
 
-/** True: the engine is full. That is no fault of the handler, and it passes. */
+/** Whether the error means that the engine is full. That is temporary, and not the handler's fault. */
 export function isOutOfRoom(error: unknown): boolean {
   return error instanceof LimitError && ['FULL', 'KEYS_FULL', 'MEMORY'].includes(error.kind);
 }

@@ -1,6 +1,6 @@
-/** A caller sends no call that is so many numbers ahead of the first one for which it waits. */
+/** A caller sends no call whose number is this far ahead of its oldest pending call. */
 export const WINDOW = 1024;
-/** Characters from which on further lines go into another message. */
+/** The length from which further lines go into another message. */
 export const BATCH_CHARS = 16 * 1024;
 
 /** The calls of a batch. Those beyond the window do not count. */

@@ -21,40 +21,40 @@ export function isTime(value: unknown): value is number {
 export interface CodeSummary {
   readonly version: number;
   readonly gone: boolean;
-  /** Its commands and actions. Absent: it has `state`, or is of an earlier release. */
+  /** The names of the commands and actions. Absent for an engine with `state`, and from an earlier release. */
   readonly names?: readonly string[] | undefined;
-  /** The bytes up to which the engines of the node may grow. Absent: it is of an earlier release, or has no limit. */
+  /** The bytes up to which the node's engines may grow. Absent from an earlier release, or if there is no limit. */
   readonly capacity?: number | undefined;
-  /** Absent: it has `state`. */
+  /** Absent for an engine with `state`. */
   readonly tables?: readonly TableSummary[] | undefined;
-  /** The expressions of its cron jobs. Absent: it is of an earlier release. */
+  /** The expressions of the cron jobs. Absent from an earlier release. */
   readonly cron?: Readonly<Record<string, string>>;
-  /** Absent: it is of an earlier release. */
+  /** Absent from an earlier release. */
   readonly durable?: boolean;
 }
 
 export interface TableSummary {
-  /** Its name in the store. */
+  /** The table's name in the store. */
   readonly name: string;
   readonly shape: number;
-  /** Their signatures. */
+  /** The signatures of the indexes. */
   readonly indexes: readonly string[];
-  /** For each index, as in `DeclaredIndex`. Absent: the node runs an earlier release. */
+  /** The `since` and `derivation` of each `DeclaredIndex`. Absent from an earlier release. */
   readonly since?: readonly number[];
   readonly derivations?: readonly string[];
 }
 
 export interface ClockSummary {
   readonly wall: number;
-  /** The engine's time by the node's clock, and the time in its state. Absent: that clock is stopped. */
+  /** The engine's time by the node's clock, and the time in its state. Absent if that clock is stopped. */
   readonly running?: { readonly time: number; readonly stateTime: number } | undefined;
 }
 
-/** What a node tells the members in each synchronisation. */
+/** What a node announces to the members in each synchronisation. */
 export interface Hello {
   readonly ring: RingId;
   readonly code: CodeSummary;
-  /** Undefined: the node runs an earlier release. */
+  /** Undefined if the node runs an earlier release. */
   readonly clock: ClockSummary | undefined;
 }
 export const Hello = named(

@@ -3,7 +3,11 @@
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const MAYBE_INEXACT = /\d{16}|[eE]\+?\d{3}/;
 
-/** As `JSON.parse`. @throws SyntaxError, or RangeError for an integer that a double would round */
+/**
+ * Like `JSON.parse`, but refuses numbers that would lose their value.
+ * @throws SyntaxError for invalid JSON
+ * @throws RangeError for an integer beyond the safe range, or a number that overflows
+ */
 export function parsePlainJson(text: string): unknown {
   const value: unknown = JSON.parse(text);
   if (MAYBE_INEXACT.test(text))
@@ -15,7 +19,10 @@ export function parsePlainJson(text: string): unknown {
   return value;
 }
 
-/** A Map becomes a list of pairs, a Set a list, a bigint a string, bytes base64, and `undefined` at the top `null`. */
+/**
+ * Like `JSON.stringify`, but a Map becomes a list of pairs, a Set a list, a bigint a string, bytes base64,
+ * and a top-level `undefined` becomes `null`.
+ */
 export function toPlainJson(value: unknown): string {
   return JSON.stringify(value ?? null, replace);
 }

@@ -12,7 +12,7 @@ export type LoadedRow = readonly [key: unknown, row: unknown, shape?: number];
 export interface Load {
   readonly table: string;
   readonly rows: readonly LoadedRow[];
-  /** False: a row that exists stays as it is. */
+  /** Whether existing rows are replaced. */
   readonly replace: boolean;
 }
 
@@ -41,11 +41,11 @@ export type Inspection =
     }
   | ({ readonly kind: 'try' } & Load)
   | { readonly kind: 'snapshot'; readonly table: string }
-  /** The next lines of the connection's snapshot. None: that part has ended. */
+  /** Reads the next lines of the connection's snapshot. An empty response ends that part. */
   | { readonly kind: 'read'; readonly part: 'log' | 'pages' };
 
 export interface InspectRequest {
-  /** The same in each attempt. */
+  /** The request's number, which is the same in each retry. */
   readonly number: number;
   readonly inspection: Inspection;
 }
@@ -56,9 +56,9 @@ export const InspectRequest = named<Slots, InspectRequest>(
 );
 
 export interface InspectResponse {
-  /** As the answer of a call. */
+  /** Encoded like the answer of a call. */
   readonly answer: string;
-  /** What a value may have no room for: rows, or lines of the store. */
+  /** Rows, or lines of the store, which may exceed the size limit of a value. */
   readonly lines: string;
 }
 export const InspectResponse = named<Slots, InspectResponse>(

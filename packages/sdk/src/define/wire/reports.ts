@@ -6,16 +6,16 @@ import type { NodeId } from '../../ring.js';
 export interface ClockReport {
   readonly now: number;
   readonly clocks: readonly { readonly node: NodeId; readonly wall: number }[];
-  /** The listed nodes that are not in the ring. */
+  /** The configured nodes that are not in the ring. */
   readonly absent: readonly NodeId[];
-  /** By how much a reset would move the time, or why there can be none. */
+  /** The milliseconds by which a reset would move the time, or why a reset is refused. */
   readonly reset: { readonly byMs: number } | { readonly refusal: string };
 }
 
 /** All failing work, or that with one name. */
 export interface WorkSelection {
   readonly name?: string | undefined;
-  /** `next` of the slice before. */
+  /** The `next` of the previous slice. */
   readonly from?: number | undefined;
 }
 

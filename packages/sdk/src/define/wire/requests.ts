@@ -24,10 +24,10 @@ export const RequestId = {
 const LINEARIZABLE = '^';
 const MAX_EVENT_NAMES = 1000;
 
-/** From now on this connection speaks for the caller. */
+/** Binds this connection to a caller. */
 export interface Attach {
   readonly callerId: string;
-  /** True: it must be refused if the members have forgotten the caller. */
+  /** Whether the request must be refused if the members have forgotten the caller. */
   readonly mustBeKnown: boolean;
 }
 export const Attach = named<Slots, Attach>(
@@ -41,7 +41,7 @@ export interface CallBatch {
   readonly firstCall: number;
   /** The caller waits for no call below this one. */
   readonly oldestPending: number;
-  /** A line for each. */
+  /** One line for each call. */
   readonly lines: string;
 }
 export const CallBatch = named<Slots, CallBatch>(
@@ -128,7 +128,7 @@ export const ScanPage = named<Slots, ScanPage>(
   }),
 );
 
-/** The response to `describe` or `clock`. */
+/** The response to `describe`, `clock` or `sizes`. */
 export const JsonResponse: Codec<unknown> = named(
   Slots,
   (value) => slots(0, 0, JSON.stringify(value)),

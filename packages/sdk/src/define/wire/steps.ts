@@ -5,11 +5,11 @@ import { Session } from '../../ports/sessions.js';
 import { named, withText } from './layout.js';
 import type { Attach, CallBatch } from './requests.js';
 
-/** `version` of the steps of an engine with tables. */
+/** The `version` in the steps of an engine with tables. */
 export const TABLES_VERSION = 0;
 
 export interface StepHeader {
-  /** With `representative`: the ring on which the sender had quorum. */
+  /** `sequence` and `representative` identify the ring on which the sender had quorum. */
   readonly sequence: number;
   readonly representative: number;
   /** The engine's time by the sender's clock. */
@@ -20,19 +20,19 @@ export interface StepHeader {
   readonly session: Session;
 }
 
-/** A part of the migration from `state` to tables. `writes` has a line for each. */
+/** A part of the migration from `state` to tables. `writes` has one line for each write. */
 export type ImportPart =
   | { readonly phase: 'begin' }
   | { readonly phase: 'writes' | 'commit'; readonly writes: readonly string[] }
   | { readonly phase: 'abort'; readonly reason: string };
 
 export type StepBody =
-  /** Tells the time. Linearizable queries wait for a barrier. */
+  /** Carries only the time. Linearizable queries wait for a barrier. */
   | { readonly kind: 'tick'; readonly isBarrier: boolean }
   /** `calls` has the lines of the client. `validated` has a `CheckedCommand` in each line. */
   | ({ readonly kind: 'calls' | 'validated' } & CallBatch)
   | ({ readonly kind: 'attach' } & Attach)
-  /** `ended` is in journals only: the executive tells all members when a session ends. */
+  /** `ended` occurs only in journals: the executive notifies all members when a session ends. */
   | { readonly kind: 'leave' | 'ended' | 'snapshot' }
   | { readonly kind: 'settings'; readonly json: string }
   /** An encoded `CommitRecord`, which is stale unless the tables still have `readRevision`. */
@@ -46,14 +46,14 @@ export type StepBody =
   | { readonly kind: 'shifted' }
   /** A time is provisional until a majority of the clocks confirms it. */
   | { readonly kind: 'provisional'; readonly isProvisional: boolean }
-  /** It comes from a later release. */
+  /** A kind that a later release has added. */
   | { readonly kind: 'unknown' };
 
 /** The main message between members, and the record of the journal: all that the state depends on. */
 export type Step = StepHeader & StepBody;
 export type StepOf<Kind extends StepBody['kind']> = Step & { readonly kind: Kind };
 
-/** By their numbers. */
+/** A kind's position in this list is its number on the wire. */
 const KINDS = [
   'tick',
   'calls',

@@ -1,7 +1,7 @@
 import { parse, stringify } from 'devalue';
 import { LimitError } from './limit-error.js';
 
-/** Bytes of the arguments of a call, of an answer and of an event, when they are serialised. */
+/** The limit for the serialised arguments of a call, for an answer and for an event. */
 export const MAX_VALUE_BYTES = 1_000_000;
 /** Far below any stack's limit, which differs between nodes and so must not decide what a command gets. */
 const MAX_DEPTH = 100;
@@ -41,7 +41,7 @@ export function readState(text: string, maxBytes = Infinity): unknown {
   return parse(text, { Leaf, Date: refuse, ArrayBuffer: refuse });
 }
 
-/** In front of a value that JSON holds exactly. Most do, and JSON is much faster. */
+/** Marks a value that JSON holds exactly. That is true of most values, and JSON is much faster. */
 const PLAIN = 'j';
 
 /** Arguments, an answer or an event, as one line of text. @throws Error unless it is plain data within the limits */
@@ -52,7 +52,10 @@ export function writeValue(value: unknown): string {
   return text;
 }
 
-/** For hostile text: time and memory are linear, also for whoever walks the value. @throws Error as {@link writeValue} */
+/**
+ * Parses untrusted text. Time and memory are linear in its length, also for code that walks the value.
+ * @throws Error like {@link writeValue}
+ */
 export function readValue(text: string): unknown {
   if (text === '') return undefined;
   const value: unknown = parseValue(text);
@@ -65,18 +68,18 @@ export function checkValue(value: unknown): void {
   inspect(value);
 }
 
-/** For text that {@link writeValue} has written. */
+/** Parses trusted text, which {@link writeValue} has written. */
 export function parseValue(text: string): unknown {
   return text[0] === PLAIN ? JSON.parse(text.slice(1)) : readState(text, 2 * MAX_VALUE_BYTES);
 }
 
 interface Walk {
-  /** Each part takes a byte at least. What a value shares counts each time. */
+  /** The remaining byte budget. Each part costs at least one byte, and a shared part counts each time. */
   left: number;
   isJson: boolean;
 }
 
-/** Checks the limits. True: JSON holds the value exactly. */
+/** Checks the limits, and returns whether JSON holds the value exactly. */
 function inspect(value: unknown): boolean {
   const walk = { left: MAX_VALUE_BYTES, isJson: true };
   visit(value, 0, walk);
@@ -119,7 +122,7 @@ function visitParts(value: object, depth: number, walk: Walk): void {
 
 const containers = new Set<unknown>([Object.prototype, Array.prototype, Map.prototype, Set.prototype, null]);
 
-/** Subclasses are none: another member would get the base class. */
+/** Subclasses do not count: another member would get the base class. */
 function isContainer(value: object): boolean {
   return containers.has(Object.getPrototypeOf(value));
 }

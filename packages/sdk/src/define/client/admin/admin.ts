@@ -32,8 +32,9 @@ interface Found {
 }
 
 /**
- * Finds, exports and repairs the rows of an engine with tables. Reads come from one node, also without quorum. Changes are ordinary
- * transactions, which only root and the user of the node may make, and which the node logs. A mistake gives `COTERIE_E_CALL_INVALID`.
+ * Finds, exports and repairs the rows of an engine with tables. Reads come from one node, even without
+ * quorum. Changes are ordinary transactions, which only root and the user of the node may make, and which the
+ * node logs. An invalid request fails with `COTERIE_E_CALL_INVALID`.
  */
 export class EngineAdmin implements AsyncDisposable {
   private constructor(
@@ -41,7 +42,10 @@ export class EngineAdmin implements AsyncDisposable {
     private readonly client: ClientBase,
   ) {}
 
-  /** @throws CoterieError as `connect` */
+  /**
+   * Connects to an engine, by default on the local daemon.
+   * @throws CoterieError like the SDK's `connect`
+   */
   static async connect(
     { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },
     daemon: DaemonOptions = {},
@@ -56,12 +60,15 @@ export class EngineAdmin implements AsyncDisposable {
     return (await this.ask<EngineSchema>({ kind: 'schema' })).value;
   }
 
-  /** In the shape of the node's code. A row on which a migration fails has its `shape`. */
+  /**
+   * Returns a row in the shape of the node's code, or undefined. If a migration fails on the row, it is
+   * returned as stored, with its `shape`.
+   */
   async get(table: string, key: unknown): Promise<TableRow | undefined> {
     return (await this.found({ kind: 'get', table, key })).items[0];
   }
 
-  /** The rows with these values in the first fields of an index, in the shape of {@link get}. */
+  /** Returns a page of the rows with these values in the first fields of an index, in the same shape as {@link get}. */
   find(
     table: string,
     where: Readonly<Record<string, unknown>>,
@@ -70,34 +77,44 @@ export class EngineAdmin implements AsyncDisposable {
     return this.found({ kind: 'find', table, where, after, limit });
   }
 
-  /** The node keeps it until it has been read, or until the next one. */
+  /**
+   * Takes a snapshot of a table. The node keeps it until it has been read, or this connection takes another
+   * or closes. A node keeps at most four.
+   */
   async snapshot(table: string): Promise<TableSnapshot> {
     type Begun = Omit<TableSnapshot, 'batches'> & { readonly prefix: string };
     const { prefix, ...rest } = (await this.ask<Begun>({ kind: 'snapshot', table })).value;
     return { ...rest, batches: rowsOf(this.read('log'), this.read('pages'), prefix) };
   }
 
-  /** @param row in the shape of the node's code @returns false if there is no such row, and `create` is not set */
+  /**
+   * Replaces a row. With `create`, also adds one.
+   * @param row in the shape of the node's code
+   * @returns false if there is no such row, and `create` is not set
+   */
   set(table: string, key: unknown, row: unknown, { create = false } = {}): Promise<boolean> {
     return this.repair({ kind: 'set', table, key, row, create });
   }
 
-  /** False: there is no such row. */
+  /** Deletes a row. Returns false if there is no such row. */
   delete(table: string, key: unknown): Promise<boolean> {
     return this.repair({ kind: 'delete', table, key });
   }
 
-  /** Runs an internal command. */
+  /** Runs an internal command, and returns its result. */
   run(command: string, ...args: unknown[]): Promise<unknown> {
     return this.repair({ kind: 'run', command, args });
   }
 
-  /** Adds rows in one transaction. The error for a row has its index as `at`. */
+  /**
+   * Adds rows in one transaction. Existing rows are kept unless `replace` is set. The error for an invalid
+   * row has that row's index in `at`.
+   */
   load(table: string, rows: readonly TableRow[], { replace = false } = {}): Promise<LoadCounts> {
     return this.repair({ kind: 'load', ...loadOf(table, rows, replace) });
   }
 
-  /** As {@link load}, but it changes nothing. */
+  /** A dry run of {@link load}, which changes nothing. */
   async tryLoad(table: string, rows: readonly TableRow[], { replace = false } = {}): Promise<LoadTrial> {
     return (await this.ask<LoadTrial>({ kind: 'try', ...loadOf(table, rows, replace) })).value;
   }

@@ -18,8 +18,8 @@ let lastNumber = 0;
 
 /**
  * Sends an inspection to the node.
- * @param waitMs for so long it is repeated while the node loads its data, or builds an index
- * @throws CoterieError COTERIE_E_CALL_* for what the engine refuses, and ServiceError for what the node does
+ * @param waitMs how long to retry while the node loads its data, or builds an index
+ * @throws CoterieError COTERIE_E_CALL_* if the engine refuses the request, and ServiceError if the node does
  */
 export async function ask<T>(
   connection: Connection,

@@ -28,25 +28,31 @@ import type { WorkSelection, WorkSlice } from '../../wire/reports.js';
 
 export interface EngineOverview {
   readonly tables: readonly { readonly name: string; readonly rows: number }[];
-  /** What counts against `maxBytes`. */
+  /** The bytes that count against `maxBytes`. */
   readonly bytes: number;
-  /** `maxBytes`, or less if the smallest node lacks the memory. Absent, as `bookkeeping`, on a node of an earlier release. */
+  /**
+   * `maxBytes`, or less if the smallest node lacks the memory. Absent, like `bookkeeping`, on a node of an
+   * earlier release.
+   */
   readonly limitBytes?: number;
-  /** Bytes of idempotency keys with their answers, their limit, and bytes of the errors of failed work and of clients. */
+  /**
+   * The bytes of idempotency keys with their answers, the limit for these, the bytes of the errors of failed
+   * work, and the bytes kept for clients.
+   */
   readonly bookkeeping?: Readonly<Record<'keys' | 'keyLimit' | 'failures' | 'callers', number>>;
   readonly failingActions: number;
 }
 
 export interface PageRequest {
-  /** `next` of the page before. */
+  /** The `next` cursor of the previous page. */
   readonly after?: string | undefined;
-  /** Default 50, and 1,000 at most. A page of large items has fewer. */
+  /** The most items on the page: up to 1,000, by default 50. A page of large items has fewer. */
   readonly limit?: number | undefined;
 }
 
 export interface InspectedPage<T> {
   readonly items: readonly T[];
-  /** Absent on the last page. */
+  /** The cursor to pass as `after`. Absent on the last page. */
   readonly next?: string;
 }
 
@@ -55,7 +61,10 @@ export interface InspectedTimer {
   readonly timer: number;
   readonly name: string;
   readonly args: readonly unknown[];
-  /** For an action that runs, the end of its lease. Invalid for work that was given up. */
+  /**
+   * When the work is due. For a running action, the end of its lease. An invalid Date for work that is no
+   * longer retried.
+   */
   readonly due: Date;
 }
 
@@ -65,14 +74,20 @@ export interface FailingAction extends InspectedTimer {
   readonly error: string;
 }
 
-/** Shows an operator the data of an engine with tables, as one node has it now, also without quorum. Users who may only read are refused. */
+/**
+ * Shows an operator the data of an engine with tables, as one node has it now, even without quorum. Read-only
+ * users are refused.
+ */
 export class EngineInspector implements AsyncDisposable {
   private constructor(
     private readonly connection: Connection,
     private readonly command: (name: string, which: number | WorkSelection) => Promise<unknown>,
   ) {}
 
-  /** @throws CoterieError as `connect` */
+  /**
+   * Connects to an engine, by default on the local daemon.
+   * @throws CoterieError like the SDK's `connect`
+   */
   static async connect(
     { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },
     daemon: DaemonOptions = {},
@@ -100,7 +115,10 @@ export class EngineInspector implements AsyncDisposable {
     };
   }
 
-  /** In the order of their keys, and in the shape in which they are stored. */
+  /**
+   * Returns a page of a table's rows, in key order and in the shapes in which they are stored.
+   * @throws RangeError if the cursor is from another listing
+   */
   async rows(table: string, page: PageRequest = {}): Promise<InspectedPage<{ key: unknown; row: unknown }>> {
     const prefix = rowPrefix((await this.tables()).findLast(({ name }) => name === table)?.storedAs ?? table);
     return this.page(prefix, page, ([key, row]) => ({
@@ -109,17 +127,17 @@ export class EngineInspector implements AsyncDisposable {
     }));
   }
 
-  /** The fields of each index of a table. None on a node of an earlier release. */
+  /** Returns the fields of each index of a table. The list is empty on a node of an earlier release. */
   async indexes(table: string): Promise<readonly (readonly string[])[]> {
     return (await this.tables()).findLast(({ name }) => name === table)?.indexes ?? [];
   }
 
-  /** By name, and then by time. */
+  /** Returns a page of the scheduled commands and actions, ordered by name and then by due time. */
   timers(page: PageRequest = {}): Promise<InspectedPage<InspectedTimer>> {
     return this.page(Prefix.timer, page, inspected);
   }
 
-  /** The timers, cron jobs and actions whose last attempt has failed, the oldest first. */
+  /** Returns a page of the timers, cron jobs and actions whose last attempt has failed, the oldest first. */
   failingActions(page: PageRequest = {}): Promise<InspectedPage<FailingAction>> {
     return this.page(Prefix.failure, page, async ([key, text]) => {
       const timer = decodeKey(key.slice(1)) as number;
@@ -132,27 +150,33 @@ export class EngineInspector implements AsyncDisposable {
     });
   }
 
-  /** Runs failed work again now. False: there is none with this number. */
+  /** Retries failed work now. Returns false if no failed work has this number. */
   async retry(timer: number): Promise<boolean> {
     return (await this.command(RETRY_ACTION, timer)) as boolean;
   }
 
-  /** Deletes work that has failed, or for which no member has code. False: there is none with this number. */
+  /** Deletes work that has failed, or for which no member has code. Returns false if no such work has this number. */
   async drop(timer: number): Promise<boolean> {
     return (await this.command(DROP_ACTION, timer)) as boolean;
   }
 
-  /** As {@link retry}, for all failed work or that with this name. Returns how much that was. */
+  /** Like {@link retry}, for all failed work or for that with this name. Returns the number of timers retried. */
   retryAll(name?: string): Promise<number> {
     return this.inSlices(RETRY_ACTION, name);
   }
 
-  /** As {@link drop}, for all failed work or that with this name. Work without code is deleted only by its name. */
+  /**
+   * Like {@link drop}, for all failed work or for that with this name. Work for which no member has code is
+   * deleted only by name. Returns the number of timers deleted.
+   */
   dropAll(name?: string): Promise<number> {
     return this.inSlices(DROP_ACTION, name);
   }
 
-  /** The engine's time and the clocks of its nodes. Unlike the rest, it also works with `state`, and for users who may only read. */
+  /**
+   * Returns the engine's time and the clocks of its nodes. This method also works for an engine with `state`,
+   * and for read-only users.
+   */
   async clock(): Promise<ClockReport> {
     return (await this.connection.call(RequestId.clock, empty, undefined, JsonResponse)) as ClockReport;
   }
@@ -186,7 +210,7 @@ export class EngineInspector implements AsyncDisposable {
     return total;
   }
 
-  /** Undefined: the node runs an earlier release. */
+  /** Returns undefined if the node runs an earlier release. */
   private async sizes(): Promise<Sizes | undefined> {
     try {
       return (await this.connection.call(RequestId.sizes, empty, undefined, JsonResponse)) as Sizes;
@@ -196,7 +220,7 @@ export class EngineInspector implements AsyncDisposable {
     }
   }
 
-  /** None on a node of an earlier release, where each table is stored under its name. */
+  /** Returns no tables on a node of an earlier release, where each table is stored under its name. */
   private async tables(): Promise<EngineSchema['tables']> {
     try {
       return (await ask<EngineSchema>(this.connection, { kind: 'schema' })).value.tables;

@@ -12,9 +12,11 @@ type Texts = AsyncIterable<string> | Iterable<string>;
 const MAX_BATCH_ROWS = 1000;
 
 /**
- * Reads a table from the stored entries of its engine, as a backup has them. Only their redo log is kept in memory.
- * @param entries is called twice
- * @throws RangeError if they have no such table
+ * Reads a table from the stored entries of its engine, as a backup has them. Only their redo log is kept in
+ * memory.
+ * @param entries returns the entries, and is called twice
+ * @param storedAs the table's name in the store
+ * @throws RangeError if the entries have no such table
  */
 export async function snapshotOfEntries(
   entries: () => AsyncIterable<Uint8Array>,
@@ -40,7 +42,7 @@ export async function snapshotOfEntries(
   return { size: Number((await get(countKey)) ?? 0), isCurrent: true, batches };
 }
 
-/** @param prefix that of the table's keys */
+/** @param prefix the prefix of the table's keys */
 export async function* rowsOf(log: Texts, pages: Texts, prefix: string): AsyncGenerator<TableRow[], void> {
   for await (const pairs of merged(log, pages, prefix))
     yield pairs.map(([key, stored]) => rowOf(key.slice(prefix.length), stored));
@@ -50,14 +52,14 @@ export function rowOf(key: string, stored: string): TableRow {
   return { key: decodeKey(key), row: storedRow(stored), shape: shapeOf(stored) };
 }
 
-/** The pairs with a prefix, in batches that are not empty. The last write of the log is a key's value, whatever its page has. */
+/** Yields the pairs with a prefix, in non-empty batches. A key's last write in the log overrides its page. */
 async function* merged(log: Texts, pages: Texts, prefix: string): AsyncGenerator<Pair[], void> {
   const written = new Map<string, string | undefined>();
   for await (const text of log) for (const [key, value] of writesIn(text, prefix)) written.set(key, value);
   const keys = [...written.keys()].sort();
   let next = 0;
   let pairs: Pair[] = [];
-  /** False: the log has no further key below this one. */
+  /** Takes the log's next key if it is less than `below`, and returns whether it has. */
   const takeWritten = (below: string | undefined): boolean => {
     const key = keys[next];
     if (key === undefined || (below !== undefined && key >= below)) return false;
