@@ -427,7 +427,7 @@ export class Caller {
           `${engine.name}.${name}: no answer within ${timeout / 1000} s${why}`,
         );
       });
-    // Each round scans all calls, so the rounds get rarer as the calls get more.
+    // Each round scans all calls, so the more calls are pending, the rarer the rounds.
     if (this.expiresAt < Infinity)
       this.expiry.start(Math.ceil(Math.max(this.expiresAt - now, (commands.size + queries.size) / 1000)));
     this.flush();

@@ -4,6 +4,7 @@ import type { Identity } from '../definition/identity.js';
 import { readValue } from '../wire/values.js';
 import { decodeAnswer, type Failure } from '../wire/index.js';
 
+/** The argument of a client's `withOptions`. */
 export interface CallOptions<U = Identity> {
   /**
    * The end user for whom the client calls, watches and listens. Only what the engine exposes is allowed.

@@ -22,6 +22,7 @@ const CALL_OPTIONS = [
   'inline',
 ];
 
+/** The options of `use`, which apply to all calls of the client. */
 export interface UseOptions {
   /**
    * Milliseconds for which a call waits for quorum, a connection and its answer. Then it fails with

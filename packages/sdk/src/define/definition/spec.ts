@@ -22,7 +22,9 @@ export type EventTypes = Readonly<Record<string, EventType<unknown>>>;
 export type PayloadOf<E> = E extends EventType<infer T> ? T : never;
 export type SettingValues = Readonly<Record<string, string | number | boolean>>;
 export type Tokens = Readonly<Record<string, Token<unknown>>>;
+/** The objects that the tokens `I` of `inject` add to a context. */
 export type Injected<I> = { readonly [K in keyof I]: I[K] extends Token<infer T> ? T : never };
+/** The settings `T`, with the literal types of their defaults widened to string, number and boolean. */
 export type Widened<T> = {
   readonly [K in keyof T]: T[K] extends string ? string : T[K] extends number ? number : boolean;
 };
@@ -95,6 +97,7 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
   readonly commands: C & Readonly<Record<N, unknown>>;
   /** The handlers that only read. They run on the caller's node, on its copy of the state. */
   readonly queries?: Q;
+  /** The events that commands may emit: `{ joined: event<string>() }`. */
   readonly events?: E;
   /** Runs as a command when `caller` has closed its client or lost its connection, or its node has left. */
   readonly gone?: NoInfer<(context: CommandContext<S, N, E, Widened<T>> & Injected<I>) => void>;
@@ -118,7 +121,10 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
   };
   /** What happens if the engine as a whole fails. A command that throws is not such a failure. Default `disable`. */
   readonly onFailure?: FailurePolicy;
-  /** Milliseconds of CPU time after which the watchdog stops commands as an endless loop. Default 10,000. */
+  /**
+   * Milliseconds of CPU time after which the watchdog stops commands as an endless loop. At least 500.
+   * Default 10,000.
+   */
   readonly handlerTimeout?: number;
 }
 
@@ -241,6 +247,7 @@ export interface TablesSpec<
   readonly actions?: A &
     Readonly<Record<M, unknown>> &
     Handlers<NoInfer<ActionContext<P, Widened<T>, Commands | Queries | keyof Migratable> & Injected<I>>>;
+  /** The timeout and the concurrency of actions, by name. */
   readonly actionOptions?: NoInfer<{ readonly [K in M]?: ActionOptions }>;
   /**
    * Cron schedules for commands and actions without arguments: `{ report: '0 3 * * *' }`. Times are UTC
@@ -369,6 +376,7 @@ export type WatchesOf<Q> = {
     : never;
 };
 
+/** The client method of a query, which can also be watched as a live query. */
 export interface Watchable<Args extends unknown[] = unknown[], Result = unknown> {
   /**
    * Yields the query's current result, and then each changed result. A slow consumer gets only the latest. If

@@ -3,6 +3,7 @@
  * tuples part by part.
  */
 export type KeyPart = string | number | boolean | Date;
+/** The key of a row: a string, a number, a boolean, a Date, or a tuple of these. */
 export type RowKey = KeyPart | readonly KeyPart[];
 
 /** A key, or the first parts of a tuple. */
@@ -18,8 +19,11 @@ export interface KeyBounds<K> {
   readonly prefix?: KeyBound<K> | null | undefined;
 }
 
+/** A range of keys to iterate over. Default: all keys, in ascending order. */
 export interface KeyRange<K> extends KeyBounds<K> {
+  /** Whether to iterate in descending order. Default false. */
   readonly reverse?: boolean | undefined;
+  /** The most rows to return. Default: no limit, or 50 for a page. */
   readonly limit?: number | undefined;
 }
 
@@ -29,6 +33,7 @@ export interface PageRange<K> extends KeyRange<K> {
   readonly after?: string | null | undefined;
 }
 
+/** One page of keys and rows. */
 export interface TablePage<K, Row> {
   readonly items: [K, Row][];
   /** An opaque cursor, to pass as `after`. Null on the last page. */
@@ -59,6 +64,7 @@ export interface TableIndex<Row, K, Value> {
    * @throws TypeError like {@link get}
    */
   all(value: Value): IterableIterator<[K, Row]>;
+  /** Yields the keys and rows whose values are in a range, in the order of the index. */
   range(range?: KeyRange<Value>): IterableIterator<[K, Row]>;
   /** Returns one page of a range. Unlike a bound, its cursor can resume between rows with equal values. */
   page(range?: PageRange<Value>): TablePage<K, Row>;
@@ -117,7 +123,9 @@ export interface RowMigration {
   readonly keeps?: readonly string[];
 }
 
+/** The options of {@link table}. */
 export interface EngineTableOptions<Row> {
+  /** The indexes for `by`. Each is a field, or a list of fields for a compound index. */
   readonly indexes?: readonly IndexFields<Row>[];
   /** Indexes in which no two rows may have the same value when a command returns. */
   readonly unique?: readonly IndexFields<Row>[];
@@ -140,6 +148,7 @@ export interface TableType<Row, K, Indexes = AnyIndex> {
  * undeclared fields.
  */
 export interface TableBuilder<Row, K, Indexes = AnyIndex> extends TableType<Row, K, Indexes> {
+  /** Adds an index on a field, or a compound index on several. */
   index<F extends [keyof Row & string, ...(keyof Row & string)[]]>(
     ...fields: F
   ): TableBuilder<Row, K, Indexes | F>;
@@ -175,11 +184,13 @@ export function table(options: EngineTableOptions<Record<string, unknown>> = {})
 }
 
 export type TableTypes = Readonly<Record<string, TableType<unknown, unknown>>>;
+/** The tables `T` as a command's context has them. */
 export type TablesOf<T> = {
   readonly [N in keyof T]: T[N] extends TableType<infer Row, infer K, infer Indexes>
     ? EngineTable<Row, K, Indexes>
     : never;
 };
+/** The tables `T` as a query's context has them. */
 export type ReadonlyTablesOf<T> = {
   readonly [N in keyof T]: T[N] extends TableType<infer Row, infer K, infer Indexes>
     ? ReadonlyEngineTable<Readonly<Row>, K, Indexes>

@@ -21,7 +21,7 @@ export class CallStatistics {
     private readonly ports: Ports,
   ) {}
 
-  /** @param began by the monotonic clock */
+  /** @param began the start of the call, by the monotonic clock */
   add(name: string, failed: boolean, began: number): void {
     const counters = this.byName.get(name) ?? this.create(name);
     if (counters === undefined) return;
@@ -33,7 +33,7 @@ export class CallStatistics {
     if (bucket !== undefined) bucket.value++;
   }
 
-  /** Clients can send any name. */
+  /** Creates no counters for an unknown name, because clients can send any name. */
   private create(name: string): CallCounters | undefined {
     if (!this.version.commands.has(name) && !this.version.actions.has(name)) return undefined;
     const key = name.replace(/[^\w-]/g, '_').slice(0, 100);

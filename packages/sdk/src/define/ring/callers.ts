@@ -2,13 +2,16 @@ import { keyOf } from '../../plugin/by-session.js';
 import type { Session } from '../../ports/sessions.js';
 import { WINDOW, failure, isSuccess, type CallBatch, type Step } from '../wire/index.js';
 
-/** Milliseconds for which the members remember a caller that has lost its connection, and how many such callers at most. */
+/** How long the members remember a disconnected caller, and how many such callers at most. */
 const SESSION_RETENTION_MS = 10 * 60_000;
 const MAX_ABSENT_CALLERS = 10_000;
 /** Characters of the answers that are kept for one caller, and for all absent ones together. */
 const MAX_CACHED_CHARS = 4 * 1024 * 1024;
 const MAX_ABSENT_CACHED_CHARS = 64 * 1024 * 1024;
-/** With more than this unread, a caller's next call waits: its answer could displace one that has not arrived. */
+/**
+ * With more unread characters than this, a caller's next call waits: its answer could evict one that has not
+ * arrived.
+ */
 export const MAX_UNREAD_CHARS = 3_000_000;
 
 const NO_CALLERS: readonly string[] = [];
@@ -17,10 +20,10 @@ const DROPPED = failure({ kind: 'UNANSWERED', message: 'it has taken effect, but
 /** What all members know of a client. */
 export interface CallerRecord {
   readonly id: string;
-  /** Undefined: it has no connection, since `left`. */
+  /** Undefined while the caller is disconnected, which it has been since `left`. */
   session: Session | undefined;
   left: number;
-  /** The number of its last call that has run. */
+  /** The number of the caller's last call that has run. */
   last: number;
   /** The answers up to that call which the caller may still lack, and their characters. */
   readonly answers: string[];
@@ -33,17 +36,20 @@ export interface SavedCallers {
 }
 
 /**
- * Makes calls take effect once, as client sessions do in Raft: a call runs only if it is its caller's next one, and a repeated
- * one gets the answer that was kept. A caller that was forgotten is told so, and repeats nothing.
+ * Makes calls take effect once, as client sessions do in Raft: a call runs only if it is its caller's next
+ * one, and a retry gets the cached answer. A caller that was forgotten is refused, and retries nothing.
  */
 export class Callers {
   /** Callers for which `gone` has yet to run. */
   readonly gone: string[] = [];
-  /** Hears of each change of a record. `moved`: it is now the last of the present or of the absent ones. */
+  /**
+   * Called for each change of a record. `moved` means that the record is now the last of the present or of
+   * the absent ones.
+   */
   changed: ((id: string, moved: boolean) => void) | undefined;
   private readonly present = new Map<string, CallerRecord>();
   private readonly bySession = new Map<string, CallerRecord>();
-  /** In the order in which they have left. */
+  /** The disconnected callers, in the order in which they left. */
   private readonly absent = new Map<string, CallerRecord>();
   private absentSize = 0;
 
@@ -76,7 +82,7 @@ export class Callers {
     return this.present.get(id) ?? this.absent.get(id);
   }
 
-  /** Follows the steps that begin and end sessions. False: an `attach` was refused. */
+  /** Applies the steps that begin and end sessions. Returns false if an `attach` was refused. */
   apply(step: Step, now: number): boolean {
     const { kind, session } = step;
     if (kind === 'attach') return this.attach(step.callerId, session, step.mustBeKnown, now);
@@ -86,8 +92,9 @@ export class Callers {
   }
 
   /**
-   * Returns the answers to `count` calls, or undefined if they are out of turn.
-   * @param answer for each call that has not run before; undefined leaves out this one and the rest
+   * Returns the answers to `count` calls, or undefined if they are out of order.
+   * @param answer called for each call that has not run before. It returns undefined to skip that call and
+   * the rest.
    */
   run(
     session: Session,
@@ -112,7 +119,7 @@ export class Callers {
     return answers;
   }
 
-  /** From now on only this session speaks for the caller. False: it has to be `known`, and is not. */
+  /** Makes this session the caller's only one. Returns false if the caller has to be `known`, and is not. */
   private attach(id: string, { node, life, client }: Session, known: boolean, now: number): boolean {
     const session = { node, life, client };
     if (this.of(session)?.id === id) return true;
@@ -137,7 +144,7 @@ export class Callers {
     return record.id;
   }
 
-  /** The engine's time moves by so many milliseconds, which does not count as absence. */
+  /** Follows a shift of the engine's time, which does not count as absence. */
   shift(byMs: number): void {
     for (const record of this.absent.values()) {
       record.left += byMs;
@@ -190,7 +197,7 @@ export function unreadChars({ answers, last }: CallerRecord, floor: number): num
   return chars;
 }
 
-/** The caller waits for no call below `floor`: it has their answers, or has given them up. */
+/** The caller waits for no call below `floor`: it has their answers, or has abandoned them. */
 function acknowledge(record: CallerRecord, floor: number): void {
   drop(record, floor - 1 - (record.last - record.answers.length));
   record.last = Math.max(record.last, floor - 1);

@@ -58,9 +58,9 @@ import {
   type StepOf,
 } from '../wire/index.js';
 
-/** Milliseconds that a node which leaves waits for the snapshot to reach the disks. */
+/** How long a leaving node waits for the snapshot to reach the disks. */
 const FINAL_SNAPSHOT_TIMEOUT_MS = 5000;
-/** Replies and steps count on from the first call of a batch, and must stay within `safeU64`. */
+/** Replies and steps add offsets to the number of a batch's first call, and must stay within `safeU64`. */
 const MAX_CALL_NUMBER = Number.MAX_SAFE_INTEGER - WINDOW;
 const MAX_CALLER_ID_CHARS = 64;
 const NO_DELEGATION = forbidden('a program that may only read cannot call for a user');
@@ -255,7 +255,7 @@ export class DefinedEngine implements Engine {
     else client.dispatch(EventId.watched, WatchResult, { watch: request.watch, answer: NO_DELEGATION });
   }
 
-  /** Not `readOnly`: it shows what the engine's queries may hide. */
+  /** Not `readOnly`: a scan shows what the engine's queries may hide. */
   @Request(RequestId.scan, ScanRequest)
   scan(request: ScanRequest, client: Client): void {
     if (!this.replica.complete) client.respond(RequestId.scan, CsError.TRY_AGAIN);
@@ -263,7 +263,7 @@ export class DefinedEngine implements Engine {
     else client.respond(RequestId.scan, CsError.OK, ScanPage, scan(this.replica.tables.store, request));
   }
 
-  /** Not `readOnly` either. */
+  /** Not `readOnly`: an inspection shows what the engine's queries may hide. */
   @Request(RequestId.inspect, InspectRequest)
   inspect(request: InspectRequest, client: Client): void {
     if (!this.replica.complete) client.respond(RequestId.inspect, CsError.TRY_AGAIN);
@@ -346,7 +346,7 @@ export class DefinedEngine implements Engine {
     this.alarm.update();
   }
 
-  /** Undefined: it was refused, and has changed nothing. */
+  /** Returns undefined if the step was refused, and has changed nothing. */
   private apply(step: Step): Applied | undefined {
     const { clock, unshifted } = this;
     clock.resume();
@@ -383,7 +383,10 @@ export class DefinedEngine implements Engine {
     return this.replica.usesTables ? this.tablesForm! : this.stateForm;
   }
 
-  /** False: it was sent before the migration to tables had ended. @throws CoterieError COTERIE_E_STATE_UNUSABLE */
+  /**
+   * Returns false for a step that was sent before the migration to tables had ended.
+   * @throws CoterieError COTERIE_E_STATE_UNUSABLE if one node begins with tables, and another with `state`
+   */
   private isOfThisForm({ version, session }: Step): boolean {
     if ((version === TABLES_VERSION) === this.replica.usesTables) return true;
     if (this.replica.machine.started) return false;
@@ -404,7 +407,7 @@ export class DefinedEngine implements Engine {
     this.alarm.update();
   }
 
-  /** The alarm restarts too: cron jobs start an engine that nobody has used. */
+  /** Also restarts the alarm, because cron jobs start an engine that nobody has used. */
   private announce(): void {
     if (!this.sender.writable()) return;
     this.sender.announce();
@@ -412,7 +415,7 @@ export class DefinedEngine implements Engine {
   }
 }
 
-/** An executive of an earlier release does not tell who may only read. */
+/** An executive of an earlier release does not report which clients are read-only. */
 function mayAsk(client: Client, line: string): boolean {
   return !hasIdentity(line) || client.readOnly === false;
 }

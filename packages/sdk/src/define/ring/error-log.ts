@@ -5,10 +5,13 @@ import { isOutOfRoom } from '../wire/limit-error.js';
 import type { Ports } from './ports.js';
 
 const LOG_INTERVAL_MS = 1000;
-/** For so long the status shows the last bug. */
+/** How long the status shows the last bug. */
 const SHOWN_MS = 5 * 60_000;
 
-/** Counts and logs what handlers throw. An error that its caller gets is the engine's way to refuse, unless its type says that it is a bug. */
+/**
+ * Counts and logs what handlers throw. An error that reaches its caller is a deliberate refusal, and is
+ * logged only if its type indicates a bug.
+ */
 export class ErrorLog {
   private readonly errors: Counter;
   private readonly expiry: Timer;
@@ -25,7 +28,7 @@ export class ErrorLog {
   readonly threw: HandlerEnvironment['threw'] = (where, error, answered) => {
     const { engine, ports } = this;
     this.errors.value++;
-    // The problem `full` and the failed work say so. It is no bug.
+    // A full engine is not a bug. The problem `full` and the failed work already report it.
     if (isOutOfRoom(error)) return;
     const isBug =
       error instanceof TypeError || error instanceof ReferenceError || error instanceof RangeError;

@@ -4,9 +4,9 @@ import type { CallBatch, Step, StepBody } from '../wire/index.js';
 
 /** What a form needs of its engine. */
 export interface StepSender {
-  /** False: this node may send no changes now. */
+  /** Whether this node may send changes now. */
   writable(): boolean;
-  /** False: another part of the cluster may have a later state. */
+  /** False if another part of the cluster may have a later state. */
   isCurrent(): boolean;
   /** The agreed time. */
   now(): number;
@@ -15,14 +15,14 @@ export interface StepSender {
   requestToken(): void;
 }
 
-/** A step has taken effect on this node. */
+/** The result of a step that has taken effect on this node. */
 export interface Applied {
   readonly events: readonly Emitted[];
-  /** True: a program may rely on what it has changed, so it is no housekeeping. */
+  /** Whether a program may rely on what the step has changed, so that it is not housekeeping. */
   readonly significant?: boolean;
-  /** The writes of a record. Absent: a significant step may have changed anything. */
+  /** The writes of a record. If absent, a significant step may have changed anything. */
   readonly writes?: readonly string[];
-  /** For `attach`: the members have forgotten the caller. */
+  /** Whether an `attach` was refused because the members have forgotten the caller. */
   readonly unknownCaller?: boolean;
   /** Answers the calls of this node's clients, once it is known whether the step is safe. */
   readonly reply?: ((safe: boolean) => void) | undefined;
@@ -30,17 +30,17 @@ export interface Applied {
 
 /** What differs between a definition with tables, which replicates effects, and one with `state`, which replicates calls. */
 export interface Form {
-  /** For the steps that this node sends. */
+  /** The `version` of the steps that this node sends. */
   readonly stepVersion: number;
-  /** When there is something to do without any call, and how this node gets it done. */
+  /** When background work, such as a timer, is next due. {@link wake} starts that work. */
   readonly due: number;
   wake(): void;
   /** This node's copy, for tests. */
   readonly contents: object;
   submit(batch: CallBatch, client: Client): void;
-  /** Undefined: it was refused, and has changed nothing. */
+  /** Returns undefined if the step was refused, and has changed nothing. */
   apply(step: Step): Applied | undefined;
   atToken(): void;
-  /** The ring has changed. */
+  /** Called when the ring has changed. */
   reset(): void;
 }

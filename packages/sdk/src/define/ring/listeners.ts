@@ -11,7 +11,10 @@ export class Listeners {
     else this.names.set(client, new Set(names));
   }
 
-  /** @param safe false: the step that has emitted them may be lost, so the clients only hear that they miss something */
+  /**
+   * @param safe if false, the emitting step may be lost, so the clients are only notified that they have
+   * missed events
+   */
   tell(events: readonly Emitted[], safe: boolean): void {
     for (const [client, names] of this.names) {
       const lines = events.filter(([name]) => names.has(name)).map(([, line]) => line);

@@ -7,10 +7,13 @@ import { speakersOf } from './ports.js';
 import type { Version } from '../definition/version.js';
 import { Hello, MessageId, type CodeSummary } from '../wire/index.js';
 
-/** With so many times its capacity, a node that is absent could not return anyway. */
+/** Once the engines hold this multiple of an absent node's capacity, that node could not rejoin anyway. */
 const HOPELESS_FACTOR = 1.25;
 
-/** Learns during each synchronisation which code the members run, and what their clocks show. Those with an SDK from before tables say nothing. */
+/**
+ * Learns during each synchronisation which code the members run, and what their clocks show. Members with an
+ * SDK from before tables announce nothing.
+ */
 export class Peers {
   readonly delivery: SyncDelivery = on(MessageId.hello, Hello, ({ ring, code, clock }, from) => {
     if (this.ring === undefined || !sameRing(ring, this.ring)) return;
@@ -21,7 +24,7 @@ export class Peers {
     if (clock !== undefined) this.clock.heard(from, clock);
   });
   private readonly summaryByNode = new Map<NodeId, CodeSummary>();
-  /** It outlasts the ring: a node that restarts has to find a state that it can hold. */
+  /** The capacities outlast the ring: a node that restarts has to find a state that it can hold. */
   private readonly capacities = new Map<NodeId, number>();
   private summaries: readonly CodeSummary[] = [];
   private readonly own: CodeSummary;
@@ -51,27 +54,30 @@ export class Peers {
     };
   }
 
-  /** The same list as long as it has not changed. */
+  /** The members' code. The array keeps its identity until its contents change. */
   get codes(): readonly CodeSummary[] {
     return this.summaries;
   }
 
-  /** Differs for each ring. */
+  /** A name that is unique to the current ring. */
   get ringName(): string {
     return `${this.ring?.representative}.${this.ring?.sequence}`;
   }
 
-  /** True: a member has tables, and an SDK that knows no derived indexes, no clearing, and no schedules but its own. */
+  /**
+   * Whether a member has tables, and an SDK that knows no derived indexes, no clearing, and no schedules but
+   * its own.
+   */
   get hasEarlierRelease(): boolean {
     return this.codes.some(({ tables, cron }) => tables !== undefined && cron === undefined);
   }
 
-  /** True: no member runs the engine with an SDK from before tables. */
+  /** Whether all members that run the engine have announced their code, which an SDK from before tables does not. */
   get allAnnounced(): boolean {
     return speakersOf(this.cluster).every((node) => this.summaryByNode.has(node));
   }
 
-  /** True: each member is known to lack a command or an action of this name. */
+  /** Whether every member is known to lack a command or an action of this name. */
   noneRuns(name: string): boolean {
     return (
       this.allAnnounced && this.codes.every(({ names }) => Array.isArray(names) && !names.includes(name))
@@ -107,7 +113,7 @@ export class Peers {
     this.clock.reset();
   }
 
-  /** False: the send queue is full. */
+  /** Returns false if the send queue is full. */
   announce(): boolean {
     return (this.announced ||= this.cluster.multicast(MessageId.hello, Hello, {
       ring: this.ring!,

@@ -50,7 +50,7 @@ export function timeLimitOf(ports: Ports, limitMs: number): TimeLimit {
   return ports.TimeLimits?.(limitMs) ?? new RealTimeLimit(limitMs);
 }
 
-/** The members that run the engine, as far as the executive tells. */
+/** The members that run the engine, or all members if the executive does not report that. */
 export function speakersOf({ agreement, view }: Cluster): readonly NodeId[] {
   return agreement?.custody?.speakers ?? view.members;
 }
@@ -59,7 +59,10 @@ export function auditOf(ports: Ports): Audit | undefined {
   return ports.Cluster.agreement?.audit;
 }
 
-/** Returns the function that has `listener` called at the next token, or soon if the executive cannot do that. */
+/**
+ * Returns a function that schedules `listener` for the next token visit, or on a timer if the executive
+ * cannot do that.
+ */
 export function tokenTrigger(ports: Ports, listener: () => void): () => void {
   const outbox: TokenOutbox = ports.Outbox;
   if (outbox.atToken !== undefined) return () => outbox.atToken!(listener);

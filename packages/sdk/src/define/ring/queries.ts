@@ -1,7 +1,7 @@
 import type { KeyInterval } from '../handlers/read-set.js';
 import type { QueryOutcome } from '../wire/index.js';
 
-/** For the queries that wait on a node. A query counts somewhat more than its text. */
+/** The limit for the queries that wait on a node. Each query counts as its text plus an overhead. */
 const MAX_QUEUED_CHARS = 32 * 1024 * 1024;
 const QUERY_OVERHEAD_CHARS = 200;
 const UNAVAILABLE: QueryOutcome = { kind: 'unavailable' };
@@ -16,9 +16,9 @@ export interface Query {
 
 /** Follows a run of a live query. */
 export interface Watcher {
-  /** The run sees all changes that were announced so far. */
+  /** Called when the run begins. It sees all changes that were announced so far. */
   began(): void;
-  /** @param intervals the keys that it has read, sorted and disjoint */
+  /** @param intervals the keys that the run has read, sorted and disjoint */
   read(intervals: readonly KeyInterval[]): void;
   answer(outcome: QueryOutcome): void;
 }
@@ -26,11 +26,11 @@ export interface Watcher {
 export interface QuerySource {
   /** Answers each of these queries, now or later. */
   run(queries: readonly Query[]): void;
-  /** False: this node cannot send now. */
+  /** Returns false if this node cannot send now. */
   sendBarrier(): boolean;
 }
 
-/** Their clients have to ask again. */
+/** Answers with `unavailable`, so that the clients retry. */
 export function refuseQueries(queries: readonly Query[]): void {
   for (const query of queries) query.answer(UNAVAILABLE);
 }
@@ -41,14 +41,14 @@ export function refuseQueries(queries: readonly Query[]): void {
  */
 export class Queries {
   private ready: Query[] = [];
-  /** Those whose barrier is underway, and those that need the next one. */
+  /** The queries whose barrier is in flight, and those that need the next barrier. */
   private fenced: Query[] = [];
   private readonly unfenced: Query[] = [];
   private chars = 0;
 
   constructor(private readonly source: QuerySource) {}
 
-  /** @param batched it may wait for other queries of this turn of the event loop */
+  /** @param batched whether the query may wait for other queries of this turn of the event loop */
   add({ line, linearizable, watcher, answer }: Query, batched: boolean): void {
     const chars = line.length + QUERY_OVERHEAD_CHARS;
     if (this.chars + chars > MAX_QUEUED_CHARS) return answer(UNAVAILABLE);
@@ -74,7 +74,7 @@ export class Queries {
     this.fence();
   }
 
-  /** The ring has changed. */
+  /** Called when the ring has changed. */
   reset(): void {
     for (const list of [this.ready, this.fenced, this.unfenced]) refuseQueries(list.splice(0));
   }

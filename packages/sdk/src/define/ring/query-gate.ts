@@ -23,12 +23,12 @@ export class QueryGate {
     private readonly tablesForm: TablesForm | undefined,
   ) {}
 
-  /** The replica has a state from a disk or another node, which is not known to be safe. */
+  /** Called when the replica has a state from a disk or another node, which is not known to be safe. */
   stateReplaced(): void {
     this.lastStep = { safe: false, waiting: undefined };
   }
 
-  /** A step was applied. Pass the result to {@link release} when its `safe` is set. */
+  /** Called when a step was applied. Pass the result to {@link release} when its `safe` is set. */
   stepApplied(): StepStability {
     return (this.lastStep = { safe: undefined, waiting: undefined });
   }

@@ -26,14 +26,14 @@ export class Replica {
   tables = new TableMachine();
   readonly safe = new SafeVersion(this.tables.store);
   private isComplete = true;
-  /** False: entries come from this node's disk. */
+  /** False until the first ring. Until then, entries come from this node's disk. */
   private hasRing = false;
   readonly share: MemoryShare;
   private readonly latest: Version;
   /** With a `state`, each commit to the disk compares all entries. */
   private rescan: (() => void) | undefined;
 
-  /** @param loaded hears of each entry of the disk or of another member */
+  /** @param loaded called for each entry from the disk or from another member */
   constructor(
     private readonly versions: readonly Version[],
     private readonly ports: Ports,
@@ -91,7 +91,7 @@ export class Replica {
     this.sync = this.extend(replication, deliveries);
   }
 
-  /** False: it is getting the state of another member. */
+  /** False while this node receives the state of another member. */
   get complete(): boolean {
     return this.isComplete;
   }
@@ -119,7 +119,7 @@ export class Replica {
     return new Quota(this.tables.store, this.limits);
   }
 
-  /** These tables replace all data. */
+  /** Replaces all data with these tables. */
   adopt(tables: TableMachine): void {
     tables.store.changed = this.tables.store.changed;
     this.tables = tables;
@@ -164,7 +164,7 @@ export class Replica {
       connect: (cluster) => inner.connect!(cluster),
       delivered: () => {
         inner.delivered!();
-        // That includes the step with which the tables begin.
+        // This runs before the step is applied, so the step with which the tables begin is rescanned too.
         if (!this.tables.started) this.rescan?.();
       },
       init: (view) => {

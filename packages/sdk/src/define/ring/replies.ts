@@ -1,7 +1,7 @@
 import type { Client } from '../../ports/clients.js';
 import { Again, AnswerBatch, EventId, callsIn, inBatches, type CallBatch } from '../wire/index.js';
 
-/** These calls have certainly changed nothing. The client sends again all that have no answer. */
+/** Tells the client that these calls have certainly changed nothing. It then resends all unanswered calls. */
 export function refuse(client: Client, firstCall: number, refusedCalls: number, waitReason?: string): void {
   client.dispatch(EventId.again, Again, { firstCall, refusedCalls, waitReason });
 }
@@ -10,7 +10,7 @@ export function refuseBatch(client: Client, { firstCall, lines }: CallBatch): vo
   refuse(client, firstCall, callsIn(lines).length);
 }
 
-/** @param safe false: the calls may be lost, so the client has to ask again */
+/** @param safe if false, the calls may be lost, so the client has to resend them */
 export function reply(client: Client, first: number, answers: readonly string[], safe: boolean): void {
   if (!safe) return refuse(client, 0, 0);
   inBatches(answers, (lines, from) =>

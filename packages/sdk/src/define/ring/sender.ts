@@ -60,7 +60,7 @@ export class Sender implements StepSender {
     return true;
   }
 
-  /** Tells a new ring this node's time, version and settings. An engine that nobody has used stays silent. */
+  /** Announces this node's time, version and settings to a new ring. An engine that nobody has used sends nothing. */
   announce(): void {
     const { announcedTo } = this;
     const isAnnounced = announcedTo !== undefined && sameRing(announcedTo, this.ports.Cluster.view.ring);
@@ -78,7 +78,7 @@ export class Sender implements StepSender {
     if (json === this.proposal?.text) this.proposal = isApplied ? undefined : { text: json };
   }
 
-  /** Sends this step alone. */
+  /** Sends only this step, without the settings or other steps before it. */
   transmit(body: StepBody, client?: Client): void {
     const { Cluster, Outbox, Random, Sessions } = this.ports;
     const { ring } = Cluster.view;

@@ -31,6 +31,7 @@ export interface LoadCounts {
 
 /** What an import would do: the result of `EngineAdmin.tryLoad`. */
 export interface LoadTrial extends LoadCounts {
+  /** The bytes by which the data would grow. */
   readonly growthBytes: number;
   /** The values that each row would write to unique indexes: the fields, and a text that is equal for equal values. */
   readonly uniqueValues: readonly (readonly (readonly [fields: string, values: string])[])[];

@@ -5,7 +5,10 @@ import { fileURLToPath } from 'node:url';
 import { attempt } from '../../diagnostics/attempt.js';
 import type { EngineSource } from '../definition/version.js';
 
-/** Loaders have to apply to the engine's module there too. A second inspector would find its port taken. */
+/**
+ * Only these flags are inherited. Loaders must apply to the engine's module in the child too, but a second
+ * inspector would find its port taken.
+ */
 const LOADER_FLAG = /^(-r|-C|--(require|import|conditions|(experimental-)?loader))(=|$)/;
 const PLAIN_FLAG =
   /^--(experimental-|enable-source-maps|preserve-symlinks|use-(system|openssl)-ca|dns-result-order=|env-file=)/;
@@ -33,7 +36,7 @@ export function spawnChild(
   return child;
 }
 
-/** In such a process. */
+/** Returns the `source` that {@link spawnChild} has passed to this process. */
 export function sourceOfChild(): EngineSource {
   return JSON.parse(process.argv.pop()!) as EngineSource;
 }

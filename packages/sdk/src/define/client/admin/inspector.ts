@@ -26,6 +26,7 @@ import {
 } from '../../wire/index.js';
 import type { WorkSelection, WorkSlice } from '../../wire/reports.js';
 
+/** The sizes of an engine's data on one node. */
 export interface EngineOverview {
   readonly tables: readonly { readonly name: string; readonly rows: number }[];
   /** The bytes that count against `maxBytes`. */
@@ -40,6 +41,7 @@ export interface EngineOverview {
    * work, and the bytes kept for clients.
    */
   readonly bookkeeping?: Readonly<Record<'keys' | 'keyLimit' | 'failures' | 'callers', number>>;
+  /** The number of timers, cron jobs and actions whose last attempt has failed. */
   readonly failingActions: number;
 }
 
@@ -68,9 +70,12 @@ export interface InspectedTimer {
   readonly due: Date;
 }
 
+/** A timer, a cron job or an action whose last attempt has failed. */
 export interface FailingAction extends InspectedTimer {
   readonly attempts: number;
+  /** When the first attempt failed. */
   readonly since: Date;
+  /** The last attempt's error. */
   readonly error: string;
 }
 

@@ -18,7 +18,7 @@ export class ActionPool {
   private readonly owner: ProcessOwner;
   private readonly contexts: ActionContexts;
   private processes: ActionProcess[] = [];
-  /** The attempts that a process has given back, and that run here now. */
+  /** The attempts that an unusable process has handed back, and that now run in this thread. */
   private readonly returned = new WeakMap<AttemptOrder, Abort>();
   private isImportable: boolean;
 
@@ -69,7 +69,7 @@ export class ActionPool {
     const all = (this.processes = this.processes.filter(({ hasEnded }) => !hasEnded));
     const free = all.find(({ isBusy }) => !isBusy);
     if (free !== undefined) return free;
-    // The others can then run out of attempts, and be ended.
+    // Choosing the most loaded process lets the others run out of attempts, so that they can be ended.
     if (all.length === MAX_PROCESSES) return all.reduce((a, b) => (b.load > a.load ? b : a));
     all.push(new ActionProcess(this.owner));
     return all.at(-1)!;

@@ -15,9 +15,12 @@ import { MESSAGES_FD, OPERATIONS_FD, type FromChild, type ToChild } from '../../
 import { RemoteObjects, type Operation, type Outcome } from '../../workers/actions/remote-objects.js';
 
 const PING_INTERVAL_MS = 500;
-/** With so many pings unanswered, the process computes or blocks. */
+/** After more than this many missed pings, the process counts as busy: it computes or blocks. */
 const BUSY_PINGS = 2;
-/** It is ended then, once no attempt runs there: what is left has timed out, or has outlived its attempt. */
+/**
+ * After more than this many missed pings, a process without attempts is killed: its work has timed out, or
+ * has outlived its attempt.
+ */
 const STUCK_PINGS = 10;
 const IDLE_PINGS = (5 * 60_000) / PING_INTERVAL_MS;
 
@@ -28,7 +31,7 @@ export interface ProcessOwner {
   injected(): object;
   hostOf(service: number): ClientHost;
   strayError(error: string): void;
-  /** The process cannot load the engine's code, and has not begun these attempts. */
+  /** Called if the process cannot load the engine's code. It has not begun these attempts. */
   unusable(reason: string, attempts: readonly RunningAttempt[]): void;
 }
 
@@ -37,7 +40,7 @@ export interface RunningAttempt {
   readonly ended: Ended;
 }
 
-/** One child process that runs attempts. Whatever ends or blocks it costs only those. */
+/** One child process that runs attempts. A crash or a hang there affects only those attempts. */
 export class ActionProcess {
   hasEnded = false;
   private readonly child: ChildProcess;
@@ -46,7 +49,7 @@ export class ActionProcess {
   private readonly links: NodeLinks;
   private readonly pinger: Timer;
   private lastAttempt = 0;
-  /** False: it is still loading the engine's code. */
+  /** False while the child loads the engine's code. */
   private isReady = false;
   private unansweredPings = 0;
   private idlePings = 0;
@@ -107,7 +110,7 @@ export class ActionProcess {
     return all;
   }
 
-  /** Without descriptors left, there are no streams, and `error` follows. */
+  /** Returns undefined if the system had no file descriptors left. The child's `error` event then follows. */
   private stream(fd: number): Socket | undefined {
     return this.child.stdio?.[fd] as Socket | undefined;
   }

@@ -6,7 +6,10 @@ import type { ActionPool } from './action-pool.js';
 import type { Action } from '../../definition/action.js';
 import type { Abort, Ended } from '../../workers/actions/attempt.js';
 
-/** A node that stops waits so long for running attempts, and then for its last record. A member has 5 s beyond its hand-over. */
+/**
+ * How long a stopping node waits for running attempts, and then for its last record. A member has 5 s beyond
+ * its hand-over.
+ */
 const DRAIN_MS = 4000;
 const REPORT_MS = 500;
 const DRAIN_POLL_MS = 10;
@@ -19,9 +22,9 @@ export interface Attempt {
   readonly id: string;
   /** The call, serialised. */
   readonly line: string;
-  /** Set when it has failed. */
+  /** Set when the attempt has failed. */
   error?: string;
-  /** True: it has thrown a `TerminalError`. */
+  /** Whether the attempt has thrown a `TerminalError`. */
   terminal?: boolean;
 }
 
@@ -29,15 +32,15 @@ export interface RunnerPorts {
   readonly pool: ActionPool;
   readonly statistics: CallStatistics;
   settings(): SettingValues;
-  /** An attempt has ended. */
+  /** Called when an attempt has ended. */
   report(): void;
 }
 
 /** Runs the attempts on which this node has a lease. */
 export class ActionRunner {
-  /** Those whose results have yet to be committed. */
+  /** The attempts whose results have yet to be committed. */
   readonly finished = new Set<Attempt>();
-  /** False: the node is leaving. */
+  /** Whether new attempts may start. False while the node is leaving. */
   accepts = true;
   private readonly held = new Set<string>();
   private readonly running = new Map<Attempt, Abort>();
@@ -54,7 +57,7 @@ export class ActionRunner {
     return this.held.has(keyOf({ timer, number }));
   }
 
-  /** A record is committed. Returns the function that hears whether it is safe. */
+  /** Called when a record is committed. Returns the callback for whether that record is safe. */
   committed(leased: readonly Attempt[], reported: readonly Attempt[]): (safe: boolean) => void {
     for (const attempt of reported) {
       this.finished.delete(attempt);
@@ -70,12 +73,12 @@ export class ActionRunner {
     };
   }
 
-  /** Other nodes are about to take over. */
+  /** Aborts all running attempts, because other nodes are about to take over. */
   abort(reason: string): void {
     for (const abort of [...this.running.values()]) abort(reason);
   }
 
-  /** The node is leaving. Resolves when the results of all its attempts are committed, or they have had their time. */
+  /** Accepts no further attempts. Resolves when the results of all running ones are committed, or after a timeout. */
   drain(): Promise<void> | undefined {
     this.accepts = false;
     if (this.held.size === 0) return undefined;

@@ -16,7 +16,7 @@ import {
 } from '../../storage/action-rows.js';
 import type { ActionRunner, Attempt } from './action-runner.js';
 
-/** A lease outlasts the timeout by so much, for the result to reach the other members. */
+/** How much longer than the action's timeout a lease lasts, so that the result can reach the other members. */
 const LEASE_MARGIN_MS = 10_000;
 
 /** What a batch does with actions. This node acts on it only when the record is committed. */
@@ -24,7 +24,7 @@ export interface ActionPlan {
   readonly leased: Attempt[];
   /** The attempts whose results are in the record. */
   readonly reported: Attempt[];
-  /** Those of `leased` that follow an attempt whose node was lost. */
+  /** The attempts in `leased` that follow an attempt whose node was lost. */
   readonly suspects: Attempt[];
 }
 
@@ -60,19 +60,19 @@ export class ActionScheduler {
     return plan;
   }
 
-  /** With the time at which it is due on this node. */
+  /** The action's first timer, with the time at which it is due on this node. */
   private next(keyspace: Keyspace, name: string): AgreedTimer | undefined {
     const timer = firstTimerOf(keyspace, name);
     return timer && { ...timer, due: dueOn(this.cluster.nodeId, keyspace, timer) };
   }
 
-  /** 0: its node has left, or has restarted since. */
+  /** When a lease ends. Returns 0 if its node has left, or has restarted since. */
   private endOf([timer, node, attempt, expires]: Lease): number {
     const { nodeId, view } = this.cluster;
     return (node === nodeId ? this.runner.holds(timer, attempt) : view.members.includes(node)) ? expires : 0;
   }
 
-  /** Returns the leases that remain. */
+  /** Records the results of finished attempts. Returns the leases that remain. */
   private report(batch: Batch, action: Action, leases: Lease[], { reported }: ActionPlan): Lease[] {
     for (const attempt of this.runner.finished) {
       if (attempt.action !== action || !batch.hasRoom) continue;
@@ -90,7 +90,7 @@ export class ActionScheduler {
     return leases;
   }
 
-  /** Returns the leases that remain. */
+  /** Records a failure for each lease that has ended. Returns the leases that remain. */
   private release(batch: Batch, leases: readonly Lease[]): Lease[] {
     return leases.filter((lease) => {
       if (this.endOf(lease) > batch.now || !batch.hasRoom) return true;
@@ -118,7 +118,7 @@ export class ActionScheduler {
     while (held.length + leases.length < action.concurrency && batch.hasRoom && this.runner.accepts) {
       const { id: timer = 0, due = Infinity, line = '' } = this.next(writes, action.name) ?? {};
       if (due > now || held.some(([other]) => other === timer)) break;
-      // In other code, the timer may have been set for a command of this name.
+      // Another version of the code may have set the timer for a command of this name, which has no id.
       const id = actionId(writes, timer) ?? setActionId(writes, timer, batch.runtime.environment.randomId());
       const failure = failureOf(writes, timer);
       const number = (failure?.attempts ?? 0) + 1;

@@ -15,12 +15,12 @@ export class Loopback {
 
   constructor(private readonly ports: Ports) {}
 
-  /** This engine has got a client. */
+  /** Called for each new client of this engine. */
   connected(client: Client): void {
     if (this.opening) this.own.add(client);
   }
 
-  /** True for the connections of this engine's actions, which may call its internal commands. */
+  /** Whether the client belongs to this engine's actions, which may call its internal commands. */
   owns(client: Client): boolean {
     return this.own.has(client);
   }

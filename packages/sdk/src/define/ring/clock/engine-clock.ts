@@ -8,25 +8,28 @@ import { SkewGauges } from './skew-gauges.js';
 import { WallClocks } from './wall-clocks.js';
 
 const CHECK_INTERVAL_MS = 1000;
-/** Polls notice drift. A node that notices a step of its clock begins one at once. */
+/** Regular polls detect drift. A node that detects a step of its own clock polls at once. */
 const POLL_INTERVAL_MS = 60_000;
 /** A difference up to this may be the delay of the readings. */
 const DEAD_BAND_MS = 100;
-/** The clock slews over differences up to these. It shifts over a larger one ahead, and leaves one back to an operator. */
+/**
+ * The clock slews to correct differences up to these limits. Beyond them it shifts ahead, but leaves a shift
+ * back to an operator.
+ */
 const MAX_SLEW_AHEAD_MS = 2000;
 const MAX_SLEW_BACK_MS = 60_000;
-/** A member of an earlier release tells its time only in a step, which it sends when it is synchronised. */
+/** A member of an earlier release reports its time only in a step, which it sends when it is synchronised. */
 const EARLIER_RELEASE_TIMEOUT_MS = 2000;
 
 /** What the clock needs of its engine. */
 export interface ClockOwner {
   /** The replicated state machine. */
   machine(): { readonly started: boolean; readonly now: number; readonly isTimeProvisional: boolean };
-  /** Asks the members to shift the time by so many milliseconds, if this node may send changes. */
+  /** Asks the members to shift the time by `byMs`, if this node may send changes. */
   proposeShift(byMs: number): void;
   /** Tells the members that the time is no longer provisional, if this node may send changes. */
   confirm(): void;
-  /** The clock may have become ready, or have changed its rate. */
+  /** Called when the clock may have become ready, or have changed its rate. */
   adjusted(): void;
 }
 
@@ -38,9 +41,9 @@ export class EngineClock {
   readonly walls: WallClocks;
   private readonly clock: AgreedClock;
   private readonly gauges: SkewGauges;
-  /** The members that have told their clocks in this ring's synchronisation. */
+  /** The members that have reported their clocks in this ring's synchronisation. */
   private readonly followers = new Set<NodeId>();
-  /** The running clocks of these members, until this node has the ring's state. */
+  /** The running clocks of those members. Undefined once this node has the ring's state. */
   private offers: { readonly stateTime: number; readonly offset: number }[] | undefined;
   private readonly checkTimer: Timer;
   private readonly earlierRelease: Timer;
@@ -62,7 +65,7 @@ export class EngineClock {
     return Math.max(this.owner.machine().now, Math.floor(this.clock.read()));
   }
 
-  /** False: the clock is stopped, and this node does not know yet at which time to start it. */
+  /** False while the clock is stopped, and this node does not know yet at which time to start it. */
   get isReady(): boolean {
     const { clock, walls } = this;
     if (clock.running) return true;
@@ -70,18 +73,21 @@ export class EngineClock {
     return this.offers === undefined && !walls.isPolling && !this.earlierRelease.running;
   }
 
-  /** True: the next step starts the clock at a time that no majority confirms, and the state has yet to say so. */
+  /**
+   * Whether the next step starts the clock at a time that no majority confirms, and the state has yet to
+   * record that.
+   */
   get startsProvisionally(): boolean {
     if (this.clock.running || this.owner.machine().isTimeProvisional) return false;
     return this.outdated.length === 0 && !this.isConfirmed;
   }
 
-  /** The members that run the engine with an earlier release. They know neither polls nor shifts. */
+  /** The members that run the engine with an earlier release, which supports neither polls nor shifts. */
   get outdated(): NodeId[] {
     return speakersOf(this.ports.Cluster).filter((node) => !this.followers.has(node));
   }
 
-  /** A synchronisation begins. */
+  /** Called when a synchronisation begins. */
   reset(): void {
     this.walls.reset();
     this.followers.clear();
@@ -91,7 +97,7 @@ export class EngineClock {
     this.earlierRelease.stop();
   }
 
-  /** What this node tells the members in a synchronisation. */
+  /** What this node announces to the members in a synchronisation. */
   summary(): ClockSummary {
     const { started, now: stateTime } = this.owner.machine();
     const running = started && this.clock.running ? { stateTime, time: this.now() } : undefined;
@@ -105,12 +111,12 @@ export class EngineClock {
       this.offers?.push({ stateTime: running.stateTime, offset: running.time - this.ports.Clock.now() });
   }
 
-  /** This node's state is being replaced, by one whose time may have been shifted. */
+  /** Called when this node's state is being replaced: the time of the new state may have been shifted. */
   stop(): void {
     this.clock.stop();
   }
 
-  /** This node has the state with which the ring began. Later calls on the same ring do nothing. */
+  /** Called when this node has the state with which the ring began. Later calls on the same ring do nothing. */
   resume(): void {
     const { offers, clock } = this;
     if (offers === undefined) return;
@@ -125,7 +131,7 @@ export class EngineClock {
     this.checkTimer.start(0);
   }
 
-  /** A step with this time was delivered. */
+  /** Called with the time of each delivered step. */
   advanceTo(time: number): void {
     const { clock } = this;
     // The step may have waited for this node's state, but not for longer than the ring has lasted.
@@ -134,7 +140,7 @@ export class EngineClock {
     clock.advanceTo(time);
   }
 
-  /** The members have shifted the time. */
+  /** Called when the members have shifted the time. */
   shift(byMs: number): void {
     const time = this.clock.read() + byMs;
     this.clock.stop();
@@ -155,7 +161,7 @@ export class EngineClock {
     return times.length > 0 ? Math.min(...times) : this.ports.Clock.wall();
   }
 
-  /** By how much the clock is behind the majority. Negative: it is ahead. */
+  /** How far the clock is behind the majority. Negative if it is ahead. */
   private get lagMs(): number {
     const time = this.clock.read();
     return nearestIn(this.walls.range, time) - time;
@@ -167,7 +173,7 @@ export class EngineClock {
     return time - earliest <= MAX_SKEW_MS && latest - time <= MAX_SKEW_MS;
   }
 
-  /** True: the members should shift or confirm the time. That always takes a fresh poll. */
+  /** Whether the members should shift or confirm the time. Either needs a fresh poll first. */
   private get needsStep(): boolean {
     return this.lagMs > MAX_SLEW_AHEAD_MS || (this.owner.machine().isTimeProvisional && this.isConfirmed);
   }
@@ -203,7 +209,7 @@ export class EngineClock {
   private show(): void {
     const { lagMs } = this;
     const majorityTime = this.clock.read() + lagMs;
-    // Slewing and shifting mend the rest.
+    // Slewing and shifting correct all other differences.
     const lasts = -lagMs > MAX_SLEW_BACK_MS || (lagMs > MAX_SLEW_BACK_MS && this.outdated.length > 0);
     // A minority cannot tell a wrong clock from the downtime of the engine.
     const { times, range } = this.walls;

@@ -12,7 +12,7 @@ export interface TimeRange {
   readonly latest: number;
 }
 
-/** @param clocks how many the cluster has, including those without a reading */
+/** @param clocks the number of clocks in the cluster, including those without a reading */
 export function majorityRange(walls: readonly number[], clocks: number): TimeRange {
   const sorted = walls.toSorted((a, b) => a - b);
   const majority = (clocks >> 1) + 1;
@@ -23,7 +23,7 @@ export function nearestIn({ earliest, latest }: TimeRange, time: number): number
   return Math.min(latest, Math.max(earliest, time));
 }
 
-/** The median of these readings. Undefined: it does not agree with most of them. */
+/** Returns the median of these readings, or undefined unless most of them agree with it. */
 export function agreedWall(walls: readonly number[]): number | undefined {
   const median = walls.toSorted((a, b) => a - b)[(walls.length - 1) >> 1]!;
   const agreeing = walls.filter((wall) => Math.abs(wall - median) <= MAX_SKEW_MS);

@@ -2,7 +2,7 @@ import type { ClockReport } from '../../wire/reports.js';
 import type { EngineClock } from './engine-clock.js';
 import { agreedWall } from './majority.js';
 
-/** @param refusal what the engine knows against a reset */
+/** @param refusal the engine's reason to refuse a reset, if any */
 export function reportOf(clock: EngineClock, refusal: string | undefined): ClockReport {
   const { outdated, walls } = clock;
   const now = clock.now();

@@ -4,7 +4,7 @@ import { MAX_SKEW_MS } from './majority.js';
 
 /** Reports wrong clocks in the log, and among the counters as `clock.node.N.*` and `clock.engine.*`. These appear with the first error. */
 export class SkewGauges {
-  /** By the middle part of the counters' names, the errors that are not 0. */
+  /** The clock errors that are not 0, by the middle part of their counters' names. */
   private readonly shown = new Map<string, number>();
 
   constructor(private readonly ports: Ports) {}

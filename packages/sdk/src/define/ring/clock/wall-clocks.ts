@@ -6,7 +6,7 @@ import { speakersOf, type Ports } from '../ports.js';
 import { LATEST_TIME, MessageId, WallReading } from '../../wire/index.js';
 import { majorityRange, type TimeRange } from './majority.js';
 
-/** The wall clock has stepped if it has moved by so much against the monotonic clock. */
+/** The wall clock has stepped if it has moved by more than this against the monotonic clock. */
 const STEP_MS = 250;
 /** A member whose engine has failed never answers. */
 const POLL_TIMEOUT_MS = 2000;
@@ -26,7 +26,7 @@ export class WallClocks {
   private ownOffset = 0;
   /** The number of the latest poll on this ring. */
   private poll = 0;
-  /** The offsets from that poll. Undefined: it has ended. */
+  /** The offsets collected in that poll. Undefined once it has ended. */
   private answers: Map<NodeId, number> | undefined;
   private readonly timeout: Timer;
 
@@ -44,13 +44,13 @@ export class WallClocks {
     return new Map(Array.from(this.offsets, ([node, offset]) => [node, now + offset]));
   }
 
-  /** The listed nodes that are not in the ring. */
+  /** The configured nodes that are not in the ring. */
   get absent(): NodeId[] {
     const { nodes = [], view } = this.ports.Cluster;
     return nodes.filter((node) => !view.members.includes(node));
   }
 
-  /** Members that do not run the engine have no say. */
+  /** The majority's time. Members that do not run the engine have no vote. */
   get range(): TimeRange {
     const clocks = Math.max(this.offsets.size, speakersOf(this.ports.Cluster).length) + this.absent.length;
     return majorityRange([...this.times.values()], clocks);
@@ -60,13 +60,13 @@ export class WallClocks {
     return this.answers !== undefined;
   }
 
-  /** True: the members have an outdated reading of this node's clock. */
+  /** Whether this node's clock has stepped since the members got its last reading. */
   get hasStepped(): boolean {
     const { Clock: clock } = this.ports;
     return Math.abs(clock.wall() - clock.now() - this.ownOffset) > STEP_MS;
   }
 
-  /** A synchronisation begins. */
+  /** Called when a synchronisation begins. */
   reset(): void {
     this.offsets.clear();
     this.poll = 0;

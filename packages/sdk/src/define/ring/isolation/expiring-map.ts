@@ -1,6 +1,6 @@
 import type { Clock } from '../../../ports/runtime.js';
 
-/** Beyond its size, the entries that were set first give way. */
+/** A map whose entries expire. Beyond `maxSize`, the oldest entries are evicted. */
 export class ExpiringMap<V> {
   private readonly all = new Map<string, { readonly value: V; readonly until: number }>();
   private lastExpiry = -Infinity;

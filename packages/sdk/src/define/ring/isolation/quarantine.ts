@@ -11,7 +11,10 @@ const MAX_NAMES = 100;
 const MAX_NAME_CHARS = 200;
 const REFRESH_MS = 60_000;
 
-/** The commands and queries that have failed a trial. For an hour, all members try each call of them first, whatever its arguments. */
+/**
+ * The commands and queries that have failed a trial. For an hour, all members give each call of them a trial
+ * first, whatever its arguments.
+ */
 export class Quarantine {
   readonly delivery: SyncDelivery = on(MessageId.quarantined, Quarantined, ({ text, remainingMs }) =>
     this.keep(text, Math.min(remainingMs, QUARANTINE_MS)),
@@ -40,7 +43,7 @@ export class Quarantine {
     this.announce();
   }
 
-  /** Also for each new ring: the node that the work has killed comes back without knowing of it. */
+  /** Also called for each new ring: the node that the work has killed restarts without knowing of it. */
   announce(): void {
     for (const [text, left] of this.names.remaining())
       this.ports.Outbox.send(MessageId.quarantined, Quarantined, { text, remainingMs: Math.floor(left) });

@@ -24,13 +24,16 @@ const IDLE_MS = 5000;
 const READ_AHEAD_PAIRS = 256;
 const READ_AHEAD_CHARS = 64 * 1024;
 
-/** How the job has ended or blocked the process. Undefined: it has not, or the process cannot run the engine's code. */
+/**
+ * How the job has killed or blocked the process. Undefined if it has not, or if the process cannot run the
+ * engine's code.
+ */
 export type Harm = string | undefined;
 
 interface Trial {
   readonly order: TrialOrder;
   readonly ended: (harm: Harm) => void;
-  /** False: the child has not taken it yet. */
+  /** Whether the child has taken the order. */
   started: boolean;
 }
 
@@ -38,7 +41,7 @@ interface Trial {
 export class TrialProcess {
   private child: ChildProcess | undefined;
   private trial: Trial | undefined;
-  /** True: the child waits for an order. */
+  /** Whether the child is waiting for an order. */
   private isWaiting = false;
   private readonly deadline: Timer;
 
@@ -84,7 +87,7 @@ export class TrialProcess {
       .on('exit', (code, signal) => gone(code === STOPPED ? undefined : (signal ?? `exit code ${code}`)))
       .unref();
     const socket = (child.stdio[TRIAL_FD] as Socket).unref();
-    // The exit tells more than the error of the socket.
+    // The exit status says more than the socket's error.
     createInterface(socket)
       .on(
         'line',

@@ -11,7 +11,7 @@ import type { Quarantine } from './quarantine.js';
 import { TrialProcess } from './trial-process.js';
 import type { TrialJob } from '../../workers/trials/protocol.js';
 
-/** A client repeats a call within this time after it has named it, or after its trial. */
+/** A client retries a call within this time after it has reported the call as a suspect, or after the call's trial. */
 const MEMORY_MS = 10_000;
 const MAX_REMEMBERED = 10_000;
 /** Further jobs wait with their clients. */
@@ -21,13 +21,13 @@ const LIMIT_FACTOR = 10;
 const MIN_LIMIT_MS = 2500;
 const MAX_LIMIT_MS = 30_000;
 
-/** `wait`: its trial has not ended. An error: it must fail with that, and not run. */
+/** `wait` means that the job's trial has not ended. With an error, the job must fail with that error, and not run. */
 export type Verdict = 'run' | 'wait' | Error;
 
 export interface TrialHost {
   keyspace(): Keyspace;
   now(): number;
-  /** A job that has waited has its verdict. */
+  /** Called when a waiting job has its verdict. */
   decided(): void;
 }
 
@@ -40,7 +40,7 @@ export class Trials {
   private readonly suspects: ExpiringMap<true>;
   private readonly verdicts: ExpiringMap<Verdict>;
   private readonly queue = new Map<string, TrialJob>();
-  /** No process starts inside a handler's time limit, which could terminate that halfway. */
+  /** Defers the start of a process: inside a handler's time limit, the start could be terminated halfway. */
   private readonly soon: Timer;
 
   constructor(
@@ -57,12 +57,12 @@ export class Trials {
       ImportableEngines && new TrialProcess(runtime.version.source, () => host.keyspace(), Timers);
   }
 
-  /** This call was underway on a node that has stopped answering. */
+  /** Marks a call that was in flight on a node that has stopped answering. */
   suspect(line: string): void {
     if (this.process !== undefined) this.suspects.set(digestOf(line), true, MEMORY_MS);
   }
 
-  /** @param isSuspect true: the caller knows that a lost node may have run it */
+  /** @param isSuspect whether the caller knows that a lost node may have run the job */
   verdict(job: TrialJob, isSuspect = false): Verdict {
     const { suspects, quarantine, queue } = this;
     if (
@@ -76,13 +76,13 @@ export class Trials {
     if (!isSuspect && !queue.has(digest) && !suspects.get(digest) && !quarantine.has(nameOf(job.line)))
       return 'run';
     if (queue.size < MAX_QUEUED && !queue.has(digest)) queue.set(digest, job);
-    // It stays a suspect for as long as it waits.
+    // The job stays a suspect for as long as it waits.
     if (!isSuspect) suspects.set(digest, true, MEMORY_MS);
     if (!this.soon.running) this.soon.start(0);
     return 'wait';
   }
 
-  /** True: {@link verdict} would say `wait`, and {@link TrialHost.decided} follows. */
+  /** Whether {@link verdict} would return `wait`. If so, {@link TrialHost.decided} is called later. */
   isPending(line: string): boolean {
     return this.queue.size > 0 && this.queue.has(digestOf(line));
   }

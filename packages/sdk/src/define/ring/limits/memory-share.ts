@@ -6,7 +6,7 @@ import { usageOf } from '../../storage/usage.js';
 
 /** Accounts for one engine in its node's memory, and stops it before a state that is too large ends the process. */
 export class MemoryShare implements MemoryUser {
-  /** True: the replication keeps the pages of the state that a transfer replaces. */
+  /** Whether a state transfer is running, during which the replication keeps the pages of the old state. */
   private isReceiving = false;
   /** The pages that have come from another member, and have yet to be stored. */
   private receivedBytes = 0;
@@ -38,7 +38,7 @@ export class MemoryShare implements MemoryUser {
     return pageBytes + (this.isReceiving ? inheritance.pageBytes : 0);
   }
 
-  /** The present store is about to be replaced by that of another member. An interrupted transfer begins again. */
+  /** Called before the store is replaced by that of another member, and again when an interrupted transfer restarts. */
   beginTransfer(): void {
     this.isReceiving = true;
     this.receivedBytes = this.checkedBytes = 0;

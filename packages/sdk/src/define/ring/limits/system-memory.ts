@@ -11,7 +11,7 @@ export interface MemoryReadings {
   readonly heapSizeLimit: number;
   /** The options of Node.js. The last one counts. */
   readonly options: string;
-  /** The limit of the cgroup, v1 or v2. Without one it is undefined, 0 or huge, by the version of Node.js. */
+  /** The limit of the cgroup, v1 or v2. Without one it is undefined, 0 or huge, depending on the version of Node.js. */
   readonly constrained: number | undefined;
   readonly total: number;
 }

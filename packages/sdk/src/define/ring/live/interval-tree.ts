@@ -5,7 +5,7 @@ export interface IntervalNode<T> {
   /** Orders nodes with the same `from`. */
   readonly serial: number;
   readonly priority: number;
-  /** The highest `to` in its subtree. */
+  /** The highest `to` in this node's subtree. */
   max: string;
   left: IntervalNode<T> | undefined;
   right: IntervalNode<T> | undefined;

@@ -9,10 +9,13 @@ import { EventId, WatchResult, isSuccess, type QueryOutcome, type WatchRequest }
 import { IntervalTree, type IntervalNode } from './interval-tree.js';
 import { cover, isCovered, type KeyInterval } from '../../handlers/read-set.js';
 
-/** For an engine on one node. */
+/** The limits for one engine on one node. */
 const MAX_WATCHES = 100_000;
 const MAX_CHARS = 32 * 1024 * 1024;
-/** Beyond these, a watch covers the keys between those that it has read, and may run without need. */
+/**
+ * With this many intervals in total, a watch also covers the keys between those that it has read, and may
+ * rerun needlessly.
+ */
 const MAX_INTERVALS = 1_000_000;
 /** With more writes during its run, a watch runs again whatever it has read. */
 const MAX_CHECKED_WRITES = 2000;
@@ -24,7 +27,7 @@ interface Subscriber {
   readonly client: Client;
   readonly number: number;
   readonly watch: Watch;
-  /** Of the last result that was sent. Undefined: none was. */
+  /** The digest of the last result that was sent. Undefined before the first. */
   digest: string | undefined;
 }
 
@@ -33,36 +36,40 @@ interface Watch {
   readonly line: string;
   readonly subscribers: Set<Subscriber>;
   reads: IntervalNode<Watch>[];
-  /** True: a subscriber has come or caught up since the last run began. */
+  /** Whether a subscriber has joined or caught up since the last run began. */
   isAwaited: boolean;
-  /** `stale`: it runs, and has to run again afterwards. */
+  /** A `stale` watch is running, and has to run again afterwards. */
   phase: 'idle' | 'running' | 'stale' | 'ended';
 }
 
-/** The writes that have become safe, as a list. A run keeps its end, and so all that follow during it. */
+/**
+ * A linked list of the writes that have become safe. A run holds the tail from its start, and so sees all
+ * later writes.
+ */
 interface Change {
   readonly writes: readonly string[];
   next: Change | undefined;
 }
 
 export interface WatchSource {
-  /** False: this node cannot answer queries now. */
+  /** Whether this node can answer queries now. */
   isCurrent(): boolean;
   /** Runs a query. */
   ask(call: string, linearizable: boolean, watcher: Watcher): void;
 }
 
 /**
- * The live queries of this node's clients. A watch runs again when a write falls into the keys that it has read. It has one run
- * underway at most, so results come in order, and a burst of writes becomes one result. A subscriber's first result is from a
- * linearizable run that has begun after it came: so it is never older than what its client has seen on another node.
+ * The live queries of this node's clients. A watch runs again when a write falls into the keys that it has
+ * read. It has at most one run in flight, so results come in order, and a burst of writes becomes one result.
+ * A subscriber's first result is from a linearizable run that began after it subscribed, so it is never older
+ * than what its client has seen on another node.
  */
 export class Watches {
   private readonly byClient = new Map<Client, Map<number, Subscriber>>();
   private readonly byLine = new Map<string, Watch>();
   private readonly tree = new IntervalTree<Watch>();
   private readonly dirty = new Set<Watch>();
-  /** Those that wait for quorum, an index or their slow client. */
+  /** The subscribers that wait for quorum, an index or their slow client. */
   private readonly postponed = new Set<Subscriber>();
   private lastChange: Change = { writes: [], next: undefined };
   private count = 0;
@@ -116,7 +123,7 @@ export class Watches {
     this.byClient.delete(client);
   }
 
-  /** @param writes from `writeLine`. Undefined: anything may have changed. */
+  /** @param writes lines from `writeLine`, or undefined if anything may have changed */
   changed(writes?: readonly string[]): void {
     if (this.count === 0) return;
     if (writes === undefined) {
@@ -129,7 +136,7 @@ export class Watches {
     const found = new Set<Watch>();
     for (const write of writes) {
       this.tree.stab(keyOf(write), found);
-      // Without their intervals, further writes do not find them again.
+      // Invalidating removes a watch's intervals, so further writes do not find it again.
       for (const watch of found) this.invalidate(watch);
       if (found.size > 0) found.clear();
     }

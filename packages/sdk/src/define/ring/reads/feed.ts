@@ -14,9 +14,9 @@ const LEASE_MS = 2500;
 
 export interface FeedSource extends ReadSource {
   readonly version: Version;
-  /** True: other threads can import the engine. */
+  /** Whether other threads can import the engine. */
   hasThreads(): boolean;
-  /** False: every query has to come to the node. */
+  /** Whether programs may read the tables directly. Otherwise every query has to come to the node. */
   isOpen(): boolean;
   report(report: Report): void;
 }
@@ -24,7 +24,7 @@ export interface FeedSource extends ReadSource {
 /** Publishes the safe versions of one store to one program, and holds those that it reads. */
 class Publication {
   readonly control = new Control();
-  /** The chunks that the program was sent. */
+  /** The number of chunks that the program was sent. */
   chunks = 0;
   private holds: Hold[] = [];
 
@@ -40,7 +40,7 @@ class Publication {
     );
   }
 
-  /** True: the program can read nothing of it any more. */
+  /** Withdraws the publication. Returns true once the program reads none of its versions any more. */
   end(): boolean {
     this.set(NO_ROOT, undefined, 0);
     return this.holds.length === 0;
@@ -70,7 +70,7 @@ export class Feed {
     });
   }
 
-  /** @param name of a channel on which the client listens. In another process, it hears nothing. */
+  /** @param name the channel on which the client listens. A client in another process receives nothing. */
   add(client: Client, name: string): void {
     this.drop(client);
     const channel = new BroadcastChannel(name).unref();

@@ -24,16 +24,16 @@ import type { SafeVersion } from './safe-version.js';
 
 export interface ReadSource {
   readonly safe: SafeVersion;
-  /** False: another part of the cluster may have a later state. */
+  /** False if another part of the cluster may have a later state. */
   isCurrent(): boolean;
   now(): number;
 }
 
 /** Runs the queries that come to this node on its last safe version, and decides in which thread. docs/threads.md has the rules. */
 export class NodeReads {
-  /** For short and for long queries. Undefined: this node has no threads for them. */
+  /** The threads for short and for long queries. Undefined if this node has none. */
   private threads: readonly [QueryThread, QueryThread] | undefined;
-  /** By their time limits. */
+  /** The lanes in the ring's thread, by time limit. */
   private readonly ringLanes = new Map<number, RingLane>();
   /** The queries that have asked for an injected object. */
   private readonly bound = new Set<string>();
@@ -59,7 +59,7 @@ export class NodeReads {
     return this.threads !== undefined;
   }
 
-  /** False: queries have to wait until a step is safe. */
+  /** Whether there is a version to read. Otherwise queries have to wait until a step is safe. */
   get hasVersion(): boolean {
     const { hold, store } = this.source.safe;
     return hold !== undefined || store.isEmpty;
@@ -121,7 +121,7 @@ export class NodeReads {
     return job;
   }
 
-  /** Undefined: its handler has to run. */
+  /** Evaluates a query that needs no handler. Returns undefined if the handler has to run. */
   private withoutHandler({ line }: Job): Evaluation | undefined {
     const { version, trials } = this;
     const name = queryName(line);

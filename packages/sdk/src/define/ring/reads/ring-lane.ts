@@ -15,15 +15,18 @@ import { QueryRunner } from '../../handlers/query-runner.js';
 
 type Thrown = Parameters<HandlerEnvironment['threw']>;
 
-/** Runs queries in the ring's thread, in slices and under a time limit: for hosts and for queries that can have no other thread. */
+/**
+ * Runs queries in the ring's thread, in slices and under a time limit, if the host or the query cannot use
+ * another thread.
+ */
 export class RingLane implements Lane {
-  /** A number tells the time limit which job it sees again. */
+  /** Each job has a number, by which the time limit recognises it when it runs again. */
   private readonly queue: (readonly [job: Job, number: number])[] = [];
   private jobs = 0;
   private readonly runner: QueryRunner;
   private readonly timeLimit: TimeLimit;
   private readonly pause: Timer;
-  /** Present during a slice, which may be terminated halfway through a line of the log. */
+  /** Buffers errors during a slice, which could be terminated halfway through writing to the log. */
   private thrown: Thrown[] | undefined;
 
   constructor(

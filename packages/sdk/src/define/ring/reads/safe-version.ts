@@ -1,18 +1,21 @@
 import type { PagedStore } from '../../storage/paged-store.js';
 import type { Hold } from '../../storage/memory/versions.js';
 
-/** Follows which version of the tables is the last one that cannot be lost. Queries read that, and wait for no later write. */
+/**
+ * Tracks the last version of the tables that cannot be lost. Queries read that version, and wait for no later
+ * write.
+ */
 export class SafeVersion {
-  /** Undefined: no step on this store is known to be safe, or the last one is known not to be. */
+  /** Undefined if no step on this store is known to be safe, or the last one is known not to be. */
   hold: Hold | undefined;
-  /** Hears of each change of {@link hold} or {@link store}. */
+  /** Called for each change of {@link hold} or {@link store}. */
   changed: () => void = () => undefined;
   private steps = 0;
   private decided = 0;
 
   constructor(public store: PagedStore) {}
 
-  /** A step was applied. Returns the function that has to hear once whether it is safe. */
+  /** Called when a step was applied. Returns a callback that must be called once, with whether the step is safe. */
   applied(): (safe: boolean) => void {
     const { store } = this;
     const hold = store.hold();
@@ -26,7 +29,7 @@ export class SafeVersion {
     };
   }
 
-  /** The tables were replaced. */
+  /** Called when the tables were replaced. */
   replace(store: PagedStore): void {
     const { hold, store: former } = this;
     this.decided = this.steps;

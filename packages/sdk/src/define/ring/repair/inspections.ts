@@ -27,7 +27,7 @@ import { NO_ADMINISTRATOR, load, refusing, schemaNamed } from '../../handlers/re
 import { StoreSnapshot } from '../../storage/store-snapshot.js';
 import type { EngineSchema, LoadTrial } from '../../wire/repair-types.js';
 
-/** Each keeps the pages in memory that the table has had. */
+/** Each snapshot keeps the table's old pages in memory. */
 const MAX_SNAPSHOTS = 4;
 const MAX_FOUND_ROWS = 1000;
 const MAX_FOUND_BYTES = 256 * 1024;
@@ -59,7 +59,10 @@ export class Inspections {
     this.snapshots.delete(client);
   }
 
-  /** For what runs migrations, which are the author's code. Undefined: it has to be repeated. */
+  /**
+   * Runs work that may call migrations, which are the author's code, under the time limit. Returns undefined
+   * if it has to be retried.
+   */
   private inTransaction(
     job: string,
     work: (transaction: Transaction) => Result,
@@ -172,7 +175,7 @@ function responseOf(work: () => Result): InspectResponse {
   }
 }
 
-/** The row in the shape of this code, or as it is stored if a migration fails on it. Empty: there is none. */
+/** The row in the shape of this code, or as it is stored if a migration fails on it. Empty if there is no such row. */
 function lineOf(table: OpenTable, key: string): string {
   const { schema } = table;
   const stored = table.stored(key);

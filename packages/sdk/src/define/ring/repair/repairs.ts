@@ -16,18 +16,18 @@ import { writeValue } from '../../wire/values.js';
 import { isSuccess, success, type Repair } from '../../wire/index.js';
 import { NO_ADMINISTRATOR, load, refusing, schemaNamed } from '../../handlers/repaired-rows.js';
 
-/** What the log is to say once a call is committed. */
+/** What to log once a call is committed. */
 type Note = { readonly what: string } | { readonly table: string; readonly rows: number };
 
 interface Outcome {
   readonly answer: string;
-  /** Undefined: nothing has changed. */
+  /** Undefined if nothing has changed. */
   readonly note: Note | undefined;
 }
 
 /** Runs an administrator's changes as ordinary transactions, and logs them. */
 export class Repairs {
-  /** By the client and the number of a call whose record is underway. */
+  /** The notes of the calls whose record is in flight, by client and call number. */
   private readonly notes = new Map<string, Note & { readonly client: Client }>();
   /** The rows that each client has imported, by table: one line for each call would flood the log. */
   private readonly imports = new Map<Client, Map<string, number>>();
@@ -51,7 +51,7 @@ export class Repairs {
     return answer;
   }
 
-  /** A record of this node was committed. */
+  /** Called when a record of this node was committed. */
   committed(replies: readonly Reply[]): void {
     if (this.notes.size === 0) return;
     for (const { session, first, answers } of replies)

@@ -134,7 +134,7 @@ export class StateForm implements Form {
     return this.replica.state.machine;
   }
 
-  /** The latest one with `state` that all members have. */
+  /** The latest version with `state` that all members have. */
   private get agreedVersion(): Version {
     const { wire } = this.ports.Cluster;
     return (

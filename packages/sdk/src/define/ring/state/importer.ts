@@ -19,7 +19,7 @@ import { SchemaChanges } from '../tables/schema-changes.js';
 
 /** A slice that was stopped cannot be repeated, so it gets more time than a command. */
 const SLICE_TIMEOUT_MS = 5000;
-/** For so long, `migrate` answers with the error of the last attempt: its callers ask again meanwhile. */
+/** How long `migrate` answers with the error of the last attempt. Its callers retry within this time. */
 const FAILURE_KEPT_MS = 1000;
 
 /** Adds something to a batch. Undefined ends the slice. */
@@ -48,7 +48,10 @@ export class Importer {
     return this.staging !== undefined;
   }
 
-  /** A client calls `migrate`. Returns the answer if it cannot be done. Otherwise the client asks again, until the tables answer. */
+  /**
+   * Handles a call of `migrate`. Returns the answer if the migration is not possible. Otherwise the client
+   * retries until the tables answer.
+   */
   request(source: Machine): string | undefined {
     const { failure, runtime } = this;
     const lacking = this.peers.lacking(({ tables }) => tables !== undefined);

@@ -1,16 +1,19 @@
 import { EntryKind } from '../../storage/entry.js';
 import { Step } from '../../wire/index.js';
 
-/** Bytes of steps after which a snapshot replaces them: so many, or twice as many as the last snapshot had. */
+/** A snapshot replaces the steps when they exceed this size, and twice the size of the last snapshot. */
 const MIN_COMPACTION_BYTES = 256 * 1024;
-/** So many entries of one level become one of the next, which keeps their number logarithmic. */
+/** This many entries of one level merge into one of the next, which keeps their number logarithmic. */
 const FAN_IN = 16;
-/** To take a larger snapshot may outlast the token, and then each new ring would ask for another. So it is used again. */
+/**
+ * Taking a larger snapshot may outlast the token timeout, and then each new ring would ask for another. So a
+ * large one is reused.
+ */
 const LARGE_SNAPSHOT_BYTES = 1024 * 1024;
 
-/** A step, with what `Machine.hasResults` takes: a replay with other code shows by another number. */
+/** A step with the digest of its results, by which `Machine.hasResults` detects a replay with other code. */
 type Written = readonly [step: Step, results: number];
-/** Bytes before each step: its size, and that number. */
+/** The bytes before each step: its size, and the digest of its results. */
 const STEP_HEADER_BYTES = 8;
 
 export function* stepsOf(entry: Buffer): Generator<Written, void> {
@@ -33,27 +36,33 @@ interface Part {
  * cost of a snapshot is spread over as many bytes of steps as it has itself, so a call costs the same with a state of any size.
  */
 export class Journal {
-  /** True: each commit may be the last before other code starts, which should not have to replay steps. */
+  /**
+   * Whether the node is leaving: each commit may be the last before other code starts, which should not have
+   * to replay steps.
+   */
   closing = false;
-  /** The snapshot, and then the steps. Empty: there has been no commit, or nobody has asked for one in a long time. */
+  /**
+   * The snapshot, and then the steps. Empty if there has been no commit, or nobody has asked for one in a
+   * long time.
+   */
   private parts: Part[] = [];
   private unwritten: Written[] = [];
   private bytes = 0;
   private limit = MIN_COMPACTION_BYTES;
   private keys = 0;
-  /** True: the parts come from the disk or from another member. */
+  /** Whether the parts come from the disk or from another member. */
   private inherited = false;
 
   /**
-   * @param snapshot returns undefined if there can be none
-   * @param durable false: it only keeps a large snapshot for a while after a transfer
+   * @param snapshot returns undefined if the state cannot be serialised
+   * @param durable if false, the journal only keeps a large snapshot for a while after a transfer
    */
   constructor(
     private readonly snapshot: () => Buffer | undefined,
     private readonly durable: boolean,
   ) {}
 
-  /** True: a restart would have to replay steps. */
+  /** Whether a restart would have to replay steps. */
   get hasSteps(): boolean {
     return this.bytes > 0;
   }
@@ -65,7 +74,7 @@ export class Journal {
     if (this.bytes > this.limit) this.truncate();
   }
 
-  /** The state was replaced. */
+  /** Called when the state was replaced. */
   clear(): void {
     this.parts = [];
     this.unwritten = [];
@@ -73,7 +82,7 @@ export class Journal {
     this.inherited = false;
   }
 
-  /** The state was made of this entry, after those before it. */
+  /** Takes over an entry from which the state was loaded. Entries must come in their order. */
   inherit(entry: Buffer): void {
     if (!this.durable) return;
     if (entry[0] === EntryKind.snapshot) this.begin(entry);
@@ -84,13 +93,13 @@ export class Journal {
     this.inherited = true;
   }
 
-  /** Gets rid of the steps. */
+  /** Discards the steps. A durable journal replaces them with a snapshot. */
   truncate(): void {
     if (this.durable) this.compact();
     else this.clear();
   }
 
-  /** The entries for another member. Undefined: there is no snapshot. */
+  /** The entries for another member. Returns undefined if no snapshot can be taken. */
   transferable(withSteps: boolean): Buffer[] | undefined {
     if (!this.isLarge || !withSteps) this.compact();
     if (this.parts.length === 0 || (this.hasSteps && !withSteps)) return undefined;

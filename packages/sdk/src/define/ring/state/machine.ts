@@ -31,7 +31,7 @@ import {
 import { nextRandom, reseed, type PrngState } from './prng.js';
 import { drain, flatten, unflatten } from './snapshot.js';
 
-/** Timers that one step runs, so that a burst of them does not hold up the token. */
+/** The most timers that one step runs, so that a burst of them does not hold up the token. */
 const MAX_TIMERS_PER_STEP = 1000;
 const MAX_WRITTEN_CHARS = 1024 * 1024;
 const FORMAT = 1;
@@ -39,7 +39,7 @@ const FORMAT = 1;
 const DIGEST_FLAG = 0x8000_0000;
 
 export interface Outcome {
-  /** For calls: a line for each that has run. Undefined: the step was refused, and its calls have changed nothing. */
+  /** One line for each call that has run. Undefined if the step was refused, and its calls have changed nothing. */
   readonly answers: readonly string[] | undefined;
   readonly events: readonly Emitted[];
 }
@@ -64,16 +64,16 @@ const NONE: readonly never[] = [];
 
 /** The replicated state machine of a definition: the same steps lead to the same state, on any node and from a journal. */
 export class Machine {
-  /** The code that runs. Undefined: there has been no step yet. */
+  /** The code that runs. Undefined before the first step. */
   version: Version | undefined;
   state: object = {};
   now = 0;
   isTimeProvisional = false;
-  /** As the members have agreed on them, without defaults. */
+  /** The settings on which the members have agreed, without defaults. */
   settings: SettingValues = {};
   readonly callers = new Callers();
   timers = new PagedStore();
-  /** Of the answers and events of the last step. 0: it has run no handler. */
+  /** The digest of the answers and events of the last step, or 0 if it has run no handler. */
   digest = 0;
   private results: string[] = [];
   /** What the present step does to the timers. */
@@ -83,7 +83,7 @@ export class Machine {
   /** The version whose migration has thrown. It is not tried again, because nodes with corrected code would diverge. */
   private failedVersion = 0;
   private context!: QueryContext<object>;
-  /** Undefined: no command runs. */
+  /** Undefined while no command runs. */
   private caller: string | undefined;
   private events: Emitted[] = [];
 
@@ -97,7 +97,10 @@ export class Machine {
     return this.version !== undefined;
   }
 
-  /** For a new machine. @throws CoterieError COTERIE_E_STATE_UNUSABLE for a snapshot of other versions */
+  /**
+   * Loads a snapshot into a new machine.
+   * @throws CoterieError COTERIE_E_STATE_UNUSABLE for a snapshot of an unknown format or version
+   */
   *restore(snapshot: string): Generator<undefined, void> {
     const end = snapshot.indexOf('\n');
     const head = JSON.parse(snapshot.slice(0, end)) as Head;
@@ -116,7 +119,7 @@ export class Machine {
     this.adopt(version, state);
   }
 
-  /** Are these, from a journal, the results of the last step? */
+  /** Whether a digest from a journal matches the results of the last step. */
   hasResults(written: number): boolean {
     return (
       written ===
@@ -145,12 +148,12 @@ export class Machine {
     return `${JSON.stringify(head)}\n${drain(flatten(this.state))}`;
   }
 
-  /** When the next step has something to do, without any call. */
+  /** When background work, such as a timer or `gone`, next needs a step. */
   get due(): number {
     return this.callers.gone.length > 0 ? this.now : this.timerDue;
   }
 
-  /** Would a step that names this version migrate the state? */
+  /** Whether a step that names this version would migrate the state. */
   precedes(version: number): boolean {
     return this.version !== undefined && this.version.number < version && version > this.failedVersion;
   }
@@ -185,7 +188,7 @@ export class Machine {
     return { answers, events };
   }
 
-  /** Returns the answer. `version` and `settings` count while there has been no step. */
+  /** Returns the answer. `version` and `settings` apply only before the first step. */
   query(line: string, now: number, version: Version, settings: SettingValues): string {
     const code = this.version ?? version;
     const context: QueryContext<object> = {

@@ -1,7 +1,7 @@
 /** The state of the generator sfc32: four words. */
 export type PrngState = [number, number, number, number];
 
-/** From 0 to below 1, with 53 random bits. */
+/** Returns a number in [0, 1), with 53 random bits. */
 export function nextRandom(state: PrngState): number {
   return ((nextUint32(state) >>> 5) * 2 ** 26 + (nextUint32(state) >>> 6)) / 2 ** 53;
 }

@@ -4,7 +4,7 @@ import { sameRing, type NodeId } from '../../../ring.js';
 import { auditOf, type Ports } from '../ports.js';
 import { MessageId, Results, failure } from '../../wire/index.js';
 
-/** Digests that are kept for members which are late, and sent in one message. */
+/** The most digests that are kept for lagging members, and sent in one message. */
 const MAX_DIGESTS = 4096;
 
 export const OTHER_RESULTS = failure({
@@ -17,12 +17,15 @@ export interface CheckedResult {
   differs: boolean;
 }
 
-/** Members tell each other a digest of the results of each step. It usually arrives before the step is safe and is answered. */
+/**
+ * Members exchange a digest of the results of each step. It usually arrives before the step is safe and is
+ * answered.
+ */
 export class ResultCheck {
   readonly delivery: SyncDelivery = on(MessageId.results, Results, (message, from) =>
     this.receive(message, from),
   );
-  /** By the number of the step on this ring. */
+  /** This node's results, by the number of the step on this ring. */
   private readonly own = new Map<number, CheckedResult>();
   private steps = 0;
   private unsent: number[] = [];

@@ -6,7 +6,7 @@ import { readLeaf, writeLeaf } from '../../wire/values.js';
  */
 
 const VALUES_PER_LINE = 10_000;
-/** Negative positions. */
+/** The values that negative positions stand for. */
 const CONSTANTS = new Map<number, unknown>([
   [-1, undefined],
   [-3, NaN],

@@ -8,7 +8,7 @@ import { Journal, stepsOf } from './journal.js';
 import { Machine, type Outcome } from './machine.js';
 import { flatten } from './snapshot.js';
 
-/** From a command to the check that the state can be stored. A large state is checked less often. */
+/** The delay from a command to the check that the state can be stored. A large state is checked less often. */
 const CHECK_DELAY_MS = 1000;
 const CHECK_DELAY_PER_SLICE_MS = 200;
 const REPLAY_SLICE_CHARS = 32 * 1024;
@@ -41,12 +41,12 @@ export class StateReplica {
     this.checkTimer = ports.Timers.timer(() => this.checkSlice());
   }
 
-  /** The node is leaving, while the others may go on with commands. */
+  /** Called when this node is leaving. The other members may continue to run commands. */
   close(): void {
     this.journal.closing = true;
   }
 
-  /** True: a restart would have to replay steps. */
+  /** Whether a restart would have to replay steps. */
   get hasSteps(): boolean {
     return this.durable && this.journal.hasSteps;
   }
@@ -68,7 +68,7 @@ export class StateReplica {
 
   /**
    * A state that cannot be transferred stops the node that lacks it, and not those that have it.
-   * @param withSteps the other members can read this SDK's journal
+   * @param withSteps whether the other members can read this SDK's journal
    */
   entries(withSteps: boolean): Buffer[] {
     if (!this.machine.started) return [];
@@ -124,7 +124,7 @@ export class StateReplica {
       this.checkTimer.start(CHECK_DELAY_MS + this.checkSlices * CHECK_DELAY_PER_SLICE_MS);
   }
 
-  /** Commands run between the slices, so the text is of no use. What they change is checked next time. */
+  /** Commands run between the slices, so the serialised text is discarded. What they change is checked next time. */
   private checkSlice(): void {
     if (this.check === undefined)
       [this.check, this.checkSlices, this.unchecked] = [flatten(this.machine.state), 0, false];

@@ -5,8 +5,9 @@ import type { Version } from '../../definition/version.js';
 import { decodeCommand, type CheckedCommand } from '../../wire/index.js';
 
 /**
- * Runs the schemas of a call on its caller's node alone, so that all members and replays get the same defaults.
- * @param outdated a member has a later version, whose fields the schema may not know
+ * Runs the schemas of a call on its caller's node alone, so that all members and replays get the same
+ * defaults.
+ * @param outdated whether a member has a later version, whose fields the schema may not know
  */
 export function validate(line: string, version: Version, outdated: boolean): CheckedCommand {
   if (decodeCommand(line).kind !== 'plain')
@@ -14,7 +15,7 @@ export function validate(line: string, version: Version, outdated: boolean): Che
   if (version.spec.schemas === undefined) return { kind: 'validated', call: line };
   const call = resolve(line, version, 'command', outdated ? 'lossless' : 'schema');
   if (typeof call === 'string') return { kind: 'refused', answer: call };
-  // A schema may make what cannot travel, such as an instance of a class.
+  // A schema may return a value that cannot be serialised, such as an instance of a class.
   const validated = attempt(() => writeValue([call.name, ...call.args]));
   return validated === undefined
     ? { kind: 'unvalidated', call: line }

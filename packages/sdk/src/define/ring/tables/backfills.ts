@@ -16,24 +16,24 @@ import { OpenTable } from '../../handlers/open-table.js';
 import { decodeRow, encodeRow, inRow, shapeOf, storedRow } from '../../handlers/rows.js';
 import { storedIn, type TableSchema } from '../../definition/table-schema.js';
 
-/** One transaction of a pass over a table ends after so many rows, or characters read, or bytes written. */
+/** One transaction of a pass over a table ends after this many rows, characters read, or bytes written. */
 const SLICE_ROWS = 100;
 const SLICE_CHARS = 64 * 1024;
 const SLICE_BYTES = 2000;
 const RETRY_MS = 5000;
 const MAX_ERROR_CHARS = 500;
 
-/** The build of an index, or without one the migration of a table. */
+/** The build of an index, or the migration of a table if `index` is undefined. */
 export interface Task {
   readonly schema: TableSchema;
   readonly table: CatalogTable;
   readonly index: CatalogIndex | undefined;
   readonly backfill: Backfill;
-  /** True: it visits only the pending rows of a derived index, and has no progress in the catalog. */
+  /** Whether the task visits only the pending rows of a derived index. It then keeps no progress in the catalog. */
   readonly isCatchUp?: boolean;
 }
 
-/** What this code can do for the catalog, in its order. */
+/** The backfills that this code can run, in the order of the catalog. */
 export function tasksOf({ tables }: Catalog, schemas: readonly TableSchema[]): Task[] {
   const tasks: Task[] = [];
   for (const table of tables) {
@@ -85,7 +85,10 @@ export function advance(batch: Batch, task: Task): void {
   });
 }
 
-/** Visits the next keys with a prefix, which it leaves out. Returns the next cursor, or nothing at their end. */
+/**
+ * Visits the next keys with a prefix, and passes them without it. Returns the next cursor, or an empty string
+ * at the end.
+ */
 export function visitSlice(
   writes: WriteSet,
   prefix: string,

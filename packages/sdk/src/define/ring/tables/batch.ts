@@ -19,9 +19,9 @@ import type { CallGroup, CommitRecord } from './record.js';
 import type { Runtime } from '../../handlers/runtime.js';
 import { Transaction } from '../../handlers/transaction.js';
 
-/** A batch takes no further transaction with so many bytes, which leave at one visit of the token. */
+/** A batch of this size takes no further transaction. That much can be sent in one token visit. */
 const BATCH_BYTES = 20_000;
-/** For each kind of work in a batch. */
+/** The time budget for each kind of work in a batch. */
 const PHASE_MS = 4;
 /** The largest value with its keys. After a full batch, it still fits into a message. */
 const MAX_TRANSACTION_BYTES = MAX_VALUE_BYTES + 16_000;
@@ -29,19 +29,19 @@ const GROUP_BYTES = 80;
 
 export interface Aborted {
   readonly error: unknown;
-  /** As in `Transaction`. */
+  /** See `Transaction.blocked`. */
   readonly blocked: string | undefined;
 }
 
 /** The transactions that become one record. Each sees the effects of those before it. Nothing outside changes. */
 export class Batch {
   readonly writes: WriteSet;
-  /** For the log, once the record is committed. */
+  /** The errors to log once the record is committed. */
   readonly errors: (readonly [where: string, error: unknown, answered: boolean])[] = [];
-  /** For the statistics. */
+  /** The outcomes of the calls, for the statistics. */
   readonly outcomes: (readonly [command: string, failed: boolean, arrived: number])[] = [];
   catalog: Catalog;
-  /** The transactions that have ended. */
+  /** The number of transactions that have ended. */
   count = 0;
   private readonly groups: CallGroup[] = [];
   private readonly answers: string[] = [];
@@ -83,8 +83,8 @@ export class Batch {
 
   /**
    * Runs `body` atomically, and returns its answer.
-   * @param job the same in each attempt
-   * @param attempts how often it may exceed the time limit
+   * @param job a name that is the same in each attempt
+   * @param attempts how often the job may exceed the time limit
    */
   transact(
     job: string,

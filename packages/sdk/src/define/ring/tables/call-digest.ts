@@ -9,7 +9,7 @@ export function digestOf(call: string): string {
   return createHash('sha256').update(call).digest('base64').slice(0, DIGEST_CHARS);
 }
 
-/** The digest of the call with the fields of its objects in order. Undefined: they are. */
+/** The digest of the call with the keys of its objects sorted. Returns undefined if they are sorted already. */
 export function sortedDigestOf(call: string): string | undefined {
   const text = call.includes('{') ? attempt(() => writeValue(sorted(readValue(call)))) : undefined;
   return text === undefined || text === call ? undefined : digestOf(text);

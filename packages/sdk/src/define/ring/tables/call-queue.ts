@@ -7,7 +7,7 @@ import { Prefix, firstWith } from '../../storage/keyspace.js';
 import { callsIn, type CallBatch } from '../../wire/index.js';
 import type { Batch } from './batch.js';
 
-/** Of the calls that wait on a node. A call counts somewhat more than its text. */
+/** The limit for the calls that wait on a node. Each call counts as its text plus an overhead. */
 const MAX_QUEUED_CHARS = 64 * 1024 * 1024;
 const CALL_OVERHEAD_CHARS = 200;
 
@@ -16,11 +16,11 @@ export interface Queued {
   readonly client: Client;
   readonly session: Session;
   readonly oldestPending: number;
-  /** By the monotonic clock. */
+  /** When the calls arrived, by the monotonic clock. */
   readonly arrived: number;
   first: number;
   readonly lines: string[];
-  /** So many of them are in the record that is underway. */
+  /** How many of the calls are in the record that is in flight. */
   sent: number;
 }
 
@@ -68,7 +68,7 @@ export class CallQueue {
     for (const queued of this.queue) if (queued.client === client) this.remove(queued, 0, Infinity);
   }
 
-  /** All clients have to send their calls again. Those that are underway may have taken effect. */
+  /** Makes all clients resend their calls. The calls in flight may have taken effect. */
   refuseAll(): void {
     for (const queued of this.queue) {
       refuse(queued.client, queued.first + queued.sent, queued.lines.length - queued.sent);
@@ -124,7 +124,7 @@ export class CallQueue {
     return taken;
   }
 
-  /** The record of the batch was sent. */
+  /** Called when the record of the batch was sent. */
   sent(taken: readonly Taken[]): void {
     this.underway = taken;
     for (const { queued, count, refusal } of taken) {
@@ -135,7 +135,7 @@ export class CallQueue {
     }
   }
 
-  /** The record was delivered. The calls of a stale one run again. */
+  /** Called when the record was delivered. The calls of a stale record run again. */
   settled(committed: boolean): void {
     for (const { queued, count } of this.underway) {
       queued.sent = 0;

@@ -17,7 +17,7 @@ type Row = [
 
 interface Stored {
   readonly key: string;
-  /** Its place among the callers, which decides who is forgotten first. */
+  /** The caller's position, which decides who is forgotten first. */
   order: number;
   /** The numbers of the answers that have rows, in rising order. */
   readonly long: number[];
@@ -93,7 +93,8 @@ export class CallerRows {
       if (answer !== null) return answer;
       const number = last - inline.length + 1 + at;
       stored.long.push(number);
-      // A ring can change, and end sessions, when only a part of the entries has come. That store is dropped afterwards.
+      // A ring can change, and end sessions, when only some of the entries have arrived. That store is
+      // dropped afterwards.
       return store.get(Prefix.answer + stored.key + number) ?? '';
     });
     const size = answers.reduce((sum, { length }) => sum + length, 0);

@@ -16,7 +16,7 @@ import type { DeclaredIndex, TableSchema } from '../../definition/table-schema.j
 /** Changes a copy of the catalog. */
 export type CatalogChange = (catalog: Catalog, writes: WriteSet) => void;
 
-/** The next step that brings the catalog in line with this node's code. Undefined: it is. */
+/** The next change that brings the catalog in line with this node's code. Returns undefined if none is needed. */
 export function nextChange(
   catalog: Catalog,
   schemas: readonly TableSchema[],

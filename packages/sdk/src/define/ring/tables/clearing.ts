@@ -8,7 +8,7 @@ import { OpenTable } from '../../handlers/open-table.js';
  * rows that it writes afterwards. Later records delete the old rows and copy the staged ones, while calls that use the table wait.
  */
 
-/** It runs no code of the author's and passes no limit, so nothing can keep the table from becoming usable again. */
+/** Runs none of the author's code and checks no limit, so nothing can keep the table from becoming usable again. */
 export function continueClearing(batch: Batch, table: CatalogTable): void {
   const { writes } = batch;
   const open = new OpenTable(schemaOf(table), table, writes, false);

@@ -59,7 +59,10 @@ export class CronJobs {
     }
   }
 
-  /** Returns the timer of this run. @param timer that of the run before */
+  /**
+   * Returns the timer of this run.
+   * @param timer the timer of the previous run
+   */
   private run({ writes, now, runtime }: Batch, name: string, timer: number): number {
     const before = timerWith(writes, timer);
     if (before === undefined || isGivenUp(before))

@@ -21,8 +21,9 @@ import { isShifting } from './shift-progress.js';
 import { continueShift } from './time-shift.js';
 
 /**
- * Every member pays for each record, and little for each call in it. So, as in Nagle's algorithm, calls wait while this node's last
- * record is not safe yet, but only for so long after it: a slow disk or network keeps its pipeline.
+ * Every member pays for each record, and little for each call in it. So, as in Nagle's algorithm, calls wait
+ * while this node's last record is not safe yet. This timeout bounds the wait, so that records are still
+ * pipelined on a slow disk or network.
  */
 const MAX_GATHER_MS = 25;
 /** After a record with fewer calls, the load is light, and latency counts more. */
@@ -33,7 +34,7 @@ export interface ExecutorDependencies {
   readonly runner: ActionRunner;
   readonly statistics: CallStatistics;
   readonly trials: Trials;
-  /** True for a client that may call internal commands. */
+  /** Whether the client belongs to an action, and so may call internal commands. */
   isAction(client: Client): boolean;
 }
 
@@ -53,13 +54,13 @@ export class Executor {
   private readonly conflicts: Counter;
   /** The running attempts whose calls may have killed another node. */
   private readonly suspects = new Set<Attempt>();
-  /** It runs while calls gather for the next record. */
+  /** Runs while calls gather for the next record. */
   private readonly gathering: Timer;
   private records = 0;
   private turns: NodeId[] = [];
-  /** True: a record or a claim of this node is underway. */
+  /** Whether a record or a claim of this node is in flight. */
   private underway = false;
-  /** What that record leads to if it is committed. */
+  /** What to do if the record in flight is committed. */
   private pending: (Pick<Batch, 'errors' | 'outcomes'> & ActionPlan) | undefined;
   /** After a timeout, the next batch ends before the transaction that was stopped. */
   private maxCount = Infinity;
@@ -85,7 +86,7 @@ export class Executor {
     this.gathering = ports.Timers.timer(() => this.gathered());
   }
 
-  /** When there is something to do without any call. */
+  /** When background work, such as a timer or a backfill, is next due. */
   get due(): number {
     const { started, callers, store, catalog } = this.machine();
     if (!started) return this.runtime.version.cron.size > 0 ? 0 : Infinity;
@@ -93,7 +94,7 @@ export class Executor {
     return Math.min(this.scheduled.due(store), this.actions.due(store), this.schemaChanges.due(catalog));
   }
 
-  /** The ring has changed, so all members ignore what is underway. */
+  /** Called when the ring has changed: all members ignore the steps in flight. */
   reset(): void {
     this.calls.refuseAll();
     this.calls.settled(false);
@@ -115,7 +116,10 @@ export class Executor {
     else this.execute();
   }
 
-  /** A record or a claim was delivered. For a committed record of this node, returns what has to hear whether it is safe. */
+  /**
+   * Called when a record or a claim was delivered. For a committed record of this node, returns the callback
+   * for whether it is safe.
+   */
   delivered(
     kind: 'commit' | 'claim',
     from: NodeId,
@@ -137,7 +141,7 @@ export class Executor {
     return whenSafe;
   }
 
-  /** True: calls wait for the token, and for nothing else. */
+  /** Whether calls wait for the token, and for nothing else. */
   get hasCalls(): boolean {
     return !this.calls.isEmpty && !this.gathering.running;
   }

@@ -43,7 +43,7 @@ export class TablesForm implements Form {
   private readonly work: WorkReport;
   private readonly trials: Trials;
   private readonly executor: Executor;
-  /** True: this node has just started, or a member has left. */
+  /** Whether this node has just started, or a member has left. */
   private hasLostNode = true;
 
   constructor(
@@ -135,7 +135,7 @@ export class TablesForm implements Form {
     this.hasLostNode = false;
   }
 
-  /** Soon shows the operator how the tables are. */
+  /** Schedules an update of the counters and problems that the operator sees. */
   private report(): void {
     this.gauges.changed();
     this.schemaReport.changed();

@@ -10,10 +10,10 @@ import { addKeyRow, bytesOfOwner, keyName, keyRow, sortedName } from './key-rows
 import type { Transaction } from '../../handlers/transaction.js';
 
 const RETENTION_MS = 24 * 3_600_000;
-/** Keys expire together, so that not each costs a record. */
+/** Expiry times are rounded up to these steps, so that keys expire together and share a record. */
 const EXPIRY_STEP_MS = 60_000;
 const SHORT_EXPIRY_STEP_MS = 1000;
-/** A key that expires within this time, as those of `remote` do, soon returns its room. */
+/** A key that expires within this time, as those of `remote` do, soon frees its space. */
 const BRIEF_MS = 5 * 60_000;
 
 /** A transaction or a batch. */
@@ -23,21 +23,21 @@ interface Place {
 }
 
 interface KeyedCall {
-  /** The name of its row. */
+  /** The name of the key's row. */
   readonly name: string;
   readonly expires: number | undefined;
-  /** Earlier releases compare only this one, so it stays the digest of the call as it was sent. */
+  /** The digest of the call as it was sent. Earlier releases compare only this digest, so it must not be sorted. */
   readonly digest: string;
   readonly sortedDigest: string | undefined;
 }
 
-/** Of an identity only the id counts: a new token may have other claims. */
+/** Only the id of an identity counts, because a new token may have other claims. */
 export function keyedCall({ key, expires, call: line }: KeyedCommand, user?: string): KeyedCall {
   const call = withoutIdentity(line);
   return { name: keyName(key, user), expires, digest: digestOf(call), sortedDigest: sortedDigestOf(call) };
 }
 
-/** The answer for a call that must not run. */
+/** Returns the stored answer or a refusal if the call must not run, and otherwise undefined. */
 export function recall(batch: Batch, call: KeyedCall): string | undefined {
   const { writes, now } = batch;
   const { name, expires = Infinity, digest, sortedDigest = digest } = call;
@@ -58,7 +58,10 @@ export function recall(batch: Batch, call: KeyedCall): string | undefined {
   return failed(batch.quota.userKeysFull(), call.expires === undefined);
 }
 
-/** With an expiry a failure counts too: a delayed copy of the call must not succeed after its caller has got an error. */
+/**
+ * Stores the answer under the key. With an expiry, a failure is stored too: a delayed copy of the call must
+ * not succeed after its caller has got an error.
+ */
 export function remember(transaction: Transaction, call: KeyedCall, answer: string): string {
   if (!isSuccess(answer) && call.expires === undefined) return answer;
   transaction.hasBriefKey = isBrief(transaction, call);
@@ -67,7 +70,7 @@ export function remember(transaction: Transaction, call: KeyedCall, answer: stri
   return answer;
 }
 
-/** As {@link remember}, for a call whose transaction was aborted with this error. Returns the answer. */
+/** Like {@link remember}, for a call whose transaction was aborted with this error. Returns the answer. */
 export function rememberError(batch: Batch, call: KeyedCall, error: unknown): string {
   const answer = failed(error, true);
   if (call.expires === undefined) return answer;
@@ -102,8 +105,9 @@ export function nextExpiry(keyspace: Keyspace): number {
 }
 
 /**
- * Lets a key follow a shift of the time. After a shift back it is kept for up to a whole retention: a copy of its call may name an
- * expiry in the old time, and would not be refused. False: neither this key nor any that expires earlier has to move.
+ * Moves a key's expiry after a shift of the time. After a shift back, the key is kept for up to a whole
+ * retention period: a copy of its call may name an expiry in the old time, and would not be refused.
+ * @returns false if neither this key nor any that expires earlier has to move
  */
 export function shiftExpiry({ writes, now }: Place, entry: string, byMs: number): boolean {
   const expiry = decodeParts(entry.slice(1))[0] as number;

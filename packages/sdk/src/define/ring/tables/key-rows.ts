@@ -6,11 +6,11 @@ import type { WriteSet } from '../../storage/write-set.js';
  * The rows of idempotency keys. Each has a name, and an entry in the order of expiry, by which any release deletes it. A program's
  * key is named by its encoding, which begins with `s`. Other names begin with these:
  */
-/** Then the id of a user, and the key. */
+/** An end user's key. The user's id and the key follow. */
 const OF_USER = 'u';
-/** Then the name of a key. It has the digest of the sorted call, and expires just before that key. */
+/** A row with the digest of the sorted call. The name of its key follows, and it expires just before that key. */
 const SORTED = 'c';
-/** Then the id of a user. It has the bytes of that user's rows, and is deleted with the last of them. */
+/** A row with the bytes of one user's rows. The user's id follows, and it is deleted with the last of those rows. */
 const USED = 'b';
 
 export function keyName(key: string, user: string | undefined): string {
@@ -41,7 +41,7 @@ export function expireFirst(writes: WriteSet): void {
   });
 }
 
-/** The bytes of all keys of the user who has this one. 0 for a program's. */
+/** The bytes of all keys of the user who owns this key, or 0 for a program's key. */
 export function bytesOfOwner(writes: WriteSet, name: string): number {
   const owner = ownerOf(name);
   // An earlier release deletes rows without counting, so the sum starts afresh when none is left.

@@ -26,7 +26,7 @@ interface Head {
 
 /** The replicated state machine of an engine with tables. All of it is in its store, and it runs none of the author's code. */
 export class TableMachine {
-  /** Parsed from the store when they are first needed. */
+  /** Values that are parsed from the store when they are first needed. */
   private cache: {
     head?: Head;
     rows?: CallerRows;
@@ -61,7 +61,7 @@ export class TableMachine {
     return (this.cache.settings ??= JSON.parse(this.store.get(Prefix.settings) ?? '{}') as SettingValues);
   }
 
-  /** The same object as long as it has not changed. */
+  /** The catalog, which keeps its identity until it changes. */
   get catalog(): Catalog {
     const { cache, store } = this;
     const text = store.get(Prefix.catalog);
@@ -86,7 +86,7 @@ export class TableMachine {
     );
   }
 
-  /** Applies a step that is no record. False: it was refused. */
+  /** Applies a step other than a record. Returns false if the step was refused. */
   apply(step: Step): boolean {
     const now = Math.max(this.now, step.now);
     const writes = step.kind === 'attach' ? this.takeGone(now) : [];
@@ -101,7 +101,7 @@ export class TableMachine {
     return accepted;
   }
 
-  /** Undefined: the record is stale, and has changed nothing. */
+  /** Applies a record. Returns undefined if the record is stale, and has changed nothing. */
   commit(step: StepOf<'commit'>, { groups, answers, writes }: CommitRecord): Reply[] | undefined {
     const { callers } = this;
     const sessions = groups.map(([client, life]): Session => ({ node: step.session.node, life, client }));
@@ -128,7 +128,10 @@ export class TableMachine {
     return replies;
   }
 
-  /** Moves the time. Records then move the deadlines. False: those of an earlier shift have yet to follow. */
+  /**
+   * Moves the time. Later records move the deadlines. Returns false if those of an earlier shift have yet to
+   * be moved.
+   */
   shift({ now, byMs }: StepOf<'shift'>): boolean {
     if (isShifting(this.store)) return false;
     this.callers.shift(byMs);

@@ -29,7 +29,7 @@ export function advanceCheck(batch: Batch, schemas: readonly TableSchema[]): voi
   batch.alter((catalog) => (catalog.check = check));
 }
 
-/** Why the migration must not begin. Undefined: it may. */
+/** Returns why the migration must not begin, or undefined if it may. */
 export function verdictOf({ faults, growthBytes }: MigrationCheck, { quota }: Batch): string | undefined {
   const more = faults.length > MAX_FAULTS_SHOWN ? '; and others' : '';
   if (faults.length > 0) return faults.slice(0, MAX_FAULTS_SHOWN).join('; ') + more;

@@ -1,6 +1,6 @@
 import type { Emitted } from '../../handlers/invocation.js';
 
-/** Consecutive calls of one client of the sending node. Those that have run before get their kept answers. */
+/** Consecutive calls of one client of the sending node. Calls that have run before get their cached answers. */
 export type CallGroup = readonly [
   client: number,
   life: number,
@@ -12,7 +12,7 @@ export type CallGroup = readonly [
 /** The effects of some transactions, which all members apply or reject as a whole. */
 export interface CommitRecord {
   readonly groups: readonly CallGroup[];
-  /** For the calls of the groups that had not run before. */
+  /** The answers to those calls of the groups that had not run before. */
   readonly answers: readonly string[];
   readonly events: readonly Emitted[];
   readonly writes: readonly string[];
@@ -31,7 +31,7 @@ export function encodeRecord({ groups, answers, events, writes }: CommitRecord):
     .join('\n');
 }
 
-/** Undefined: it is malformed. */
+/** Returns undefined if the record is malformed. */
 export function decodeRecord(text: string): CommitRecord | undefined {
   const lines = text.split('\n');
   try {

@@ -24,7 +24,7 @@ export interface ClientCall {
   readonly number: number;
   readonly arrived: number;
   readonly fromAction: boolean;
-  /** True: a node that was lost may have run it. */
+  /** Whether a node that was lost may have run the call. */
   readonly isSuspect: boolean;
 }
 

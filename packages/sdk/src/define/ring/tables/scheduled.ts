@@ -20,9 +20,12 @@ import { isTemporary } from '../../handlers/rows.js';
 import { TimeLimitError } from '../../handlers/time-limit/terminable.js';
 
 const RETRY_MS = 1000;
-/** Nobody would repeat `gone`, so one long garbage collection must not make it time out. */
+/** Nobody would retry `gone`, so one long garbage collection must not make it time out. */
 const GONE_ATTEMPTS = 3;
-/** After a timer has run into the time limit, this node starts no other one of that name for so long, and serves calls. */
+/**
+ * After a timer has exceeded the time limit, this node pauses the timers of that name for this long, and
+ * serves calls.
+ */
 const PAUSE_MS = 2000;
 /** More timers than one batch takes. A cron job gets its timer only from the node that takes it over. */
 const MAX_SUSPECTS = 256;
@@ -30,7 +33,7 @@ const SUSPECT_MARGIN_MS = 1000;
 
 /** The transactions that no client calls: `gone`, timers, cron jobs, and the expiry of idempotency keys. Any node with the code runs them. */
 export class Scheduled {
-  /** By the name of a command: when its pause has begun, by the monotonic clock and in the engine's time. */
+  /** When each paused command's pause began, by the monotonic clock and in the engine's time. */
   private readonly paused = new Map<string, { readonly at: number; readonly now: number }>();
   private suspects = { dueBy: -Infinity, left: 0 };
   private readonly cronJobs: CronJobs;
@@ -45,7 +48,7 @@ export class Scheduled {
     this.cronJobs = new CronJobs(version, peers);
   }
 
-  /** A node was lost by this time, perhaps to one of the first timers that were due then. */
+  /** Marks the first timers that are due by `now` as suspects: one of them may have killed the node that was lost. */
   suspectDue(now: number): void {
     this.suspects = { dueBy: now + SUSPECT_MARGIN_MS, left: MAX_SUSPECTS };
   }
@@ -71,7 +74,7 @@ export class Scheduled {
       : first;
   }
 
-  /** With the time at which it is due on this node. */
+  /** The next timer that this node can run, with the time at which it is due here. */
   private nextTimer(keyspace: Keyspace): AgreedTimer | undefined {
     let next: AgreedTimer | undefined;
     for (const timer of firstTimers(keyspace)) {
@@ -118,7 +121,8 @@ export class Scheduled {
     const result = batch.transact(`timer ${timer.id} ${number}`, '', ({ writes }) => {
       if (verdict !== 'run') throw verdict;
       cancelTimer(writes, timer.id);
-      // Its arguments come from the engine's own code, perhaps of a later version than this node's schema.
+      // The arguments are not validated: they come from the engine's own code, perhaps of a later version
+      // than this node's schema.
       invoke(resolve(timer.line, this.version, 'timer', 'none') as Invocation, batch.runtime.context);
       return '';
     });

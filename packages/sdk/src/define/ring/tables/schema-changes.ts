@@ -12,7 +12,7 @@ import { continueClearing } from './clearing.js';
 import { advanceCheck, verdictOf } from './migration-check.js';
 import type { TableSchema } from '../../definition/table-schema.js';
 
-/** For so long the result of a check waits for its caller, who asks again and again. */
+/** How long the result of a check is kept for its caller, who polls for it. */
 const CHECK_RESULT_MS = 5000;
 
 /** Brings the catalog, the indexes and the rows in line with the code, in slices. Progress is in the catalog, so any node resumes it. */
@@ -29,7 +29,10 @@ export class SchemaChanges {
     return Math.min(...tasksOf(catalog, schemas).map(({ backfill }) => backfill.retryAt ?? 0));
   }
 
-  /** Enters new tables and indexes, and drops indexes that no node declares. It precedes all transactions of a batch. */
+  /**
+   * Adds new tables and indexes to the catalog, and drops indexes that no node declares. This precedes all
+   * transactions of a batch.
+   */
   declare(batch: Batch): void {
     for (;;) {
       const change = nextChange(batch.catalog, this.schemas, this.peers);
@@ -62,7 +65,7 @@ export class SchemaChanges {
             shape,
             backfill: { cursor: '' },
           });
-          // The row at which one was stuck has passed the check.
+          // Clear the errors: the row at which an index was stuck has passed the check.
           for (const index of derived) index.backfill &&= { cursor: index.backfill.cursor };
         }
       });
@@ -97,7 +100,7 @@ export class SchemaChanges {
       : undefined;
   }
 
-  /** Begins or continues the check. Undefined: all rows have passed it. */
+  /** Begins or continues the check. Returns undefined once all rows have passed it. */
   private check(batch: Batch, changed: readonly TableSchema[]): ReturnType<RunCall> | undefined {
     const { now } = batch;
     if (!this.isOwnCheck(batch.catalog) || now > (batch.catalog.check!.ended ?? now) + CHECK_RESULT_MS)

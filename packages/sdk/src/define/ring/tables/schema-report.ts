@@ -9,7 +9,7 @@ import type { TableSchema } from '../../definition/table-schema.js';
 const REFRESH_MS = 500;
 const KINDS = ['undeclared', 'stuck', 'partly_durable'] as const;
 
-/** Tells the operator where the data and the members' definitions do not fit. */
+/** Reports to the operator where the data and the members' definitions do not match. */
 export class SchemaReport {
   private readonly timer: Timer;
 
@@ -20,7 +20,7 @@ export class SchemaReport {
     private readonly schemas: readonly TableSchema[],
   ) {
     this.timer = ports.Timers.timer(() => {
-      // The members are telling their code anew.
+      // The members are announcing their code again.
       if (ports.Cluster.synchronising || !replica.complete) return this.changed();
       this.show({ undeclared: this.undeclared(), stuck: this.stuck(), partly_durable: this.partlyDurable() });
     });

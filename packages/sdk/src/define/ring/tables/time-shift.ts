@@ -12,7 +12,7 @@ import type { ShiftProgress } from './shift-progress.js';
  * also after a restart.
  */
 
-/** False: the rows below this one need no change. */
+/** Returns false if the rows below this one need no change. */
 type Move = (batch: Batch, row: Pair, progress: ShiftProgress) => boolean | void;
 
 const PHASES: readonly (readonly [prefix: string, Move])[] = [

@@ -8,21 +8,21 @@ import { timerWith, type AgreedTimer } from '../../storage/timer-queue.js';
 
 const FIRST_BACKOFF_MS = 1000;
 const MAX_BACKOFF_MS = 600_000;
-/** The node on which an attempt has failed leaves the next one to the others for so long: its code may be the cause. */
+/** How long the node on which an attempt has failed leaves the retry to the others: its code may be the cause. */
 const YIELD_MS = 500;
 const SHORT_ERROR_CHARS = 40;
-/** When work is due that was given up. Earlier releases keep it too. */
+/** The due time of work that is no longer retried. Earlier releases keep such work too. */
 const NEVER = Number.MAX_VALUE;
 
 export interface FailedAttempt {
   readonly timer: number;
-  /** From 1. */
+  /** The number of the attempt, from 1. */
   readonly number: number;
   readonly node: NodeId;
   readonly error: string;
-  /** True: no further attempt follows. */
+  /** Whether the error rules out a retry. */
   readonly terminal?: boolean | undefined;
-  /** As in `ActionFailure`. */
+  /** See `ActionFailure.lost`. */
   readonly lost?: boolean;
 }
 
@@ -31,14 +31,14 @@ export function recordFailure(batch: Batch, attempt: FailedAttempt): void {
   const { timer, number, terminal } = attempt;
   const name = timerWith(batch.writes, timer)?.command;
   if (name === undefined) return;
-  // The jitter keeps work that has failed together from being repeated together.
+  // The jitter keeps work that has failed together from being retried together.
   const jitter = 1 - ((Math.imul(timer + number, 0x9e3779b1) >>> 0) / 2 ** 32) * 0.25;
   const backoffMs = Math.ceil(jitter * Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** (number - 1)));
   const isLast = terminal === true || number >= (batch.runtime.version.maxAttempts.get(name) ?? Infinity);
   keep(batch, name, attempt, isLast ? NEVER : batch.now + backoffMs);
 }
 
-/** As {@link recordFailure}, for a cause that passes, such as a full engine. It costs no attempt. */
+/** Like {@link recordFailure}, for a temporary cause such as a full engine. It does not count as an attempt. */
 export function recordObstacle(
   batch: Batch,
   { id, command }: AgreedTimer,

@@ -8,13 +8,18 @@ import { writeValue } from '../../wire/values.js';
 import { DROP_ACTION, RETRY_ACTION, success } from '../../wire/index.js';
 import type { WorkSelection, WorkSlice } from '../../wire/reports.js';
 
-/** One call handles so many rows, or writes so many bytes. A retry rewrites the arguments of its work. */
+/**
+ * One call handles at most this many rows, or stops after writing this many bytes. A retry rewrites the
+ * arguments of its work.
+ */
 const SLICE_ROWS = 200;
 const SLICE_BYTES = 16_000;
 
 /**
- * Retries or drops the work with one number, or a slice of a selection. Undefined: it is another command.
- * @param isStranded true for a name for which no member has code. Such work can be dropped by its number or its name
+ * Retries or drops the work with one number, or a slice of a selection. Returns undefined for any other
+ * command.
+ * @param isStranded whether no member has code for a name. Such work can be dropped by its number or its
+ * name.
  */
 export function operate(
   transaction: Transaction,

@@ -9,7 +9,7 @@ import { firstTimers } from '../../storage/timer-queue.js';
 const REFRESH_MS = 500;
 const MAX_NAMES_SHOWN = 5;
 
-/** Tells the operator of timers, cron jobs and actions that fail, or for which no member has code. */
+/** Reports to the operator the timers, cron jobs and actions that fail, or for which no member has code. */
 export class WorkReport {
   private readonly timer: Timer;
 
@@ -20,7 +20,7 @@ export class WorkReport {
     private readonly peers: Peers,
   ) {
     this.timer = ports.Timers.timer(() => {
-      // The members are telling their code anew.
+      // The members are announcing their code again.
       if (ports.Cluster.synchronising) return this.changed();
       this.show(this.failing(keyspace()), this.stranded(keyspace()));
     });

@@ -20,7 +20,7 @@ const ORPHAN_WATCH = `setInterval(() => process.ppid === ${process.ppid} || proc
 new Worker(ORPHAN_WATCH, { eval: true, execArgv: [], env: {} }).on('error', () => undefined).unref();
 
 const exit = process.exit.bind(process);
-// It would cost the attempts that run beside it.
+// `process.exit` in one action would also end the attempts that run beside it.
 refuseExit();
 const socket = new Socket({ fd: MESSAGES_FD });
 const send = (message: FromChild): void => void socket.write(frameOf(message));

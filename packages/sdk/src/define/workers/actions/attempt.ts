@@ -9,10 +9,10 @@ export interface AttemptFailure {
   readonly terminal: boolean;
 }
 
-/** Hears once how an attempt has ended. Undefined: it has succeeded. */
+/** Called once when an attempt has ended, with undefined if it has succeeded. */
 export type Ended = (failure: AttemptFailure | undefined) => void;
 
-/** Aborts the signal of an attempt. Its end is of no interest afterwards. */
+/** Aborts the signal of an attempt. Its result is ignored afterwards. */
 export type Abort = (reason: string) => void;
 
 export function failureOf(error: unknown): AttemptFailure {

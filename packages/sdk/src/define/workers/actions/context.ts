@@ -17,7 +17,7 @@ export interface AttemptOrder {
 
 /** Calls the functions of actions with their contexts, in whichever process. */
 export class ActionContexts {
-  /** All attempts share them. */
+  /** One client for each engine, which all attempts share. */
   private readonly clients = new Map<EngineDescription, EngineClient>();
 
   constructor(

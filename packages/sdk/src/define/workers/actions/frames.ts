@@ -4,7 +4,10 @@ const HEADER_BYTES = 4;
 /** Far above any call, and small enough that a child cannot fill its node's memory. */
 export const MAX_FRAME_BYTES = 64 * 1024 * 1024;
 
-/** A value as V8 serialises it, behind its length. @throws for a value that cannot be copied, or is too large */
+/**
+ * Serialises a value with V8, prefixed with its length.
+ * @throws for a value that cannot be copied, or is too large
+ */
 export function frameOf(value: unknown): Buffer {
   const body = serialize(value);
   if (body.length > MAX_FRAME_BYTES) throw new RangeError(`a value of more than ${MAX_FRAME_BYTES} bytes`);

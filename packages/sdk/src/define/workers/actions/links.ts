@@ -14,7 +14,7 @@ interface Carried {
   readonly handlers: Map<number, (bytes: Uint8Array) => void>;
 }
 
-/** The end in the child. */
+/** The child's end of the connections. */
 export class ChildLinks {
   private readonly all = new Map<number, Carried>();
   private last = 0;
@@ -60,7 +60,7 @@ export class ChildLinks {
   }
 }
 
-/** The end in the node. */
+/** The node's end of the connections. */
 export class NodeLinks {
   private readonly all = new Map<number, Link>();
   private closed = false;

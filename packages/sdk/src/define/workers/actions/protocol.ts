@@ -5,12 +5,12 @@ import type { ObjectMessage, Packed } from './remote-objects.js';
 
 /* Between a node and a process that runs its actions. */
 
-/** Has the messages below, in both directions. */
+/** Carries the messages below, in both directions. */
 export const MESSAGES_FD = 3;
-/** Has each `Operation` of the child on an injected object, and its `Outcome`, for which the child blocks. */
+/** Carries each `Operation` of the child on an injected object, and its `Outcome`, for which the child blocks. */
 export const OPERATIONS_FD = 4;
 
-/** About one connection of an action's client. Its requests and events stay encoded. */
+/** A message about one connection of an action's client. Its requests and events stay encoded. */
 export type LinkRequest = { readonly link: number } & (
   | { readonly kind: 'connect'; readonly service: number }
   | { readonly kind: 'send' | 'ask'; readonly id: number; readonly bytes: Uint8Array }
@@ -44,7 +44,7 @@ export type ToChild =
 
 export type FromChild =
   | { readonly kind: 'pong' }
-  /** It has run no attempt, and exits. */
+  /** The child has run no attempt, and exits. */
   | { readonly kind: 'unusable'; readonly reason: string }
   | { readonly kind: 'ended'; readonly attempt: number; readonly failure: AttemptFailure | undefined }
   | { readonly kind: 'strayError'; readonly error: string }

@@ -5,7 +5,7 @@ export type Packed =
   | { readonly as: 'copy'; readonly value: unknown }
   | { readonly as: 'array'; readonly items: readonly Packed[] }
   | { readonly as: 'object' | 'error'; readonly fields: readonly (readonly [string, Packed])[] }
-  /** Of the sender. `returned`: of the receiver. */
+  /** A reference to an object of the sender, or with `returned` to one of the receiver. */
   | { readonly as: 'function' | 'instance' | 'promise' | 'returned'; readonly id: number };
 
 /** A well-known symbol travels as its name. */
@@ -25,7 +25,7 @@ export interface Outcome {
 export type ObjectMessage =
   | { readonly kind: 'settled'; readonly promise: number; readonly outcome: Outcome }
   | { readonly kind: 'released'; readonly id: number }
-  /** A call for which the sender does not block. It numbers these below 0, and the result settles that promise. */
+  /** A call for which the sender does not block. Its result settles `promise`, which the sender numbers below 0. */
   | { readonly kind: 'called'; readonly promise: number; readonly operation: Operation };
 
 const MAX_DEPTH = 100;
@@ -41,13 +41,13 @@ export class RemoteObjects {
   private readonly collected = new FinalizationRegistry<number>((id) => this.send({ kind: 'released', id }));
   private lastId = 0;
 
-  /** @param block for the child: has the other side perform an operation */
+  /** @param block given only in the child: performs an operation in the node, and waits for the outcome */
   constructor(
     private readonly send: (message: ObjectMessage) => void,
     private readonly block?: (operation: Operation) => Outcome,
   ) {}
 
-  /** An injected object may be plain, and must not be copied: it has the methods, and may change. */
+  /** Shares an injected object by reference. Even a plain one must not be copied: it has methods, and may change. */
   share(value: unknown): Packed {
     if (typeof value !== 'object' || value === null) return this.pack(value);
     this.own.set(++this.lastId, value);
@@ -91,7 +91,7 @@ export class RemoteObjects {
     this.promises.delete(promise);
   }
 
-  /** The other process has ended. */
+  /** Called when the other process has ended. */
   close(): void {
     const value = this.pack(new Error('the process of the action has ended'));
     for (const settle of this.promises.values()) settle({ threw: true, value });

@@ -1,8 +1,11 @@
 /* The shared words through which a program in the node's process finds the last safe version, without a message. */
 
-/** Counts up when the layout of a store or of these words changes: a program and an engine may have different copies of the SDK. */
+/**
+ * Increment this when the layout of a store or of these words changes: a program and an engine may have
+ * different copies of the SDK.
+ */
 export const LAYOUT = 1;
-/** In place of a root: there is no version to read now. */
+/** Stands in place of a root when there is no version to read. */
 export const NO_ROOT = -1;
 
 /** The program reads in its own thread, and in one each for short and long queries. */
@@ -31,7 +34,10 @@ export class Control {
     this.times = new Float64Array(memory, 4 * WORDS);
   }
 
-  /** For the node. @param leaseMs after this, the program takes the node for hung, and asks it */
+  /**
+   * The node publishes a root.
+   * @param leaseMs after this time, the program assumes that the node has hung, and sends its queries there
+   */
   publish(root: number, now: number, leaseMs: number): void {
     const uptime = uptimeMs();
     this.times[TIME_BASE] = now - SLOWEST_RATE * uptime;
@@ -39,14 +45,17 @@ export class Control {
     Atomics.store(this.words, ROOT, root);
   }
 
-  /** For the node, after it has published another root. */
+  /** Whether a reader has pinned this root. The node calls this after it has published another root. */
   isRead(root: number): boolean {
     for (let reader = Reader.inline; reader < WORDS; reader++)
       if (Atomics.load(this.words, reader) === root) return true;
     return false;
   }
 
-  /** For the program: a root that stays valid until {@link unpin}, or NO_ROOT. */
+  /**
+   * Pins the current root for a reader of the program. Returns that root, which stays valid until
+   * {@link unpin}, or NO_ROOT.
+   */
   pin(reader: Reader): number {
     const { words } = this;
     for (;;) {
@@ -60,7 +69,7 @@ export class Control {
     Atomics.store(this.words, reader, NO_ROOT);
   }
 
-  /** The engine's time. Undefined: the lease has expired. */
+  /** The engine's time, or undefined if the lease has expired. */
   now(): number | undefined {
     const uptime = uptimeMs();
     return uptime < this.times[EXPIRES]!

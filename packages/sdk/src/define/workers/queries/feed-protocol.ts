@@ -1,6 +1,6 @@
 import type { EngineSource } from '../../definition/version.js';
 
-/** From a node to a program in its process. The program sends reports back. */
+/** A message from a node to a program in its process. The program sends reports back. */
 export type FeedNote =
   | {
       /** The tables are in a new store, whose chunks follow. */
@@ -8,7 +8,7 @@ export type FeedNote =
       readonly layout: number;
       readonly control: SharedArrayBuffer;
       readonly source: EngineSource;
-      /** True: other threads can import the engine. */
+      /** Whether other threads can import the engine. */
       readonly hasThreads: boolean;
     }
   | { readonly kind: 'chunks'; readonly chunks: readonly SharedArrayBuffer[] };

@@ -2,10 +2,13 @@ import type { SettingValues } from '../../definition/spec.js';
 import type { EngineSource } from '../../definition/version.js';
 import type { Evaluation, Report } from '../../handlers/query-job.js';
 
-/** The words that a query thread shares with its owner: the number of the job that runs, from 1, and its id in the kernel. */
+/**
+ * The words that a query thread shares with its owner: the number of the running job, from 1, and the
+ * thread's id in the kernel.
+ */
 export const RUNNING = 0;
 export const THREAD_ID = 1;
-/** In place of a job: the thread has yet to take its order, or has sent the results. */
+/** Special values of `RUNNING`: the thread has yet to take its order, or has sent the results. */
 export const NOT_BEGUN = 0;
 export const FINISHED = -1;
 
@@ -21,10 +24,10 @@ export interface Order {
   readonly root: number;
   readonly now: number;
   readonly lines: readonly string[];
-  /** The indexes of those that are live queries. */
+  /** The indexes of the lines that are live queries. */
   watched?: readonly number[];
   section?: SettingValues;
-  /** The chunks from the number `first` on. With 0, they are of another store. */
+  /** The chunks from number `first` on. If `first` is 0, they belong to a new store. */
   memory?: { readonly first: number; readonly chunks: readonly SharedArrayBuffer[] };
 }
 

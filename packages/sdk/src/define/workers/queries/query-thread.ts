@@ -21,22 +21,28 @@ import { ThreadWatchdog } from './thread-watchdog.js';
 const MAX_BATCH_JOBS = 256;
 const START_TIMEOUT_MS = 30_000;
 const EXIT_TIMEOUT_MS = 20_000;
-/** For the thread of long queries. The other one stays, because its start would delay a read. */
+/**
+ * How long the thread of long queries may be idle. That of short queries stays, because its start would delay
+ * a read.
+ */
 const IDLE_MS = 5 * 60_000;
 /** Commands and short queries get the CPU first. */
 const LONG_NICE = 10;
 /** A thread that is blocked in native code outlives its termination. */
 const MAX_THREADS = 4;
-/** What a query leaves behind may end each thread before it takes the next order. */
+/**
+ * A query's leftover callbacks may end each thread before it takes the next order. After this many such ends,
+ * the next job fails.
+ */
 const MAX_BLAMELESS_ENDS = 3;
 
 export interface ThreadOwner {
   readonly source: EngineSource;
   readonly timers: Timers;
-  /** The last safe version. Undefined: there is none to read now. */
+  /** Holds the last safe version. Returns undefined if there is none to read now. */
   hold(): HeldView | undefined;
   report(report: Report): void;
-  /** No thread can run the engine's code. The jobs are handed back. */
+  /** Called if no thread can run the engine's code. The jobs are handed back. */
   unusable(reason: string, jobs: readonly Job[]): void;
 }
 
@@ -44,7 +50,7 @@ interface Started {
   readonly worker: Worker;
   readonly progress: Int32Array;
   isReady: boolean;
-  /** What it has of shared memory. */
+  /** The arena that the thread has, and how many of its chunks. */
   arena: Arena | undefined;
   chunks: number;
 }
@@ -57,7 +63,7 @@ export class QueryThread implements Lane {
   private threads = 0;
   private blamelessEnds = 0;
   private readonly watchdog: ThreadWatchdog;
-  /** For the start of the thread, and then for its idle time. */
+  /** Times out the start of the thread, and then its idle time. */
   private readonly deadline: Timer;
 
   constructor(
@@ -151,9 +157,9 @@ export class QueryThread implements Lane {
   }
 
   /**
-   * Ends the thread, and fails the job that it was running. The others run again.
-   * @param computing its exit precedes the answer. A builtin that cannot be interrupted may yet end the process, and only a caller
-   * without an answer has the other nodes try the query first.
+   * Terminates the thread, and fails the job that it was running. The other jobs run again.
+   * @param computing a worker whose exit must precede the answer. A builtin that cannot be interrupted may
+   * yet end the process, and only a caller without an answer makes the other nodes give the query a trial.
    */
   private fail(running: number, errorOf: (job: Job) => Error, computing?: Worker): void {
     const isBlamed =
@@ -191,7 +197,7 @@ export class QueryThread implements Lane {
     this.takeBack(0);
   }
 
-  /** Ends the batch, and returns its jobs. All but so many of them are the next to run. */
+  /** Ends the batch, and returns its jobs. Those after the first `finished` return to the front of the queue. */
   private takeBack(finished: number): readonly Job[] {
     if (this.underway === undefined) return [];
     const { jobs, view } = this.underway;

@@ -17,7 +17,7 @@ export interface TrialJob {
 export interface TrialOrder extends TrialJob {
   readonly now: number;
   readonly settings: SettingValues;
-  /** A job that can be stopped then has survived: a node stops it in the same way. */
+  /** A job that can be stopped after this time has survived: a node stops it in the same way. */
   readonly limitMs: number;
 }
 

@@ -18,10 +18,10 @@ import { STOPPED, TRIAL_FD, type TrialAnswer, type TrialOrder, type TrialRequest
 
 const NEWLINE = 10;
 const buffer = Buffer.alloc(64 * 1024);
-/** For so long the callbacks that a job has left behind count as part of it. */
+/** How long the callbacks that a job has left behind count as part of it. */
 const MAX_LINGER_MS = 1000;
 const exit = process.exit.bind(process);
-// These cost a node nothing either.
+// Neither `process.exit` nor a stray error would end a node, so they must not fail a trial.
 refuseExit(() => true);
 for (const event of ['uncaughtException', 'unhandledRejection']) process.on(event, () => undefined);
 
@@ -37,7 +37,7 @@ function ask(request: TrialRequest): TrialAnswer {
   return JSON.parse(Buffer.concat(chunks).toString()) as TrialAnswer;
 }
 
-/** It reads ahead, because a scan seeks once for each row. */
+/** Reads the node's keyspace, with read-ahead because a scan seeks once for each row. */
 class RemoteKeyspace implements Keyspace {
   private ahead: Pair[] = [];
   /** The seek that {@link ahead} answers. */
@@ -57,7 +57,10 @@ class RemoteKeyspace implements Keyspace {
   }
 }
 
-/** A handler that logs before its fatal step has to get there. Of other ports it can use nothing. */
+/**
+ * Provides a silent logger, so that a handler that logs still reaches its fatal step. Other ports are not
+ * available.
+ */
 function injected({ spec }: Version): object {
   const silent = loggerOf(() => undefined);
   return Object.fromEntries(
@@ -86,7 +89,7 @@ async function serve(version: Version): Promise<never> {
     if (!runTerminable(() => attempt(() => run(runtime, order)), order.limitMs)) exit(STOPPED);
     const until = performance.now() + MAX_LINGER_MS;
     do {
-      // What is left must not count against the next job.
+      // Leftover callbacks must not count against the next job.
       if (performance.now() > until) exit(STOPPED);
       await sleep(1);
       await setImmediate();
