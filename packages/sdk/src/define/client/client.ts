@@ -57,8 +57,8 @@ export interface ClientBase<E = EventTypes, U = Identity> extends AsyncDisposabl
     onError?: (error: Error) => void,
   ): () => void;
   /**
-   * Like {@link on}, for `for await`. The loop ends when the client closes, and throws if the daemon refuses
-   * the client permanently.
+   * Like {@link on}, for `for await`. The loop ends when the client closes. It throws if the daemon refuses
+   * the client permanently, and `COTERIE_E_CLIENT_OVERFLOW` if more than 8,192 events are unread.
    */
   events<K extends keyof E & string>(name: K): AsyncIterableIterator<PayloadOf<E[K]>, undefined>;
   /**
