@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { Watches } from '../dist/define/ring/live/watches.js';
 import type { Ports } from '../dist/define/ring/ports.js';
 import type { Watcher } from '../dist/define/ring/queries.js';
@@ -144,22 +147,43 @@ describe('the entries of a store', () => {
 });
 
 describe('a live query that runs in another thread', () => {
+  function running(): { watches: Watches; asked: Watcher[]; pass(): void } {
+    const due = new Set<() => void>();
+    const timer = (expire: () => void): object => ({ start: () => due.add(expire) });
+    const pass = (): void => due.forEach((expire) => (due.delete(expire), expire()));
+    const asked: Watcher[] = [];
+    const watches = new Watches({ Timers: { timer } } as unknown as Ports, {
+      isCurrent: () => true,
+      ask: (_line, _linearizable, watcher) => asked.push(watcher),
+    });
+    watches.set({ dispatch: () => true } as unknown as Client, { kind: 'begin', watch: 1, call: 'j["q"]' });
+    pass();
+    return { watches, asked, pass };
+  }
+
+  it('does not keep all writes of a long run in memory, and then runs again', async () => {
+    const { watches, asked, pass } = running();
+    asked[0]!.began();
+    const early = new WeakRef(['x']);
+    watches.changed(early.deref());
+    for (let count = 0; count < 3000; count++) watches.changed(['y']);
+    await setImmediate();
+    setFlagsFromString('--expose-gc');
+    (runInNewContext('gc') as () => void)();
+    assert.equal(early.deref(), undefined);
+    asked[0]!.read([['a', 'c']]);
+    asked[0]!.answer({ kind: 'answered', answer: '=j1' });
+    pass();
+    assert.equal(asked.length, 2);
+  });
+
   for (const [write, runs] of [
     ['b\t2', 2],
     ['b', 2],
     ['c\t2', 1],
   ] as const)
     it(`runs ${runs} times if ${JSON.stringify(write)} becomes safe while it reads from a to c`, () => {
-      const due = new Set<() => void>();
-      const timer = (expire: () => void): object => ({ start: () => due.add(expire) });
-      const pass = (): void => due.forEach((expire) => (due.delete(expire), expire()));
-      const asked: Watcher[] = [];
-      const watches = new Watches({ Timers: { timer } } as unknown as Ports, {
-        isCurrent: () => true,
-        ask: (_line, _linearizable, watcher) => asked.push(watcher),
-      });
-      watches.set({ dispatch: () => true } as unknown as Client, { kind: 'begin', watch: 1, call: 'j["q"]' });
-      pass();
+      const { watches, asked, pass } = running();
       watches.changed(['a\tseen by the run']);
       asked[0]!.began();
       watches.changed([write]);

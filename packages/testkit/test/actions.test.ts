@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { defineEngine, table, type ActionContext } from '@coterie/sdk/define';
+import { defineEngine, table, type ActionContext, type EngineClient } from '@coterie/sdk/define';
 import type { SimulatedCluster } from '@coterie/testkit';
 import { agreed, deployed, logged, started } from './defined-engines.js';
 
@@ -45,6 +45,21 @@ describe('an action', function () {
   const failing = (): unknown => c.nodes[0]!.executive.database.get('stats.mail.data.failing_actions')?.value;
   beforeEach(async () => void (c = await started([mail, tally])));
   afterEach(() => assert.deepEqual(logged(c, /diverged|suspended|threw/), []));
+
+  it('shares one connection to another engine, whatever object describes it and whoever closes it', async () => {
+    c.actions.fake(mail, {
+      async deliver({ use }, to: string) {
+        await (use(tally).withOptions({}) as EngineClient<typeof tally>).close();
+        for (let count = 0; count < 20; count++) await use({ ...tally }).add(to);
+        await use(tally).add(to);
+      },
+    });
+    await c.use(mail).send('a');
+    await c.run(10_000);
+    assert.deepEqual([(await agreed(c, tally)).sums.get('a'), attempts()], [21, [1]]);
+    const engine = c.node(1).engine(tally.engine) as unknown as { dump(): { callers: number } };
+    assert.equal(engine.dump().callers, 1);
+  });
 
   it('runs once on one node, and calls internal commands and other engines', async () => {
     c.actions.fake(mail, {

@@ -170,6 +170,7 @@ describe('a large table', function () {
     while ((await drop()) !== true);
     assert.deepEqual([await problems(c), Object.keys(await agreed(c, without))], ['', ['others']]);
     assert.equal(Number(c.node(1).executive.database.get('stats.desk.data.bytes')!.value), 0);
+    assert.equal(Number(c.node(1).executive.database.get('stats.desk.table.users.rows')!.value), 0);
     await install(first);
     assert.equal(await c.use(first).size(), 0);
   });

@@ -11,7 +11,7 @@ import { ask } from './ask.js';
 import type { EngineSchema } from '../../wire/repair-types.js';
 import { decodeKey } from '../../storage/keys.js';
 import { Prefix, type Pair } from '../../storage/keyspace.js';
-import { parseCatalog, rowPrefix } from '../../definition/catalog.js';
+import { named, parseCatalog, validRowPrefix } from '../../definition/catalog.js';
 import { storedRow } from '../../handlers/rows.js';
 import { timerOf } from '../../storage/timer-queue.js';
 import { use } from '../use.js';
@@ -125,7 +125,9 @@ export class EngineInspector implements AsyncDisposable {
    * @throws RangeError if the cursor is from another listing
    */
   async rows(table: string, page: PageRequest = {}): Promise<InspectedPage<{ key: unknown; row: unknown }>> {
-    const prefix = rowPrefix((await this.tables()).findLast(({ name }) => name === table)?.storedAs ?? table);
+    const storedAs = (await this.tables()).findLast(({ name }) => name === table)?.storedAs ?? table;
+    const { tables } = parseCatalog(await this.get(Prefix.catalog));
+    const prefix = validRowPrefix(named(tables, storedAs) ?? { name: storedAs });
     return this.page(prefix, page, ([key, row]) => ({
       key: decodeKey(key.slice(prefix.length)),
       row: storedRow(row),

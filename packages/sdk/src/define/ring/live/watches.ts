@@ -48,6 +48,8 @@ interface Watch {
  */
 interface Change {
   readonly writes: readonly string[];
+  /** The number of writes up to and including these. */
+  readonly total: number;
   next: Change | undefined;
 }
 
@@ -71,7 +73,9 @@ export class Watches {
   private readonly dirty = new Set<Watch>();
   /** The subscribers that wait for quorum, an index or their slow client. */
   private readonly postponed = new Set<Subscriber>();
-  private lastChange: Change = { writes: [], next: undefined };
+  /** The last change that each run has seen, the oldest first. A run that falls too far behind is removed. */
+  private readonly seen = new Map<Watch, Change>();
+  private lastChange: Change = { writes: [], total: 0, next: undefined };
   private count = 0;
   private chars = 0;
   private readonly turn: Timer;
@@ -130,9 +134,13 @@ export class Watches {
       for (const watch of this.byLine.values()) this.invalidate(watch);
       return;
     }
-    const change = { writes, next: undefined };
+    const change = { writes, total: this.lastChange.total + writes.length, next: undefined };
     this.lastChange.next = change;
     this.lastChange = change;
+    for (const [watch, { total }] of this.seen) {
+      if (change.total - total <= MAX_CHECKED_WRITES) break;
+      this.seen.delete(watch);
+    }
     const found = new Set<Watch>();
     for (const write of writes) {
       this.tree.stab(keyOf(write), found);
@@ -169,27 +177,33 @@ export class Watches {
       if (served.length === 0) continue;
       watch.phase = 'running';
       const hasNewcomer = served.some(({ digest }) => digest === undefined);
-      let before = this.lastChange;
+      this.begin(watch);
       this.source.ask(watch.line, hasNewcomer, {
         began: () => {
-          before = this.lastChange;
+          this.begin(watch);
           if (watch.phase === 'stale') watch.phase = 'running';
         },
-        read: (intervals) => this.read(watch, intervals, before),
+        read: (intervals) => this.read(watch, intervals),
         answer: (outcome) => this.answered(watch, served, outcome),
       });
     }
   }
 
-  /** @param before the last change that the run has seen */
-  private read(watch: Watch, intervals: readonly KeyInterval[], before: Change): void {
+  private begin(watch: Watch): void {
+    this.seen.delete(watch);
+    this.seen.set(watch, this.lastChange);
+  }
+
+  private read(watch: Watch, intervals: readonly KeyInterval[]): void {
     if (watch.phase !== 'running') return;
-    if (hasMissed(intervals, before)) watch.phase = 'stale';
+    const before = this.seen.get(watch);
+    if (before === undefined || hasMissed(intervals, before)) watch.phase = 'stale';
     else this.track(watch, this.tree.size < MAX_INTERVALS ? intervals : cover(intervals, 2));
   }
 
   private answered(watch: Watch, served: readonly Subscriber[], outcome: QueryOutcome): void {
     const { phase, subscribers } = watch;
+    this.seen.delete(watch);
     if (phase === 'ended') return;
     watch.phase = 'idle';
     const answer = outcome.kind === 'answered' ? outcome.answer : undefined;
@@ -235,10 +249,9 @@ export class Watches {
 }
 
 function hasMissed(intervals: readonly KeyInterval[], before: Change): boolean {
-  let checked = 0;
   for (let change = before.next; change !== undefined; change = change.next)
     for (const write of change.writes)
-      if (++checked > MAX_CHECKED_WRITES || isCovered(intervals, keyOf(write))) return true;
+      if (isCovered(intervals, keyOf(write))) return true;
   return false;
 }
 

@@ -11,6 +11,7 @@ const REFRESH_MS = 500;
 /** Shows the sizes of an engine's data among its counters, and warns when it gets full. */
 export class SizeGauges {
   private readonly timer: Timer;
+  private readonly tables = new Set<string>();
 
   constructor(
     private readonly engine: string,
@@ -38,7 +39,9 @@ export class SizeGauges {
     const show = (name: string, value: number | string = 0): void => {
       ports.Counters.counter(name).value = Math.max(0, Number(value));
     };
-    for (const { name } of catalog.tables)
+    // A table that was dropped is no longer in the catalog.
+    for (const { name } of catalog.tables) this.tables.add(name);
+    for (const name of this.tables)
       show(`table.${storedIn(this.schemas, name)?.name ?? name}.rows`, store.get(Prefix.rowCount + name));
     show('data.failing_actions', store.get(Prefix.failureCount));
     show('data.bytes', bytes);

@@ -18,7 +18,7 @@ export interface AttemptOrder {
 /** Calls the functions of actions with their contexts, in whichever process. */
 export class ActionContexts {
   /** One client for each engine, which all attempts share. */
-  private readonly clients = new Map<EngineDescription, EngineClient>();
+  private readonly clients = new Map<string, EngineClient>();
 
   constructor(
     private readonly engine: EngineDescription,
@@ -29,13 +29,10 @@ export class ActionContexts {
   async run(run: ActionFunction, order: AttemptOrder, signal: AbortSignal): Promise<void> {
     const { id, number: attempt, line, timeout, settings } = order;
     const use = (engine: EngineDescription): EngineClient => {
-      if (!this.clients.has(engine)) this.clients.set(engine, clientOn(engine, this.hostOf(engine.service)));
-      const close = (): Promise<void> => Promise.resolve();
-      return {
-        ...this.clients.get(engine)!.withOptions({ signal, timeout }),
-        close,
-        [Symbol.asyncDispose]: close,
-      };
+      // An action may make a new description for each attempt.
+      const key = JSON.stringify([engine.service, engine.commands, engine.queries, engine.events]);
+      if (!this.clients.has(key)) this.clients.set(key, clientOn(engine, this.hostOf(engine.service)));
+      return unclosable(this.clients.get(key)!.withOptions({ signal, timeout }));
     };
     const call = (name: string, ...args: unknown[]): Promise<unknown> => use(this.engine).call(name, ...args);
     const [, ...args] = readValue(line) as never[];
@@ -45,4 +42,15 @@ export class ActionContexts {
   close(): void {
     for (const client of this.clients.values()) void client.close();
   }
+}
+
+/** Other attempts share the client's connection. */
+function unclosable(client: EngineClient): EngineClient {
+  const close = (): Promise<void> => Promise.resolve();
+  return {
+    ...client,
+    withOptions: (options) => unclosable(client.withOptions(options)),
+    close,
+    [Symbol.asyncDispose]: close,
+  };
 }

@@ -107,7 +107,7 @@ export class QueryThread implements Lane {
   }
 
   private start(): void {
-    if (this.threads >= MAX_THREADS) return;
+    if (this.threads >= MAX_THREADS) return this.refuse();
     const progress = new Int32Array(new SharedArrayBuffer(8));
     const workerData: ThreadData = { source: this.owner.source, progress, nice: this.isLong ? LONG_NICE : 0 };
     let worker: Worker;
@@ -136,6 +136,13 @@ export class QueryThread implements Lane {
     });
     worker.unref();
     this.deadline.start(START_TIMEOUT_MS);
+  }
+
+  /** The queries are not at fault, so their callers retry them, here or on another node. */
+  private refuse(): void {
+    const error = new Error(`${MAX_THREADS} threads are stuck in native code, so no query runs until one of them ends`);
+    this.owner.report({ kind: 'threw', where: 'a query', error, answered: false });
+    for (const job of this.queue.splice(0)) job.done(UNAVAILABLE);
   }
 
   private heard(note: ThreadNote): void {

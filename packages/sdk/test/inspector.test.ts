@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { ServiceError } from '../dist/client/index.js';
+import { indexPrefix, rowPrefix } from '../dist/define/definition/catalog.js';
+import { EngineInspector } from '../dist/define/index.js';
+import { encodeKey } from '../dist/define/storage/keys.js';
+import { Prefix, writeLine } from '../dist/define/storage/keyspace.js';
+import { PagedStore } from '../dist/define/storage/paged-store.js';
+import { scan } from '../dist/define/storage/scan.js';
+import { RequestId, type ScanRequest } from '../dist/define/wire/index.js';
+import { writeValue } from '../dist/define/wire/values.js';
+import { CsError } from '../dist/index.js';
+
+describe('the inspector', () => {
+  it('lists the new rows of a table that is being cleared, and not the old ones', async () => {
+    const tables = [{ name: 'users', shape: 0, oldestShape: 0, indexes: [], clearing: { stagingId: 7 } }];
+    const store = new PagedStore();
+    store.apply([
+      writeLine(Prefix.catalog, JSON.stringify({ tables, nextIndexId: 8, dropped: [] })),
+      writeLine(rowPrefix('users') + encodeKey('old'), writeValue(1)),
+      writeLine(indexPrefix(7) + encodeKey('new'), writeValue(2)),
+    ]);
+    const call = async (id: number, _: unknown, request: ScanRequest): Promise<unknown> => {
+      if (id === RequestId.scan) return scan(store, request);
+      throw Object.assign(Object.create(ServiceError.prototype) as Error, { csError: CsError.INVALID_PARAM });
+    };
+    const inspector = Reflect.construct(EngineInspector, [{ call }]) as EngineInspector;
+    assert.deepEqual((await inspector.rows('users')).items, [{ key: 'new', row: 2 }]);
+  });
+});

@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { systemTimers } from '../../dist/define/client/system-host.js';
+import { versionsOf } from '../../dist/define/definition/identify.js';
+import type { Report } from '../../dist/define/handlers/query-job.js';
+import { Arena } from '../../dist/define/storage/memory/arena.js';
+import type { QueryOutcome } from '../../dist/define/wire/index.js';
+import { writeValue } from '../../dist/define/wire/values.js';
+import { QueryThread } from '../../dist/define/workers/queries/query-thread.js';
+import { stuck } from './stuck-engine.js';
+
+describe('query threads that are all stuck in native code', function () {
+  this.timeout(120_000);
+
+  it('are reported, refuse further queries, and serve again when they end', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'coterie-stuck-'));
+    const reports: Report[] = [];
+    const view = { arena: new Arena(), root: 0, now: 0, section: {}, release: () => undefined };
+    const lane = new QueryThread(
+      {
+        source: versionsOf(stuck)!.at(-1)!.source,
+        timers: systemTimers,
+        hold: () => view,
+        report: (report) => reports.push(report),
+        unusable: (reason) => assert.fail(reason),
+      },
+      false,
+    );
+    const ask = (limitMs: number, ...call: unknown[]): Promise<QueryOutcome | undefined> =>
+      new Promise((resolve) =>
+        lane.run([{ line: writeValue(call), limitMs, done: ({ outcome }) => resolve(outcome) }]),
+      );
+    try {
+      for (let count = 0; count < 4; count++) await ask(400, 'waitWhile', folder);
+      assert.equal((await ask(10_000, 'one'))?.kind, 'unavailable');
+      assert.match(String(Reflect.get(reports.at(-1)!, 'error')), /4 threads are stuck/);
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+    while ((await ask(10_000, 'one'))?.kind !== 'answered') await sleep(50);
+    lane.stop();
+  });
+});
