@@ -10,17 +10,24 @@ import { fingerprint, fingerprintOfSample } from './fingerprint.js';
 import { Ring } from './sides.js';
 import { on } from './sync-delivery.js';
 
-/** The functions of the engine's service. Earlier releases drop them. */
+/** Message ids within the engine's service. Earlier releases drop these messages. */
 const CHECK = 0xfff2;
 const DIGEST = 0xfff3;
-/** Marks a place in the order. Rounds count from 1 on each ring; `phase` selects the sample. */
+/**
+ * Marks the point in the total order at which all members hash their state. Rounds count from 1 on each ring; `phase`
+ * selects the sample.
+ */
 const Check = struct({ ring: Ring, round: u32, phase: u32 });
 const Digest = struct({ ring: Ring, round: u32, digest: u32 });
 
-/** Milliseconds between two rounds at least, and by which each further member waits longer before it begins one. */
+/**
+ * The minimum time between two rounds, and the extra delay per position in the member list before a member starts one.
+ */
 const INTERVAL = 3000;
 const TURN = 200;
-/** Work is measured in bytes. An entry costs so much more, a step does so much, and so much earns a millisecond of rest. */
+/**
+ * Work is measured in bytes: the overhead per entry, the budget per step, and the work that adds 1 ms to the interval.
+ */
 const PER_ENTRY = 200;
 const STEP = 64 * 1024;
 const PER_MILLISECOND = 200;
@@ -29,40 +36,41 @@ export const LARGEST = 2 * 1024 * 1024;
 
 /** The state that is compared. */
 export interface Compared<T> {
-  /** False: this node still gets it from the others. */
+  /** Returns false while this node is still receiving the state. */
   complete(): boolean;
-  /** The state at this moment. */
+  /** Returns the current state, as a snapshot or as entries. */
   parts(): readonly T[];
   codec(): Codec<T>;
-  /** True: the only part is a snapshot, which may share objects with the state. */
+  /** Whether the only part is a snapshot, which may share objects with the live state. */
   readonly whole: boolean;
 }
 
 /**
- * Finds members whose states have diverged. Some seconds after a change, one member marks a place in the order. There each
- * member takes its state, hashes it in the background, and multicasts the digest. A larger state is compared less often.
+ * Detects members whose states have diverged. A few seconds after a change, one member multicasts a marker. On its
+ * delivery each member captures its state, hashes it in the background, and multicasts the digest. A larger state is
+ * compared less often.
  */
 export class Comparison<T> {
   readonly deliveries: readonly SyncDelivery[] = [
     on(CHECK, Check, (message) => this.check(message)),
     on(DIGEST, Digest, (message, from) => this.heard(message, from)),
   ];
-  /** True: a message may have changed the state since the last round. */
+  /** Whether a message may have changed the state since the last round. */
   changed = false;
   private cluster!: Cluster;
-  /** Undefined: this node does not compare. */
+  /** Where differences are reported. Undefined if this node does not compare. */
   private audit: Audit | undefined;
   private timer: Timer | undefined;
-  /** The ring on which the members have agreed. Undefined: they are about to. */
+  /** The last synchronised ring. Undefined during a synchronisation. */
   private ring: RingId | undefined;
   private round = 0;
   private phase = 0;
-  /** The agreed time at the last round: its ticks change the state, too. */
+  /** The agreed time at the last round. Clock ticks can change the state too. */
   private time = 0;
   private busy = false;
   private rest = INTERVAL;
   private readonly digests = new Map<NodeId, number>();
-  /** The members of the last round that found a difference. Empty: there is none. */
+  /** The members of the last round that found a difference. Empty if the states are equal. */
   private suspects: readonly NodeId[] = [];
 
   constructor(
@@ -77,12 +85,12 @@ export class Comparison<T> {
     this.timer = this.audit?.timer(() => this.begin());
   }
 
-  /** The ring has changed. */
+  /** Called when the ring changes. */
   suspend(): void {
     this.ring = undefined;
   }
 
-  /** The members have agreed on a state. */
+  /** Called when the members have agreed on a state. */
   resume(ring: RingId): void {
     // A round may have been cut short.
     this.changed ||= this.round > 0 || this.suspects.length > 0;
@@ -102,7 +110,7 @@ export class Comparison<T> {
     this.wait();
     if (ring === undefined || cluster.synchronising || this.busy || !this.state.complete()) return;
     if (!this.changed && this.time === cluster.agreement!.time) return;
-    // The sample that has shown a difference is taken again: another one would hide it.
+    // Repeat the sample that showed a difference, because another sample would hide it.
     const phase = (this.phase + Number(this.suspects.length === 0)) >>> 0;
     if (cluster.view.members.length > 1)
       cluster.multicast(CHECK, Check, { ring, round: this.round + 1, phase });
@@ -132,7 +140,7 @@ export class Comparison<T> {
     if (step()) this.cluster.agreement!.work(step);
   }
 
-  /** Its first step takes the state. */
+  /** Hashes the state and multicasts the digest. The first step captures the state. */
   private *answer(ring: RingId, round: number, phase: number): Generator<undefined, void> {
     const { compare, state } = this;
     const digest =

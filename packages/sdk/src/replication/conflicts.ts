@@ -12,17 +12,17 @@ interface Member {
 
 /** Members whose states cannot replace each other. */
 export interface Conflict {
-  /** Those of the history with the most support, and those that cannot follow it. */
+  /** The members with the best-supported history. `others` are the members whose states it cannot replace. */
   readonly supporters: readonly NodeId[];
   readonly others: readonly NodeId[];
-  /** They keep their states, and take no part. All members, unless exactly one history has a majority. */
+  /** The members that keep their states and take no part: all of them, unless exactly one history has a majority. */
   readonly excluded: readonly NodeId[];
 }
 
 /**
- * Finds the highest-ranking state that loses no acknowledged durable write of any member. Majorities make that the first one. A
- * foreign or rolled-back folder, or two quorate partitions, break their assumptions.
- * @param ranked members that have a report, the best first. Not empty
+ * Finds the highest-ranking state that loses no acknowledged durable write of any member. Because majorities intersect,
+ * that is normally the first. A foreign or rolled-back folder, or two quorate partitions, break that assumption.
+ * @param ranked the members that have reported, best first; not empty
  */
 export function resolve<M extends Member>(
   ranked: readonly M[],
@@ -58,7 +58,8 @@ function mayReplace(winner: Report, loser: Report, changed: boolean): boolean {
   const [theirs, own] = [winner.version[0], loser.version[0]];
   if (historyOf(loser) === undefined || (theirs === undefined && own === undefined)) return true;
   if (!sameHistory(theirs?.id, historyOf(loser))) {
-    // It has joined another history and lacks its state so far. Its flags are about that one, and its log about its own.
+    // The loser has joined another history but has not received its state yet. Its flags describe the new history, and
+    // its log the old one.
     if (loser.config.some(({ id }) => !sameHistory(id, historyOf(loser)))) return !loser.log?.lastWrite.index;
     const hasWrites = changed && has(loser, Flag.used);
     return !has(loser, Flag.durable) && !(hasWrites && has(winner, Flag.durable));
@@ -69,7 +70,7 @@ function mayReplace(winner: Report, loser: Report, changed: boolean): boolean {
   return contains(winner.log, loser.log?.commit) ?? !has(loser, Flag.excluded);
 }
 
-/** An operator has given up what only `loser` has. */
+/** Whether an operator has used a force to give up the writes that only `loser` has. */
 export function wasForcedOut(winner: Report, loser: Report): boolean {
   return (winner.log?.forces ?? 0) > (loser.log?.forces ?? 0);
 }

@@ -4,7 +4,7 @@ import { Flag, has, type Reports } from './report.js';
 
 type Nodes = ReadonlySet<NodeId>;
 
-/** The voters for which these members vote. */
+/** Returns the voters whose delegated votes are cast by one of `nodes`. */
 export function represented({ delegations }: EpochConfig, nodes: Nodes, reports: Reports): readonly NodeId[] {
   const counts = ({ voter, delegate, incarnation }: Delegation): boolean => {
     const back = reports.get(voter);
@@ -14,7 +14,10 @@ export function represented({ delegations }: EpochConfig, nodes: Nodes, reports:
   return delegations.filter(counts).map(({ voter }) => voter);
 }
 
-/** The delegations of a new epoch. That of a voter that is back is tied to its process, and ends when it votes again. */
+/**
+ * Returns the delegations for a new epoch. When a voter returns, its delegation is tied to its new incarnation, and
+ * ends once it votes again.
+ */
 export function renewed(
   { delegations }: EpochConfig,
   voting: Nodes,
@@ -27,7 +30,10 @@ export function renewed(
   });
 }
 
-/** Passes on all votes of a member that leaves. One delegate only: two could each use a vote, on different rings. */
+/**
+ * Returns the delegations after `leaver` has passed all its votes to `delegate`. There is only one delegate, because
+ * two could each cast the same vote on different rings.
+ */
 export function delegated(config: EpochConfig, leaver: NodeId, delegate: NodeId): readonly Delegation[] {
   const passed = config.delegations
     .filter(({ voter }) => voter !== leaver)

@@ -8,18 +8,19 @@ import { sameRing, type NodeId, type RingId } from '../ring.js';
 import { Ring } from './sides.js';
 import { on } from './sync-delivery.js';
 
-/** A member has the changes of this ring up to `position` on its disk, or is `failing` to write them. */
+/** A disk report: the sender has stored this ring's changes up to `position`, or is `failing` to write them. */
 const STORED = 0xfff0;
 const Stored = struct({ ring: Ring, position: safeU64, failing: u32 });
 type Stored = Infer<typeof Stored>;
-/** A member may have missed direct reports. */
+/** Asks the members to multicast their last report, because direct reports may have been lost. */
 const NACK = 0xfff4;
 
 const SEND_RETRY_MS = 2;
 
 /**
- * Tells the members how far this node's disk is. A direct report needs no token, but can be lost, and earlier releases ignore it. So
- * a report also goes through the ring until every member has sent a direct one, and when a member asks for it.
+ * Reports this node's stored position to the members. A direct report needs no token, but can be lost, and earlier
+ * releases ignore it. So each report is also multicast until every member has sent a direct one, and when a member asks
+ * for it.
  */
 export class DiskReports {
   readonly deliveries: readonly SyncDelivery[] = [
@@ -33,12 +34,12 @@ export class DiskReports {
   private retry!: Timer;
   private ring: RingId | undefined;
   private last: Stored | undefined;
-  /** True: {@link last} is in the ring's order. */
+  /** Whether {@link last} has been multicast. */
   private ordered = true;
-  /** The members whose direct reports have come on this ring. */
+  /** The members from which a direct report has arrived on this ring. */
   private readonly direct = new Set<NodeId>();
 
-  /** @param heard gets the reports of the present ring. The position is undefined if the member cannot write. */
+  /** @param heard called for each report about the current ring; `position` is undefined if the member cannot write */
   constructor(
     private readonly members: () => readonly NodeId[],
     private readonly heard: (from: NodeId, position: number | undefined, direct: boolean) => void,
@@ -50,7 +51,7 @@ export class DiskReports {
     this.retry = port.timer(() => this.multicast());
   }
 
-  /** @param ring undefined: the ring has ended */
+  /** Resets the reports for a new ring. `ring` is undefined when the ring has ended. */
   begin(ring: RingId | undefined): void {
     this.ring = ring;
     this.last = undefined;
@@ -60,7 +61,7 @@ export class DiskReports {
   send(report: Stored): void {
     const { ring, position, failing } = report;
     if (!this.isPresent(ring)) return;
-    // The end of a failure must follow it in the order.
+    // Failures are multicast, so a recovery must be too: it has to arrive after the failure.
     const recovers = this.last?.failing === 1 || this.retry.running;
     this.last = report;
     this.ordered = false;
@@ -71,7 +72,10 @@ export class DiskReports {
     if (sent) this.receivedDirectly(ring, nodeId, position);
   }
 
-  /** A write has waited for a while, perhaps for a direct report that was lost. */
+  /**
+   * Asks the members to repeat their reports. Called when a write has stalled, perhaps because a direct report was
+   * lost.
+   */
   request(): void {
     if (this.direct.size > 0) this.cluster.multicast(NACK, empty, undefined);
   }

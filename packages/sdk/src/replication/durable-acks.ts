@@ -1,9 +1,9 @@
 import type { Timer, Timers } from '../ports/runtime.js';
 import type { NodeId } from '../ring.js';
 
-/** A write fails if the disks do not have it within one to two times this time. */
+/** A write fails if it is not stored after one to two times this timeout. */
 const ACK_TIMEOUT_MS = 10_000;
-/** Without progress for so long, a report may have been lost. */
+/** After this time without progress, a report may have been lost and is requested again. */
 const NACK_INTERVAL_MS = 200;
 
 interface Waiter {
@@ -12,21 +12,21 @@ interface Waiter {
   readonly tell: (stored: boolean) => void;
 }
 
-/** Follows how far the disks of the members are on one ring, and tells those who wait for them. */
+/** Tracks each member's stored position on one ring, and calls back the writes that wait for the disks. */
 export class DurableAcks {
   private readonly positions = new Map<NodeId, number>();
   private readonly failing = new Set<NodeId>();
-  /** In the order of their positions. */
+  /** The pending writes, in order of position. */
   private waiting: Waiter[] = [];
-  /** Enough disks have the changes up to here. -1: not even the state with which the ring began. */
+  /** The highest position that enough disks have stored. -1 until they have the state with which the ring began. */
   private stored = -1;
   private readonly timer: Timer;
   private readonly nackTimer: Timer;
 
   /**
-   * @param suffice would a change survive a power loss if these members had it on their disks?
+   * @param suffice returns whether a change would survive a power loss if these members had stored it
    * @param nack asks the members for their positions
-   * @param held true: nothing is acknowledged for now. It is asked again with each report and each `nack`
+   * @param held returns true to hold back all acknowledgements; polled at each report and each `nack`
    */
   constructor(
     timers: Timers,
@@ -43,7 +43,7 @@ export class DurableAcks {
     });
   }
 
-  /** False: too many members cannot write. */
+  /** Whether enough members can write for a change to be acknowledged. */
   get possible(): boolean {
     const { failing } = this;
     return failing.size === 0 || this.suffice(new Set(this.members().filter((node) => !failing.has(node))));
@@ -61,7 +61,9 @@ export class DurableAcks {
     if (!this.nackTimer.running) this.nackTimer.start(NACK_INTERVAL_MS);
   }
 
-  /** A ring is synchronised. Its first commit has all changes that are waited for. */
+  /**
+   * Called when a ring is synchronised. Its first commit contains all pending writes, so they now wait for position 0.
+   */
   begin(): void {
     this.positions.clear();
     this.failing.clear();
@@ -69,7 +71,7 @@ export class DurableAcks {
     for (const waiter of this.waiting) waiter.position = 0;
   }
 
-  /** @param position undefined if the member cannot write */
+  /** Records a member's report. `position` is undefined if the member cannot write. */
   heard(from: NodeId, position: number | undefined): void {
     if (position === undefined) {
       this.failing.add(from);
@@ -77,13 +79,13 @@ export class DurableAcks {
       return;
     }
     this.failing.delete(from);
-    // Direct reports overtake those in the ring's order.
+    // Direct reports can overtake multicast ones.
     if (position < (this.positions.get(from) ?? 0)) return;
     this.positions.set(from, position);
     if (position > this.stored) this.advance();
   }
 
-  /** The changes that are waited for may be lost. */
+  /** Fails all pending writes, because their changes may be lost. */
   fail(): void {
     this.release(() => true, false);
   }

@@ -4,22 +4,22 @@ import { ENTRY } from './durable-format.js';
 
 export type Keyed<T> = readonly [key: string, entry: T];
 
-/** Keys, and bytes of entries, that one step handles. */
+/** The maximum number of keys, and of entry bytes, per step. */
 const AT_ONCE = 5000;
 const BYTES_AT_ONCE = 1024 * 1024;
 const SIZED_BYTES_AT_ONCE = 4 * BYTES_AT_ONCE;
 const BLOCK = 32 * 1024;
 
-/** Finds what a store lacks of the state. Entries never change, so their identity tells. */
+/** Computes the changes that bring a store up to date. Entries are immutable, so they are compared by identity. */
 export class DurableDiff<T> {
-  /** What the store has when {@link unwritten} is on the disk. */
+  /** The contents of the store once {@link unwritten} is committed. */
   private stored = new Map<string, T | undefined>();
-  /** Undefined: the key is gone. It stays here until a commit has succeeded. */
+  /** The changes that no commit has stored yet. An undefined value is a deletion. */
   private readonly unwritten = new Map<string, T | undefined>();
   private block = new DataView(new ArrayBuffer(0));
   private filled = 0;
 
-  /** @param entry undefined if it has to be written again */
+  /** Records an entry that was read from the store. `entry` is undefined if it must be rewritten. */
   loaded(key: string, entry: T | undefined): void {
     this.stored.set(key, entry);
   }
@@ -32,7 +32,7 @@ export class DurableDiff<T> {
     }
   }
 
-  /** As {@link take}, for the whole state. */
+  /** Like {@link take}, but finds the changes by comparing the whole state. */
   *compare(entries: readonly Keyed<T>[]): Generator<undefined, void> {
     const before = this.stored;
     this.stored = new Map();
@@ -70,7 +70,7 @@ export class DurableDiff<T> {
     }
   }
 
-  /** @param stored gets each entry of the commit */
+  /** Called after a successful commit. Calls `stored` for each entry that it wrote. */
   committed(stored?: (entry: T) => void): void {
     if (stored !== undefined)
       for (const entry of this.unwritten.values()) if (entry !== undefined) stored(entry);

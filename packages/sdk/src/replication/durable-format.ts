@@ -10,18 +10,18 @@ import { LogSummary } from './log-summary.js';
 
 export const FORMAT = 1;
 
-/** Says which state the other records of a store are. */
+/** The metadata record of a store, which identifies the state in the other records. */
 export const Head = extended(
   struct({
     format: u32,
-    /** The version of the engine's messages whose codec the entries have. */
+    /** The wire version whose codec encoded the entries. */
     wire: u32,
     id: EpochId,
     /** The number of changes since the ring of that epoch was synchronised. */
     position: safeU64,
     /** The agreed time. */
     time: f64,
-    /** 1: a part of the state was in memory only. */
+    /** 1 if a part of the state was in memory only. */
     partial: u32,
   }),
   'log',
@@ -30,10 +30,13 @@ export const Head = extended(
 export type Head = Infer<typeof Head>;
 
 export const HEAD_KEY = 'head';
-/** Comes before the key of each entry. */
+/** The prefix of each entry's key. */
 export const ENTRY = '/';
 
-/** The records of a backup. With epoch 0, one that is restored by mistake loses against the nodes that have gone on. */
+/**
+ * Yields the records of a backup. Its epoch is 0, so a backup that is restored by mistake loses against nodes that kept
+ * running.
+ */
 export function* backupRecords<T>(
   head: Head,
   entries: Iterable<readonly [key: string, entry: T]>,
@@ -58,7 +61,7 @@ export function entryOf<T>(codec: Codec<T>, bytes: Uint8Array): T {
   return entry.value;
 }
 
-/** The files are intact, so they must not be replaced as damaged ones are. */
+/** The error for intact files in an unknown format. Unlike damaged files, they must not be replaced. */
 function unreadable(why: string): CoterieError {
   const message = `the durable state was written by another version of its engine, and cannot be read: ${why}`;
   return new CoterieError('COTERIE_E_STATE_READ', message);

@@ -16,33 +16,36 @@ import { isAfter, type LogPoint } from './log-summary.js';
 import type { Disk } from './replacement.js';
 import { StoreWriter, WRITE_RETRY_MS } from './store-writer.js';
 
-/** How often an idle node looks whether its files are still there, and stores how far its writes are acknowledged. */
+/** How often an idle node checks that its files still exist, and stores its commit point. */
 const CHECK_INTERVAL_MS = 1000;
-/** While something waits to expire, a power loss takes back at most so much of the agreed time. */
+/** While an expiry is pending, a power loss sets the agreed time back by at most this much. */
 const STORE_TIME_MS = 10_000;
-/** What is loaded between two pauses, and what an entry costs besides its bytes. */
+/** The bytes loaded between two yields to the event loop, and the overhead counted per entry. */
 const LOAD_SLICE_BYTES = 256 * 1024;
 const ENTRY_COST_BYTES = 16;
 
 /** `missing`: this node has no folder or no store. `failing`: too many members cannot write to their disks. */
 export type DiskHealth = 'ok' | 'failing' | 'missing';
 
-/** The state of a replication, as a store sees it. */
+/** A replicated state, as its store sees it. */
 export interface DurableData<T> {
-  /** The codec of this version of the engine's messages. */
+  /** Returns the codec for a wire version. */
   codec(wire: number): Codec<T>;
-  /** The version that is written. */
+  /** Returns the wire version in which entries are stored. */
   wire(): number;
   keyed(): Iterable<Keyed<T>>;
-  /** Before the entries of the store are added. */
+  /** Called before the stored entries are added. */
   clear?(): void;
-  /** Gets them in the order of their keys, and may return further steps. @param wire the version that they were written in */
+  /**
+   * Adds a stored entry. Entries arrive in key order. May return further steps to run.
+   * @param wire the wire version in which the entry was written
+   */
   add(entry: T, wire: number): Iterable<undefined> | undefined;
-  /** False: this node is getting the state of another one. */
+  /** Returns false while this node is receiving another node's state. */
   complete(): boolean;
-  /** True: the state is merged, so a ring needs no majority. */
+  /** Whether the state is merged after a partition, so that a ring needs no majority. */
   readonly merged: boolean;
-  /** Undefined: each delivery may change any entry. */
+  /** Subscribes to changes of entries. If absent, each delivery may change any entry. */
   readonly track?:
     | ((changed: (key: string, entry: T | undefined) => void, rescan: () => void) => void)
     | undefined;
@@ -51,11 +54,12 @@ export interface DurableData<T> {
 }
 
 /**
- * Keeps a replicated state in this node's store. One commit is underway at a time, and the next one has all that has changed
- * meanwhile. After each, the node tells the members its position. The ring never waits for any of this: only acknowledgements do.
+ * Persists a replicated state in this node's store. One commit is in flight at a time, and the next one batches
+ * everything that has changed meanwhile. After each commit the node reports its position to the members. The ring never
+ * waits for the disk: only acknowledgements do.
  *
- * A change counts as stored when a majority of the voters has it on its disks. Any majority that starts after a power loss then
- * has a node with it, and the highest epoch and position wins.
+ * A change counts as stored when a majority of the voters has it on disk. Any majority that starts after a power loss
+ * then includes a node with the change, and the highest epoch and position wins.
  */
 export class DurableState<T> implements Keeper, Disk {
   readonly reports: DiskReports = new DiskReports(
@@ -69,30 +73,32 @@ export class DurableState<T> implements Keeper, Disk {
   private acks!: DurableAcks;
   private timers!: Readonly<Record<'write' | 'check', Timer>>;
   private changes = new Map<string, T | undefined>();
-  /** True: {@link changes} does not have all of them. */
+  /** Whether {@link changes} is incomplete, so that the next commit must compare all entries. */
   private replaced = true;
-  /** True: there is something to store, or has been. Until then this node touches no disk and sends nothing. */
+  /** Whether there has ever been anything to store. Until then this node writes and sends nothing. */
   private used = false;
 
-  /** The ring that was synchronised last. Undefined: it has ended. */
+  /** The last synchronised ring. Undefined once it has ended. */
   private ring: RingId | undefined;
-  /** The number of changes on that ring, which is the same on all members, and how many of them have gone into a commit. */
+  /**
+   * The number of changes on this ring, which is the same on all members. `written` counts those handed to a commit.
+   */
   private position = 0;
   private written = -1;
-  /** How many of them are on this node's disk, and who waits for more. */
+  /** The position that this node's disk has reached. `flushing` holds the callbacks that wait for a later one. */
   private onDisk = -1;
   private flushing: { readonly position: number; readonly then: () => void }[] = [];
   private busy = false;
   /** Why this node cannot write. */
   private failure: string | undefined;
-  /** The last write whose acknowledgement this node has asked for, and the last one that its store knows as acknowledged. */
+  /** The last write whose acknowledgement this node awaits. `storedCommit` is the commit point in its store. */
   private awaited: LogPoint | undefined;
   private storedCommit: LogPoint | undefined;
   /** The agreed time in the last commit. */
   private storedTime = Infinity;
-  /** The file to which this node's own state has gone, while a transfer replaces it. */
+  /** The backup file with this node's former state, while a transfer replaces that state. */
   private backup: string | undefined;
-  /** For a node that leaves: the commit that may be underway, and one more. */
+  /** The commits that a leaving node still waits for: the one that may be in flight, and one more. */
   private commitsLeft = Infinity;
 
   constructor(
@@ -183,7 +189,7 @@ export class DurableState<T> implements Keeper, Disk {
     try {
       for (const _ of this.add(records, head.wire)) await new Promise<void>((go) => port.timer(go).start(0));
     } catch (error) {
-      // The engine stays suspended, and must not keep the memory of the entries so far.
+      // The engine stays suspended, so release the entries that were loaded so far.
       this.writer!.diff = new DurableDiff();
       throw error;
     }
@@ -249,7 +255,7 @@ export class DurableState<T> implements Keeper, Disk {
     if (this.data.track === undefined) this.changed();
   }
 
-  /** The ring has ended. */
+  /** Called when the ring has ended. */
   init(): void {
     this.ring = undefined;
     this.reports.begin(undefined);
@@ -259,7 +265,7 @@ export class DurableState<T> implements Keeper, Disk {
     if (this.data.complete()) this.backup = undefined;
   }
 
-  /** The ring is synchronised. */
+  /** Called when the new ring is synchronised. */
   activate(ring: RingId): void {
     this.ring = ring;
     this.position = 0;
@@ -270,13 +276,13 @@ export class DurableState<T> implements Keeper, Disk {
     this.proceed();
   }
 
-  /** This node takes over the state of another one. */
+  /** Called when another node's state replaces this node's. */
   replace(): void {
     this.replaced = true;
     this.acks.fail();
   }
 
-  /** Commits if that is due: after the present batch of deliveries, so that they share one fsync. */
+  /** Schedules a commit if one is due. It runs after the current batch of deliveries, so that they share one fsync. */
   proceed(): void {
     if (this.busy || this.written === this.position || !this.isWritable) return;
     if (!this.used && this.replaced) {
@@ -292,7 +298,10 @@ export class DurableState<T> implements Keeper, Disk {
     return this.ring !== undefined && this.epochs.writable && this.data.complete();
   }
 
-  /** Without a quorum provider, any node may start alone with an old state, and win. */
+  /**
+   * Whether a stale state is kept from winning. Without a quorum provider, any node may start alone with an old state,
+   * and win.
+   */
   private get isGoverned(): boolean {
     const { cluster, data } = this;
     return data.merged || this.custody !== undefined || (cluster.nodes?.length ?? 0) <= 1;
@@ -302,14 +311,14 @@ export class DurableState<T> implements Keeper, Disk {
     return this.cluster.agreement?.custody;
   }
 
-  /** Yields where the daemon may do its other work. */
+  /** Adds the stored records to the state, and yields regularly so that the daemon can do other work. */
   private *add(records: StoreRecord[], wire: number): Generator<undefined, void> {
     const { data } = this;
     const codec = data.codec(wire);
     const isCurrent = codec === data.codec(data.wire());
     data.clear?.();
     let work = 0;
-    // Each record is garbage as soon as the state has it.
+    // Popping lets each record be garbage collected as soon as the state has it.
     for (records.reverse(); records.length > 0;) {
       const [key, bytes] = records.pop()!;
       const entry = entryOf(codec, bytes);
@@ -346,7 +355,7 @@ export class DurableState<T> implements Keeper, Disk {
     return { format: FORMAT, wire: data.wire(), id, position, time: port.time, partial, log };
   }
 
-  /** Learns when the last write is acknowledged, whichever node has its caller. */
+  /** Advances the commit point once the last write is acknowledged, even if its caller is on another node. */
   private awaitAcknowledgement(): void {
     const { node, decision } = this.epochs;
     const { lastWrite, commit } = node.log;
@@ -438,7 +447,7 @@ export class DurableState<T> implements Keeper, Disk {
       this.flushing.shift()!.then();
   }
 
-  /** @param why undefined: this node can write */
+  /** Records and reports why this node cannot write. `why` is undefined if it can. */
   private setFailure(why: string | undefined): void {
     const { failure: before, ring, port } = this;
     this.failure = why;
@@ -450,7 +459,10 @@ export class DurableState<T> implements Keeper, Disk {
     this.showHealth();
   }
 
-  /** A node without a store may rely on the disks of the others. One with a store must not pass for a copy while that fails. */
+  /**
+   * Publishes the disk health. A node without a store may rely on the disks of the others, but a node whose store is
+   * failing must not appear to hold a copy.
+   */
   private showHealth(): void {
     const { possible } = this.acks;
     const why = this.failure ?? (possible ? undefined : 'too many members cannot write to their disks');
@@ -460,7 +472,7 @@ export class DurableState<T> implements Keeper, Disk {
   private heard(from: NodeId, position: number | undefined, direct: boolean): void {
     // A direct report may be older than the failure.
     if (direct && this.acks.isFailing(from)) return;
-    // This node's own disk may be too slow to ask at each commit.
+    // Also called here, because this node's own commits may be too slow to keep the commit point current.
     this.awaitAcknowledgement();
     this.acks.heard(from, position);
     this.showHealth();

@@ -14,39 +14,42 @@ export interface Candidate {
   readonly quorateIn: number;
   /** The agreed time of its state. */
   readonly time: number;
-  /** 1: it has accepted a later state than this one, and has not got it. */
+  /** 1 if the member has accepted a later state than this one, but has not received it. */
   readonly behind: number;
 }
 
-/** What ranks two states first, from the present release back to the first. The latest rule that all members know holds. */
+/**
+ * The rules for ranking two states, from the current release back to the first. The latest rule that all members know
+ * applies.
+ */
 export const RANKINGS = ['log', 'version', 'quorum', 'size'] as const;
 export type Ranking = (typeof RANKINGS)[number];
 
 export interface Outcome<C = Candidate> {
-  /** Undefined: all members have had the same state. */
+  /** The member whose state wins. Undefined if all members already have the same state. */
   readonly winner: C | undefined;
   readonly conflict?: Conflict;
 }
 
-/** What the members have said about their epochs in the present synchronisation. */
+/** The members' epoch reports in the current synchronisation. */
 export interface Ballots {
   readonly reports: Reports;
-  /** True: all members with the engine have reported. */
+  /** Whether all members that run the engine have reported. */
   readonly unanimous: boolean;
-  /** True: all of them match logs. */
+  /** Whether all those members run a release with log matching. */
   readonly matchesLogs: boolean;
 }
 
 /**
- * Chooses the state that all members take over after a change of the ring, whichever way it travels then. All members get the
- * announcements in the same order, so all choose alike. They do not wait for members without the engine.
+ * Chooses the state that all members adopt after a ring change, however it is then transferred. All members receive the
+ * announcements in the same order, so all choose the same state. They do not wait for members without the engine.
  */
 export class Election<C extends Candidate> {
-  /** True: the state differs from that with which every node starts. */
+  /** Whether the state differs from the initial state. */
   changed = false;
-  /** The ring on which this node has got its state. */
+  /** The ring on which this node last agreed on its state. */
   agreed: RingId = { representative: 0, sequence: 0 };
-  /** Of the present synchronisation. Undefined: none is running. */
+  /** The view of the current synchronisation. Undefined if none is running. */
   view: SyncView | undefined;
   candidates: C[] = [];
   /** The members that have stayed together with this node since {@link agreed}. */
@@ -63,12 +66,12 @@ export class Election<C extends Candidate> {
     return { agreed, lowest: together[0] ?? me, size: changed ? together.length : 0 };
   }
 
-  /** False: there is no new member. Every member knows that, and none announces anything. */
+  /** Whether the ring has a new member. If not, every member knows that, and none announces anything. */
   get isNeeded(): boolean {
     return this.view?.members.some((node) => node !== this.me && !this.together.includes(node)) ?? false;
   }
 
-  /** This node has a state before its first ring. */
+  /** Records that this node has loaded a state before its first ring. */
   loaded(): void {
     this.changed = true;
     this.together = [this.me];
@@ -80,7 +83,10 @@ export class Election<C extends Candidate> {
     this.together = this.together.filter((node) => node === this.me || view.transitional.includes(node));
   }
 
-  /** True: the members have this node's announcement. @param send returns false if there is no room */
+  /**
+   * Sends this node's announcement once. Returns true when it has been delivered.
+   * @param send returns false if the send queue is full
+   */
   announce(send: () => boolean): boolean {
     if (!this.sent) this.sent = send();
     return this.candidates.some(({ node }) => node === this.me);
@@ -90,13 +96,16 @@ export class Election<C extends Candidate> {
     return this.view !== undefined && sameRing(ring, this.view.ring);
   }
 
-  /** The best of the candidates so far. */
+  /** Returns the best candidate so far. */
   leader(ranking: Ranking): C | undefined {
     const [first, ...others] = this.candidates;
     return others.reduce((a, b) => (this.beats(b, a!, ranking) ? b : a), first);
   }
 
-  /** @param fallback holds if a member has no epochs */
+  /**
+   * Chooses the winner.
+   * @param fallback the ranking that applies if a member's release has no epochs
+   */
   decide(fallback: Ranking): Outcome<C> {
     const { reports, unanimous, matchesLogs } = this.ballots;
     if (!matchesLogs) return { winner: this.leader(unanimous ? 'version' : fallback) };
@@ -112,7 +121,7 @@ export class Election<C extends Candidate> {
     this.sent = false;
   }
 
-  /** This node has the state of these members. */
+  /** Records that this node now shares its state with the members of this view. */
   adopt({ ring, members }: View): void {
     this.agreed = ring;
     this.together = members;
@@ -129,7 +138,7 @@ export class Election<C extends Candidate> {
   }
 }
 
-/** The members that take part after an election. */
+/** Returns the view without the members that the election has excluded. */
 export function included({ ring, members }: View, { conflict }: Outcome): View {
   return { ring, members: members.filter((node) => conflict?.excluded.includes(node) !== true) };
 }

@@ -6,7 +6,9 @@ import { f64, safeU64, u32 } from '../codec/scalars.js';
 import { struct } from '../codec/struct.js';
 import { Ring, Side } from './sides.js';
 
-/** The functions of the engine's service that `replicateEntries` uses. Each message names the ring for which it was sent. */
+/**
+ * The message ids of `replicateEntries` within the engine's service. Each message names the ring for which it was sent.
+ */
 export const MessageId = {
   announce: 0xfffe,
   parts: 0xffff,
@@ -16,8 +18,8 @@ export const MessageId = {
 } as const;
 
 /**
- * What a node has. `behind` is 1 if it has not got the state of the last ring yet: the rest then describes what it had before.
- * `some` is 1 if it has entries that the others may have, too.
+ * Describes a node's state. `behind` is 1 if the node has not received the last ring's state yet: the other fields then
+ * describe its previous state. `some` is 1 if it has entries that the others may have too.
  */
 export const Announcement = struct({
   ring: Ring,
@@ -32,7 +34,7 @@ export type Announcement = Infer<typeof Announcement>;
 /** A part of entry `index`, which has `total` bytes. */
 const Part = struct({ index: u32, total: u32, offset: u32, size: u32, data: bytes('size') });
 export type Part = Infer<typeof Part>;
-/** `count`: the number of all entries. */
+/** A batch of parts. `count` is the total number of entries in the transfer. */
 export const Parts = struct({ ring: Ring, count: u32, parts: list(Part) });
 export type Parts = Infer<typeof Parts>;
 
@@ -41,7 +43,7 @@ export const Digests = struct({ ring: Ring, count: u32, first: u32, digests: res
 export type Digests = Infer<typeof Digests>;
 export const DIGEST = 16;
 
-/** Entries that a node does not have: those from `from` on, up to but not including `to`. */
+/** The entries that a node lacks, as half-open index ranges [`from`, `to`). */
 export const Missing = struct({ ring: Ring, ranges: list(struct({ from: u32, to: u32 })) });
 export type Missing = Infer<typeof Missing>;
 
@@ -56,7 +58,7 @@ export function encoded<T>(codec: Codec<T>, value: T): Uint8Array {
 
 export const Framed = struct({ size: u32, data: bytes('size') });
 
-/** Each entry behind its size. */
+/** Yields each entry, encoded with a length prefix. */
 export function* framed<T>(codec: Codec<T>, entries: readonly T[]): Iterable<Uint8Array> {
   for (const entry of entries) yield encoded(Framed, { data: encoded(codec, entry) });
 }

@@ -13,25 +13,25 @@ import {
 } from './entry-messages.js';
 import { scratchEncoder } from './scratch-encoder.js';
 
-/** Entries, and bytes of entries, that one step handles. */
+/** The maximum number of entries, and of entry bytes, per step. */
 const AT_ONCE = 1000;
 const BYTES_AT_ONCE = 256 * 1024;
-/** Ranges in one message. */
+/** The maximum number of ranges in one message. */
 const MOST_RANGES = 4000;
 
-/** The work that `ReplicatedEntries.add` has left to do. */
+/** Returns the remaining steps if `ReplicatedEntries.add` returned a generator. */
 export function stepsOf(added: unknown): Iterable<undefined> {
   return isGeneratorObject(added) ? (added as Generator<undefined>) : [];
 }
 
-/** Collects the entries of another member, and puts them into the state in their order. */
+/** Collects another member's entries, and adds them to the state in order. */
 export class EntryReceiver<T> {
-  /** By number, the entries that this node has. */
+  /** The entries that this node has so far, by index. The array may be sparse. */
   readonly entries: T[] = [];
-  /** The number of all entries. Undefined: not known yet. */
+  /** The total number of entries. Undefined until the sender's first message. */
   private count: number | undefined;
   private readonly digests: string[] = [];
-  /** The parts of a long entry that have come. */
+  /** The parts received so far of an entry that spans several messages. */
   private long: { readonly index: number; readonly parts: Uint8Array[]; size: number } | undefined;
 
   /**
@@ -66,7 +66,10 @@ export class EntryReceiver<T> {
     }
   }
 
-  /** @param digests the sender tells the digests first */
+  /**
+   * Runs the transfer in steps.
+   * @param digests whether the sender sends the digests first
+   */
   *receive(digests: boolean): Generator<undefined, void> {
     if (digests) yield* this.findMissing();
     while (this.count === undefined) yield;
@@ -81,7 +84,7 @@ export class EntryReceiver<T> {
     }
   }
 
-  /** Takes over the entries that this node has already, and asks for the others. */
+  /** Reuses the entries that this node already has, and requests the others. */
   private *findMissing(): Generator<undefined, void> {
     const { cluster, ring, digests, entries } = this;
     const known = yield* this.ownDigests();
@@ -117,7 +120,7 @@ export class EntryReceiver<T> {
     return known;
   }
 
-  /** The bytes of an entry, with this part of it as the last one. Undefined: more parts follow. */
+  /** Reassembles an entry. Returns its bytes after the last part, and undefined before. */
   private whole({ index, total, offset, data }: Part): Uint8Array | undefined {
     if (data.length === total) return data.slice();
     if (offset === 0) this.long = { index, parts: [], size: 0 };

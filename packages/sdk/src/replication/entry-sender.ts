@@ -13,19 +13,19 @@ import {
 } from './entry-messages.js';
 import { scratchEncoder } from './scratch-encoder.js';
 
-/** Bytes of entries in a message, and the most entries in it. */
+/** The maximum entry bytes, and the maximum number of entries, in one message. */
 const MESSAGE_SIZE = 64 * 1024;
 const MOST_IN_MESSAGE = 1000;
-/** Messages that this node has sent and not received yet. If there were more, those of programs would wait behind them. */
+/** The maximum number of messages in flight. More would delay the messages of programs. */
 const MOST_UNDERWAY = 4;
 const HASHED_BYTES_AT_ONCE = 256 * 1024;
 
-/** Sends entries to the members that lack them. Between two steps the daemon does its other work. */
+/** Sends entries to the members that lack them, in steps between which the daemon does other work. */
 export class EntrySender<T> {
   private underway = 0;
   private wanted: { from: number; to: number }[] = [];
   private readonly sent: Uint8Array;
-  /** An entry of which a part was sent. */
+  /** The entry that is partly sent. */
   private current: { readonly index: number; readonly data: Uint8Array; offset: number } | undefined;
 
   constructor(
@@ -37,7 +37,7 @@ export class EntrySender<T> {
     this.sent = new Uint8Array(entries.length);
   }
 
-  /** A message of this sender was delivered. */
+  /** Called when one of this sender's messages is delivered. */
   arrived(): void {
     this.underway--;
   }
@@ -46,12 +46,15 @@ export class EntrySender<T> {
     for (const { from, to } of ranges) this.wanted.push({ from, to: Math.min(to, this.entries.length) });
   }
 
-  /** @param digests the others have entries, too, and say which ones they lack when they know the digests */
+  /**
+   * Runs the transfer in steps.
+   * @param digests whether to send digests first, so that receivers request only the entries that they lack
+   */
   *send(digests: boolean): Generator<undefined, void> {
     if (digests) yield* this.sendDigests();
     else {
       this.wanted.push({ from: 0, to: this.entries.length });
-      // If there is no entry, the others have to know that.
+      // The receivers need the count even if there are no entries.
       yield* this.post(MessageId.parts, Parts, this.message([]));
     }
     for (;;) {
@@ -99,7 +102,7 @@ export class EntrySender<T> {
     return parts;
   }
 
-  /** All members hear each entry, so it is sent once, whoever wants it. */
+  /** Entries are multicast, so each is sent once, however many members request it. */
   private nextEntry(): EntrySender<T>['current'] {
     for (let [range] = this.wanted; range !== undefined; [range] = this.wanted) {
       while (range.from < range.to) {

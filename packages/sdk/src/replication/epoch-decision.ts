@@ -20,33 +20,34 @@ import { Flag, has, longestList, type Report } from './report.js';
 /** Why a ring begins an epoch. `reset`: the latest state was in memory only, and is gone. */
 export type StartReason = 'founded' | 'continued' | 'reset' | 'forced';
 
-/** What all members know alike at the end of a synchronisation. */
+/** The facts that all members share at the end of a synchronisation. */
 export interface Round extends Peers {
   readonly view: View;
   /** The members that run the engine. */
   readonly speakers: readonly NodeId[];
   readonly reports: Map<NodeId, Report>;
-  /** The member whose state all take over. Undefined: all have had the same. */
+  /** The member whose state all adopt. Undefined if all already have the same state. */
   readonly winner: { readonly node: NodeId; readonly quorateIn: number } | undefined;
 }
 
 /**
- * Decides whether one ring may accept writes, and who the voters are. It depends on the reports only, which all members get in the
- * same order, so all decide alike. docs/replication.md explains the rules, and test/model/ checks them.
+ * Decides whether one ring may accept writes, and who the voters are. It depends on the reports only, which all members
+ * get in the same order, so all reach the same decision. docs/replication.md explains the rules, and test/model/ checks
+ * them.
  *
- * An epoch is writable when a majority of the voters has saved it. So any later majority knows of it, and waits until a member has
- * its state (Liskov and Cowling, Viewstamped Replication Revisited, 4.2 and 4.3).
+ * An epoch is writable when a majority of the voters has saved it. So any later majority knows of it, and waits until a
+ * member has its state (Liskov and Cowling, Viewstamped Replication Revisited, 4.2 and 4.3).
  */
 export class EpochDecision {
-  /** The latest that any member knows. Undefined: nobody knows of one. */
+  /** The latest configuration that any member knows. Undefined if none knows one. */
   config: EpochConfig | undefined;
-  /** The state that the members have or are getting. Undefined: an empty one. */
+  /** The version of the state that the members have or are receiving. Undefined for an empty state. */
   version: StateVersion | undefined;
-  /** {@link version} before this ring's epoch. */
+  /** The value of {@link version} before this ring's epoch began. */
   readonly source: StateVersion | undefined;
-  /** Undefined: the ring has not begun an epoch. */
+  /** Why the ring began an epoch. Undefined until it has. */
   reason: StartReason | undefined;
-  /** True: enough members have saved the epoch. */
+  /** Whether enough members have saved the epoch. */
   writable = false;
   /** The members whose votes count. The others are learners. */
   readonly voting = new Set<NodeId>();
@@ -67,7 +68,7 @@ export class EpochDecision {
     this.advance();
   }
 
-  /** A later report of a member. */
+  /** Applies a report that a member sends after the synchronisation. */
   take(from: NodeId, report: Report): void {
     if (!this.reports.has(from)) return;
     this.reports.set(from, report);
@@ -78,7 +79,7 @@ export class EpochDecision {
     this.advance();
   }
 
-  /** The nodes that may have a later state. Members of the last epoch may have it without being voters. */
+  /** The absent nodes that may have a later state. Members of the last epoch may have it without being voters. */
   get absent(): readonly NodeId[] {
     const { voters = [], next = [] } = this.config ?? {};
     const listed = this.all.flatMap((report) => report.listed);
@@ -87,39 +88,40 @@ export class EpochDecision {
     return [...all].filter((node) => !this.isPresent(node)).sort((a, b) => a - b);
   }
 
-  /** The members that have not saved the present step. */
+  /** The members that have not saved the current configuration step. */
   get unsaved(): readonly NodeId[] {
     const step = this.config?.step ?? 0;
     return [...this.reports].filter(([, { saved }]) => saved < step).map(([node]) => node);
   }
 
-  /** True: a member without a vote of its own can make a minority of the voters quorate. */
+  /** Whether a member without a vote of its own can make a minority of the voters quorate. */
   get hasWitness(): boolean {
     return this.round.corosync.length > 0;
   }
 
-  /** True: most of the next voters are new, and could not go on without the present ones yet. */
+  /** Whether most of the next voters are new, and could not yet continue without the current voters. */
   get awaitsNewVoters(): boolean {
     const { next = [] } = this.config ?? {};
     return next.length > 0 ? this.needsCatchUp(next) : this.catchingUp;
   }
 
-  /** False: the rules are those of an earlier release, for which the invariants do not hold. */
+  /** Whether the invariants are asserted. They do not hold under the rules of an earlier release. */
   get isChecked(): boolean {
     return true;
   }
 
-  /** True: the quorum provider alone decides. */
+  /** Whether the quorum provider alone decides if the ring is writable. */
   get withoutEpochs(): boolean {
     return false;
   }
 
   /**
-   * The version of a member's state after so many messages of this ring. The next epoch may acknowledge the last ones, so the
-   * members that it leaves out must not drop them when they meet.
+   * Returns the version of a member's state after `messages` messages on this ring. The next epoch may acknowledge the
+   * last of them, so the members that it leaves out must not drop them when they meet.
    */
   versionAfter(messages: number): StateVersion | undefined {
-    // That takes three members. The two halves of a smaller cluster are ranked by their logs, which earlier releases report too.
+    // That case needs three members. The two halves of a smaller cluster are ranked by their logs, which earlier
+    // releases report too.
     if (this.reason === undefined || this.reports.size < 3) return this.version;
     // A member of an earlier release would always seem to lag.
     const counts = this.all.every((report) => has(report, Flag.countsMessages));
@@ -134,7 +136,7 @@ export class EpochDecision {
     return has(this.reports.get(node), flag);
   }
 
-  /** Do these members have a majority, with the votes that were delegated to them? */
+  /** Whether `nodes` hold a majority of the votes, including those delegated to them. */
   isMajority(nodes: ReadonlySet<NodeId>): boolean {
     if (this.config === undefined) return false;
     const more = represented(this.config, nodes, this.reports);
@@ -145,7 +147,10 @@ export class EpochDecision {
     return [...this.reports.values()];
   }
 
-  /** Without a state, nothing tells which of several histories is the cluster's. So the members of each count. */
+  /**
+   * The members of the last epoch. Without a state, nothing shows which of several histories is the cluster's, so the
+   * members of each count.
+   */
   protected get lastMembers(): readonly NodeId[] {
     const { config, version } = this;
     const known = version === undefined ? this.all.flatMap((report) => report.config) : [];
@@ -158,7 +163,7 @@ export class EpochDecision {
     return version !== undefined && config !== undefined && compareEpochs(version.id, config.id) >= 0;
   }
 
-  /** A member without the engine is absent, unless it cannot have its state. */
+  /** A member that does not run the engine counts as absent, unless it cannot have the engine's state. */
   protected isPresent(node: NodeId): boolean {
     const { view, corosync, suspended } = this.round;
     if (this.reports.has(node) || corosync.includes(node)) return true;
@@ -174,7 +179,7 @@ export class EpochDecision {
     return best(own, compareVersions);
   }
 
-  /** Undefined: the ring has to wait, for absent nodes or for an operator. */
+  /** Returns why an epoch may begin, or undefined if the ring must wait for absent nodes or for an operator. */
   protected startReason(): StartReason | undefined {
     const { config, version, voting } = this;
     const everybody = this.absent.length === 0;
@@ -266,21 +271,25 @@ export class EpochDecision {
   }
 
   /**
-   * The folder of a trial cluster has a majority of its own voters. A member that is none of them, and cannot show its files, may have
-   * the real history. After a force, an operator has chosen this one.
+   * Whether the history may be that of a trial cluster, whose folder has a majority of its own voters. A member that is
+   * not one of them, and cannot report its files, may have the real history. After a force, an operator has chosen this
+   * history.
    */
   private mayBeForeign({ id, voters, next }: EpochConfig, listed: readonly NodeId[]): boolean {
     const hasStranger = this.round.suspended.some((node) => !voters.includes(node) && !next.includes(node));
     return hasStranger && id.generation === 0 && !most(listed, (node) => this.isPresent(node));
   }
 
-  /** After a restart, new voters that have saved nothing look like voters that have lost their files. */
+  /**
+   * Whether the new voters must save the state first. After a restart, new voters that have saved nothing would look
+   * like voters that have lost their files.
+   */
   private needsCatchUp(next: readonly NodeId[]): boolean {
     if (!this.some(Flag.durable) || !this.all.every((report) => has(report, Flag.catchesUp))) return false;
     return !most(next, (node) => this.config!.voters.includes(node));
   }
 
-  /** Each acknowledged durable write is in one of the stores here, although none of them has seen the last epoch. */
+  /** Whether each acknowledged durable write is in a member's store, although no store has seen the last epoch. */
   private hasAllCommits(config: EpochConfig, everybody: boolean, trusted: boolean): boolean {
     const votes = (node: NodeId): boolean => this.voting.has(node);
     if (this.version === undefined) return false;
@@ -292,8 +301,8 @@ export class EpochDecision {
   }
 
   /**
-   * A write is acknowledged when all members have it. So there was none in an epoch that one of its members has never seen begin,
-   * and the state with which it began is still the latest.
+   * Whether the epoch has no acknowledged write, so that the state with which it began is still the latest. An
+   * acknowledgement needs all members, so that is the case if one of them never saw the epoch begin.
    */
   private neverWritten({ id, members, source }: EpochConfig, version: StateVersion): boolean {
     if (compareEpochs(version.id, id) >= 0 || version.id.epoch < source) return false;
@@ -344,7 +353,8 @@ export class EpochDecision {
       delegations: kept ? renewed(kept, this.voting, reports) : [],
     };
     this.version = { id, origin: Origin.memory, position: 0 };
-    // Otherwise a node that is back votes only when the epoch is confirmed: until then its delegate may still vote for it elsewhere.
+    // Otherwise a returning node votes only once the epoch is confirmed: until then its delegate may still vote for it
+    // on another ring.
     if (kept === undefined) this.promoteLearners();
   }
 

@@ -9,7 +9,7 @@ import { Flag } from './report.js';
 const FORMAT = 1;
 const Content = extended(struct({ format: u32, flags: u32, config: EpochConfig }), 'stored', EpochId);
 
-/** What a node keeps in its folder, as Raft's hard state. Its store has reached epoch `stored` at least. */
+/** What a node persists in its folder, like Raft's hard state. Its store has reached at least epoch `stored`. */
 export type HardState = Omit<Infer<typeof Content>, 'format'>;
 
 export function fileOf(state: HardState): Uint8Array {
@@ -17,7 +17,7 @@ export function fileOf(state: HardState): Uint8Array {
   return Buffer.concat([digestOf(content), content]);
 }
 
-/** Undefined: the file is damaged, or has a later format. */
+/** Decodes a hard state file. Returns undefined if it is damaged or has a later format. */
 export function hardStateOf(file: Uint8Array): HardState | undefined {
   const content = file.subarray(DIGEST);
   if (Buffer.compare(digestOf(content), file.subarray(0, DIGEST)) !== 0) return undefined;
@@ -25,7 +25,10 @@ export function hardStateOf(file: Uint8Array): HardState | undefined {
   return state?.format === FORMAT ? state : undefined;
 }
 
-/** False: this file says that the state was never written to, so another history replaces it without a conflict. */
+/**
+ * Returns false if the file shows that the state was never written to, so that another history can replace it without a
+ * conflict.
+ */
 export function mayHaveWrites(file: Uint8Array): boolean {
   const state = hardStateOf(file);
   return state === undefined || (state.flags & (Flag.used | Flag.durable)) !== 0;

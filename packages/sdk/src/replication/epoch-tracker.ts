@@ -17,42 +17,42 @@ import { giveUp, preserve, type Disk, type Transfer } from './replacement.js';
 import { Flag, REPORT, Report, flagsOf, isVolatile } from './report.js';
 import { on } from './sync-delivery.js';
 
-/** How long requests wait for the disks of the members, before they are refused. */
+/** How long requests wait for the members to save a new epoch before they are refused. */
 const DISK_TIMEOUT_MS = 5000;
 const SAVE_RETRY_MS = 1000;
 const SEND_RETRY_MS = 10;
-/** A change of one of these flags is worth another report. */
+/** A change of one of these flags triggers another report. */
 const REPORTED = Flag.quorate | Flag.lenient | Flag.timedOut | Flag.forces | Flag.leaving | Flag.delegates;
 const NO_PEERS: Peers = { corosync: [], suspended: [], retired: [] };
 
-/** The state of a node that goes on under another id. */
+/** The state that a node carries over when it rejoins under another id. */
 interface Carried extends Knowledge {
-  /** Undefined: it has never changed. */
+  /** The encoded state. Undefined if it has never changed. */
   readonly parts: readonly Uint8Array[] | undefined;
   readonly wire: number;
   readonly time: number;
 }
 
 /**
- * One node's part in the epochs of an engine: it reports its {@link NodeState} to the members, follows their
- * {@link EpochDecision}, and tells the executive whether the engine may accept writes.
+ * One node's side of an engine's epoch protocol. It reports its {@link NodeState} to the members, applies their {@link
+ * EpochDecision}, and informs the executive whether the engine may accept writes.
  */
 export class EpochTracker implements Custodian, Ballots {
   readonly delivery: SyncDelivery = on(REPORT, Report, (message, from) => this.reported(message, from));
   readonly node: Readonly<NodeState>;
-  /** Of the state that this node has or is getting. */
+  /** The log of the state that this node has or is receiving. */
   log: RingLog;
-  /** Undefined: the state is not durable. */
+  /** The stored state. Undefined if the state is not durable. */
   disk: Disk | undefined;
-  /** The members whose code does not make the state durable, and which so never report a disk. */
+  /** The members whose version of the engine is not durable. They never send disk reports. */
   volatile: readonly NodeId[] = [];
-  /** Of the synchronisation that is running. */
+  /** The reports of the synchronisation in progress. */
   reports = new Map<NodeId, Report>();
-  /** Of the ring that was synchronised last. Undefined: it has ended, or has excluded this node. */
+  /** The decision for the last synchronised ring. Undefined if that ring has ended, or has excluded this node. */
   decision: EpochDecision | undefined;
   private view: View | undefined;
   private cluster!: Cluster;
-  /** Undefined: the engine has no epochs. */
+  /** The executive's port for votes and epochs. Undefined if the engine has no epochs. */
   private custody: Custody | undefined;
   private incarnation = 0;
   private timedOut = false;
@@ -60,15 +60,18 @@ export class EpochTracker implements Custodian, Ballots {
   private exclusion: 'none' | 'excluded' | 'givingUp' = 'none';
   private leaving: HandOver | undefined;
   private wasWithoutEpochs = false;
-  /** Messages since the last look, without housekeeping. */
+  /** The number of messages since the last {@link countWrites}, not counting housekeeping. */
   private writes = 0;
-  /** Of the ring's regular configuration. Those of the transitional one may follow a gap. */
+  /**
+   * The number of messages delivered in the ring's regular configuration. Those of the transitional one may follow a
+   * gap.
+   */
   private messages = 0;
-  /** The state has changed in a ring without a majority, and no majority has taken it over since. */
+  /** Whether the state has changed on a ring without a majority, and no majority has adopted it since. */
   private changedInMinority = false;
-  /** The last report on this ring, as text. */
+  /** A summary of the last report sent on this ring, to suppress duplicates. */
   private sent = '';
-  /** What the file has or is about to have, and the last step of this ring's epoch that is on the disk. */
+  /** The hard state that is saved or being saved. `saved` is the last step of this ring's epoch that is on disk. */
   private filed: HardState | undefined;
   private saved = 0;
   private timers!: Readonly<Record<'founding' | 'disks' | 'retry' | 'writes', Timer>>;
@@ -102,7 +105,7 @@ export class EpochTracker implements Custodian, Ballots {
     return this.decision?.round.speakers ?? this.custody?.speakers ?? this.cluster.view.members;
   }
 
-  /** As `Cluster.quorateIn`, without the rings that had quorum and were not writable. */
+  /** Like `Cluster.quorateIn`, but ignores rings that had quorum and were not writable. */
   get quorateIn(): number {
     const byProvider = this.custody === undefined || this.wasWithoutEpochs;
     return (byProvider ? this.cluster.quorateIn : this.node.version?.id.epoch) ?? 0;
@@ -116,7 +119,9 @@ export class EpochTracker implements Custodian, Ballots {
     return this.custody?.recovery?.peers !== undefined;
   }
 
-  /** @param governed false for a state that is merged: it loses nothing, whoever writes */
+  /**
+   * @param governed whether the state needs epochs. A merged state does not: it loses nothing, whichever side writes
+   */
   connect(cluster: Cluster, governed: boolean): void {
     this.cluster = cluster;
     const custody = governed ? cluster.agreement?.custody : undefined;
@@ -168,7 +173,7 @@ export class EpochTracker implements Custodian, Ballots {
     this.node.import(known);
   }
 
-  /** A message is about to change the state. */
+  /** Called before a message changes the state. */
   delivered(): void {
     this.log.delivered();
     if (this.custody?.regular === true) this.messages++;
@@ -196,7 +201,7 @@ export class EpochTracker implements Custodian, Ballots {
     this.timers.disks.stop();
   }
 
-  /** Sends the report of this synchronisation, once. False: there is no room yet. */
+  /** Sends this synchronisation's report once. Returns false if the send queue is full. */
   announce(): boolean {
     return this.view === undefined || this.sent !== '' || this.report(this.view);
   }
@@ -206,8 +211,9 @@ export class EpochTracker implements Custodian, Ballots {
   }
 
   /**
-   * The members have chosen a state. Call it before the state is replaced. False: this node takes no part, and keeps its state.
-   * @param kept this node has the state that has won
+   * Applies the election's outcome. Call it before the state is replaced. Returns false if this node takes no part and
+   * keeps its state.
+   * @param kept whether this node already has the winning state
    */
   admit({ winner, conflict }: Outcome, kept: boolean): boolean {
     const { custody, node, transfer, disk } = this;
@@ -224,7 +230,7 @@ export class EpochTracker implements Custodian, Ballots {
       preserve({ custody, transfer, disk }, own, theirs, this.changedInMinority)
     ) {
       this.changedInMinority &&= kept;
-      // Alone, this node learns nothing about its conflict.
+      // A ring without a majority of the nodelist does not show that the conflict is resolved.
       node.setExcluded(node.excluded && kept && !this.hasMajorityOfList(own));
       this.exclusion = 'none';
       custody.recovery?.exclude(undefined);
@@ -234,7 +240,7 @@ export class EpochTracker implements Custodian, Ballots {
     return false;
   }
 
-  /** Follows {@link admit}, when the transfer knows which members are loading. */
+  /** Creates the ring's decision. Call it after {@link admit}, once the transfer knows which members are loading. */
   activate({ winner, conflict }: Outcome): void {
     const { view, custody } = this;
     if (view === undefined || custody === undefined) return;
@@ -255,7 +261,7 @@ export class EpochTracker implements Custodian, Ballots {
     this.follow(this.decision, { reason: undefined, writable: false });
   }
 
-  /** This node has the state of the ring. */
+  /** Called when this node has the ring's complete state. */
   completed(): void {
     if (this.decision !== undefined) this.node.adopt(this.decision.version, this.log);
   }
@@ -307,7 +313,10 @@ export class EpochTracker implements Custodian, Ballots {
     return this.disksAreLate || (heard && staying.some((member) => !decision.unsaved.includes(member)));
   }
 
-  /** Writes the hard state if it has changed. @param lost true: the file may be gone */
+  /**
+   * Writes the hard state if it has changed.
+   * @param lost whether the file may be gone, which forces the write
+   */
   save(lost: boolean = false): void {
     if (lost) this.filed = undefined;
     const { decision, filed, timers } = this;
@@ -325,7 +334,7 @@ export class EpochTracker implements Custodian, Ballots {
           this.saved = Math.max(this.saved, step);
           this.changed();
         };
-        // A majority of the next voters must have what a majority of the present ones has acknowledged.
+        // A majority of the next voters must have what a majority of the current voters has acknowledged.
         if (step > 1 && this.disk !== undefined) this.disk.flush(confirm);
         else confirm();
       } else if (this.filed === state) {
@@ -356,7 +365,7 @@ export class EpochTracker implements Custodian, Ballots {
     if (isNew && node.hardState) custody.save(fileOf(node.hardState), () => undefined);
     custody.recovery!.exclude(`it ${verdict.reason}`);
     custody.tell({ ...verdict, voters });
-    // Only its store has its own state in one piece.
+    // A transfer has begun to overwrite the state in memory, so only the store has a complete copy.
     if (this.disk?.canSetAside === false) custody.recovery!.restart('it loads its own state again');
   }
 
@@ -372,7 +381,7 @@ export class EpochTracker implements Custodian, Ballots {
     }
   }
 
-  /** Takes over what the members have decided. */
+  /** Applies the members' decision to this node. */
   private follow(decision: EpochDecision, before: Pick<EpochDecision, 'reason' | 'writable'>): void {
     const { nodeId } = this.cluster;
     const custody = this.custody!;
@@ -393,7 +402,7 @@ export class EpochTracker implements Custodian, Ballots {
     this.changed();
   }
 
-  /** False: there is no room. */
+  /** Multicasts a report if anything has changed. Returns false if the send queue is full. */
   private report({ ring }: View): boolean {
     const { incarnation, saved, timedOut, forces, node } = this;
     const custody = this.custody!;
@@ -419,7 +428,7 @@ export class EpochTracker implements Custodian, Ballots {
       wall: Math.max(0, Math.floor(custody.wall())),
       version: node.version ? [node.version] : [],
       config: node.config ? [node.config] : [],
-      // In memory the log only decides between two sides that were quorate at once.
+      // For a state in memory, the log only breaks a tie between two sides that were quorate at once.
       log:
         this.sent === '' && (this.disk !== undefined || !custody.byMajority) ? node.log.summary : undefined,
     };
@@ -433,7 +442,7 @@ export class EpochTracker implements Custodian, Ballots {
   }
 }
 
-/** The log of the state that has won, continued on this ring. */
+/** Returns the winning state's log, continued on this ring. */
 function logOf({ view, reports, winner }: Pick<Round, 'view' | 'reports' | 'winner'>): RingLog {
   const all = [...reports.values()];
   const { sequence } = view.ring;

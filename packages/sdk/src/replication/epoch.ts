@@ -4,8 +4,8 @@ import { safeU64, u32 } from '../codec/scalars.js';
 import { struct } from '../codec/struct.js';
 
 /**
- * Names an epoch, which is Raft's term. `founded` (milliseconds since 1970) and `nonce` identify the history that it belongs to.
- * `generation` rises with each force. docs/replication.md defines all terms of this folder.
+ * Identifies an epoch, which is Raft's term. `founded` (milliseconds since 1970) and `nonce` identify the history that
+ * it belongs to. `generation` rises with each force. docs/replication.md defines all terms of this folder.
  */
 export const EpochId = struct({ founded: safeU64, epoch: safeU64, nonce: u32, generation: u32 });
 export type EpochId = Infer<typeof EpochId>;
@@ -23,8 +23,8 @@ export function compareEpochs(a: EpochId, b: EpochId): number {
 }
 
 /**
- * `delegate` votes for `voter`, which has left in order and has no disk. `incarnation` is not 0 once the voter is back: the vote
- * then counts only together with that process, which may vote by itself by now.
+ * `delegate` casts the vote of `voter`, which has no disk and has left gracefully. `incarnation` is set once the voter
+ * is back: the vote then counts only on a ring with that incarnation, which may be voting for itself by now.
  */
 const Delegation = struct({ voter: u32, delegate: u32, incarnation: u32 });
 export type Delegation = Infer<typeof Delegation>;
@@ -32,12 +32,15 @@ export type Delegation = Infer<typeof Delegation>;
 /** What the members of an epoch have agreed on. */
 export const EpochConfig = struct({
   id: EpochId,
-  /** The epoch of the state with which this epoch began, and with which this generation began. 0: an empty or restored one. */
+  /**
+   * The epoch of the state with which this epoch began (`source`), and with which this generation began (`fork`). 0 for
+   * an empty or restored state.
+   */
   source: safeU64,
   fork: safeU64,
   /** Counts the changes within the epoch, from 1. */
   step: u32,
-  /** 1: the ring had no majority of the voters, and relied on the quorum provider. */
+  /** 1 if the ring had no majority of the voters, and relied on the quorum provider. */
   minority: u32,
   memberCount: u32,
   voterCount: u32,
@@ -45,7 +48,7 @@ export const EpochConfig = struct({
   delegationCount: u32,
   members: list(u32, 'memberCount'),
   voters: list(u32, 'voterCount'),
-  /** Not empty during joint consensus: decisions then need a majority of both lists. */
+  /** The next voters. Not empty during joint consensus, when decisions need a majority of both lists. */
   next: list(u32, 'nextCount'),
   delegations: list(Delegation, 'delegationCount'),
 });
@@ -59,13 +62,13 @@ export function compareConfigs(a: EpochConfig, b: EpochConfig): number {
 export const Origin = { partialDisk: 0, disk: 1, memory: 2 } as const;
 
 /**
- * The complete state that a node has. `position` orders the states of one epoch and origin: it counts the changes of a store, or the
- * messages of a state in memory.
+ * The version of a node's complete state. `position` orders the states of one epoch and origin: it counts the changes
+ * in a store, or the messages applied to a state in memory.
  */
 export const StateVersion = struct({ id: EpochId, position: safeU64, origin: u32 });
 export type StateVersion = Infer<typeof StateVersion>;
 
-/** For a state that gets another epoch or origin, in which its count of messages means nothing. */
+/** Resets the message count, which means nothing once the state gets another epoch or origin. */
 export function withoutMessageCount(version: StateVersion): StateVersion {
   return version.origin === Origin.memory ? { ...version, position: 0 } : version;
 }
@@ -75,7 +78,7 @@ export function compareVersions(a: StateVersion | undefined, b: StateVersion | u
   return compareEpochs(a.id, b.id) || a.origin - b.origin || a.position - b.position;
 }
 
-/** The first of those that no other one beats. */
+/** Returns the maximum according to `compare`, and the first one in case of a tie. */
 export function best<T>(all: readonly T[], compare: (a: T, b: T) => number): T | undefined {
   return all.reduce<T | undefined>((a, b) => (a === undefined || compare(b, a) > 0 ? b : a), undefined);
 }

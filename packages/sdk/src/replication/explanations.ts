@@ -9,7 +9,7 @@ import { Flag, has, historyOf, longestList, type Report } from './report.js';
 export type Verdict = Omit<CustodyVerdict, 'voters'>;
 
 export function verdictOf(decision: EpochDecision, self: NodeId, disksAreLate: boolean): Verdict {
-  // A rollout must not take a new voter for a replacement of the present ones yet.
+  // A rollout must not yet treat a new voter as a replacement for the current ones.
   if (decision.writable && decision.awaitsNewVoters && !decision.config!.voters.includes(self))
     return {
       kind: 'writable',
@@ -22,7 +22,7 @@ export function verdictOf(decision: EpochDecision, self: NodeId, disksAreLate: b
     return { kind: disksAreLate ? 'waiting' : 'pending', reason };
   }
   if (!decision.some(Flag.quorate)) return { kind: 'pending', reason: 'waits for quorum' };
-  // This reads the nodelist of every member, which is too slow for each report of a large ring.
+  // `absent` reads the nodelist of every member, which is too slow to do for each report of a large ring.
   const { absent, config, reports, voting, round } = decision;
   const emptied = [...reports.keys()].filter(
     (node) => !voting.has(node) || !decision.says(node, Flag.stored),
@@ -57,7 +57,7 @@ export function verdictOfConflict({ supporters, others }: Conflict, me: NodeId, 
   return { kind: 'waiting', code: 'conflict', reason, force };
 }
 
-/** What the epoch that has just begun goes on without. Undefined: nothing. */
+/** Describes what was lost when the new epoch began. Returns undefined if nothing was. */
 export function lossOf(decision: EpochDecision): string | undefined {
   const { reason, source } = decision;
   if (reason === 'reset' && decision.some(Flag.used))
@@ -69,7 +69,10 @@ export function lossOf(decision: EpochDecision): string | undefined {
   return absent.length > 0 ? `goes on from the disks${without}: what was in memory only is gone` : undefined;
 }
 
-/** Undefined: the state that wins has every write that this node's state has acknowledged. */
+/**
+ * Explains why replacing this node's state loses writes. Returns undefined if the winner has all its acknowledged
+ * writes.
+ */
 export function whyDiscarded(own: Report, winner: Report, changedInMinority: boolean): string | undefined {
   const [ours, theirs] = [own.version[0]?.id, winner.version[0]?.id];
   if (ours === undefined || theirs === undefined) return undefined;

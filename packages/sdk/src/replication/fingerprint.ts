@@ -1,8 +1,8 @@
-/** Values that {@link fingerprintOfSample} visits, roughly. A few milliseconds. */
+/** The approximate number of values that {@link fingerprintOfSample} visits, which takes a few milliseconds. */
 export const SAMPLED = 50_000;
 /** Characters or bytes that cost as much as one value. */
 const PER_VALUE = 32;
-/** The least budget for an item of a collection that is sampled. */
+/** The minimum budget per item of a sampled collection. */
 const PER_ITEM = 16;
 
 const float = new Float64Array(1);
@@ -61,8 +61,8 @@ function unordered(value: unknown): number {
 }
 
 /**
- * A 32-bit hash of plain data, in its order, at a bounded cost. Of a collection that exceeds the budget it takes the size and
- * every nth item. `phase` selects which, so successive phases cover all of it.
+ * An order-sensitive 32-bit hash of plain data, at a bounded cost. If a collection exceeds the budget, only its size
+ * and every nth item are hashed. `phase` selects the items, so successive phases cover the whole collection.
  */
 export function fingerprintOfSample(state: unknown, phase: number): number {
   const path = new Set<unknown>();

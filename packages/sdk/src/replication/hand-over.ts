@@ -5,12 +5,12 @@ import { Flag } from './report.js';
 /** Decides when the others no longer need the state of a node that leaves. */
 export class HandOver {
   /**
-   * The members that had the state and were staying after this node had said that it leaves. Of nodes that leave together, the
-   * last in the order has none.
+   * The members that had the state and were staying after this node announced its leave. If all nodes leave together,
+   * the last one to announce it has no successor.
    */
   private readonly successors = new Set<NodeId>();
 
-  /** @param loading returns the members that are still getting the state */
+  /** @param loading returns the members that are still receiving the state */
   constructor(
     private readonly me: NodeId,
     private readonly loading: () => readonly NodeId[],
@@ -37,7 +37,7 @@ export class HandOver {
     return !loading.includes(this.me) && this.staying(decision).some((node) => loading.includes(node));
   }
 
-  /** True: no member stays with the state, and another node may come for it. */
+  /** Whether no remaining member has the state, while another node may still need it. */
   isLastCopy(decision: EpochDecision): boolean {
     this.follow(decision);
     const { speakers } = decision.round;

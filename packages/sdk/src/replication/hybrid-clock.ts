@@ -13,21 +13,27 @@ const READING = 0xfff1;
 const Reading = struct({ sequence: safeU64, remembered: safeU64, wall: f64, listed: u32 });
 type Reading = Infer<typeof Reading>;
 
-/** The scale of the ring ids of members without a folder: 32 ticks a second since the beginning of 2026. */
+/**
+ * The time scale, shared with the ring ids of members without a folder: 32 ticks per second since the start of 2026.
+ */
 const BEGINNING = 1_767_225_600_000;
 const TICK = 1000 / 32;
 const LAST_TICK = 2 ** 36;
-/** Ring sequences from here on come from some node's wall clock. Lower ones are counted. */
+/** Ring sequences from this value on derive from some node's wall clock. Lower ones are plain counters. */
 const FIRST_BY_CLOCK = 2 ** 26;
-/** Covers the rings whose value had not reached the disk, if the wall clock does not. */
+/**
+ * A safety margin for rings whose value never reached the disk, used if the wall clock is behind the remembered value.
+ */
 const UNSAVED = 1024;
-/** Milliseconds by which a clock may differ without a warning. A slow synchronisation adds to what is measured. */
+/** The clock skew that is tolerated without a warning. A slow synchronisation adds to the measured skew. */
 const MOST_SKEW = 10_000;
 
 export interface HybridClockOptions {
-  /** Its file in the state folder is `NAME_NODE.clock`. */
+  /** The clock's name. Its file in the state folder is `NAME_NODE.clock`. */
   readonly name: string;
-  /** The first version of the engine's messages that has this clock. Under an earlier one it shows the ring's id. */
+  /**
+   * The first wire version of the engine that has this clock. Under an earlier version, the clock returns the ring id.
+   */
   readonly since: number;
   readonly cluster: Cluster;
   readonly clock: Clock;
@@ -36,15 +42,16 @@ export interface HybridClockOptions {
 }
 
 /**
- * A hybrid logical clock that advances once per ring, from which an engine derives fencing tokens and versions. The members
- * agree on a value above all that any of them remembers, in memory or in its folder, and not below the median of their wall
- * clocks. So it never falls as long as one member remembers or the clocks are right, and one wrong clock does not move it.
+ * A hybrid logical clock that advances once per ring, from which an engine derives fencing tokens and versions. The
+ * members agree on a value above all that any of them remembers, in memory or in its folder, and not below the median
+ * of their wall clocks. So it never goes back as long as one member remembers or the clocks are right, and one wrong
+ * clock does not move it.
  */
 export class HybridClock {
   private readonly file: string;
   private remembered: number;
   private saved: number | undefined;
-  /** Undefined: the members have not agreed on a value. */
+  /** The agreed value. Undefined if the members have not agreed on one. */
   private agreed: RingId | undefined;
   private view: SyncView | undefined;
   private sent = false;
@@ -59,12 +66,15 @@ export class HybridClock {
     this.remembered = this.saved ?? numberIn(storage.read(`ringid_${cluster.nodeId}`)) ?? 0;
   }
 
-  /** Takes the place of the ring's id: `sequence` is the value. The same on all members at each place in the order. */
+  /**
+   * The clock's value in `sequence`, as a replacement for the ring id. All members see the same value at each point in
+   * the total order.
+   */
   get now(): RingId {
     return this.agreed ?? this.options.cluster.view.ring;
   }
 
-  /** Returns a synchroniser that also advances this clock, before `inner` is activated. It uses delivery 0xfff1. */
+  /** Returns a synchroniser that also advances this clock, before `inner` is activated. It uses message id 0xfff1. */
   around(inner: Synchroniser): Synchroniser {
     const heard = on(READING, Reading, (reading, from) => {
       if (reading.sequence === this.view?.ring.sequence) this.readings.set(from, reading);
@@ -95,7 +105,10 @@ export class HybridClock {
     if (isBehind) this.remembered += UNSAVED;
   }
 
-  /** The barrier of the synchronisation follows in the same order, so all members have all readings when they activate. */
+  /**
+   * Multicasts this node's reading. The synchronisation's barrier is ordered after it, so all members have all readings
+   * when they activate.
+   */
   private tell(): boolean {
     const { cluster, clock, since } = this.options;
     if (this.sent || cluster.wire < since) return true;
@@ -127,7 +140,7 @@ export class HybridClock {
 
   private remember(value: number): void {
     this.remembered = value;
-    // The file with the ring id has the lower values.
+    // The ring id file already covers values below FIRST_BY_CLOCK.
     if (this.saved !== undefined && value < FIRST_BY_CLOCK) return;
     this.saved = value;
     const { storage, log } = this.options;
@@ -152,7 +165,10 @@ function ticks(wall: number): number {
   return Math.max(0, Math.ceil((wall - BEGINNING) / TICK));
 }
 
-/** Of the clocks that have been set at all, or 0. Of two the earlier one counts: a jump ahead cannot be taken back. */
+/**
+ * Returns the median of the clocks that have been set, or 0. Of two middle values the earlier counts, because a jump
+ * ahead cannot be undone.
+ */
 function lowerMedian(walls: readonly number[]): number {
   const set = walls.filter((wall) => wall > BEGINNING).sort((a, b) => a - b);
   return set[(set.length - 1) >> 1] ?? 0;

@@ -9,7 +9,7 @@ import { Ring } from './sides.js';
 import { struct } from '../codec/struct.js';
 import { encoded } from './entry-messages.js';
 
-/** `number`: position of the write among those on its ring. `exists` 0: the key was deleted. */
+/** `number` is the position of the write among those on its ring. `exists` is 0 for a tombstone. */
 const Entry = struct({
   ring: Ring,
   number: safeU64,
@@ -22,38 +22,39 @@ const Entry = struct({
 type Entry = Infer<typeof Entry>;
 const Entries = struct({ entries: list(Entry) });
 
-/** After so many deletions the members check which of them every node knows. */
+/** After this many deletions, the members check which tombstones every node has seen. */
 const MANY_DELETED = 1000;
 
 const NOTHING = new Uint8Array(0);
 const utf8 = new TextDecoder();
 
 /**
- * A map that all members share, for engines that change it in their delivery handlers only. After a partition the
- * members keep the last write of each key. A write on a later ring is later; of two rings at the same time, the one
- * with the higher sequence counts as later, then the one with the higher representative. On one ring the order of
- * delivery decides. A write that knew of another one is always later than that.
+ * A replicated last-writer-wins map. Change it only in delivery handlers. After a partition the members keep the last
+ * write of each key. Writes are ordered by ring sequence, then by the ring's representative, and on one ring by
+ * delivery order. A write always wins over one that it could have seen.
  *
- * The map remembers a deleted key until all nodes of the nodelist know of the deletion, so that no part of the
- * cluster brings the key back. While a node is down, or if there is no nodelist, it remembers all of them: use few
- * keys then, or the same ones again. A replica outside the nodelist that was cut off can bring one back.
- * With a million different keys the snapshot comes near to its limit of 64 MiB;
- * above it the members cannot agree any more.
+ * The map keeps a tombstone for a deleted key until all nodes of the nodelist have seen the deletion, so that no
+ * partition brings the key back. While a node is down, or if there is no nodelist, it keeps all tombstones: use few
+ * keys then, or reuse them. A replica outside the nodelist that was cut off can bring a key back. With a million
+ * distinct keys the snapshot nears its limit of 64 MiB, above which the members can no longer synchronise.
  *
  * @example
  * readonly owners = new LastWriter(struct({ node: u32 }));
  * readonly sync = this.owners.sync;
  */
 export class LastWriter<V> {
-  /** The engine returns this as its own `sync`. */
+  /** The synchroniser to expose as the engine's `sync`. */
   readonly sync: Synchroniser;
   private readonly entries = new Map<string, Entry>();
   private cluster: Cluster | undefined;
   private ring: RingId = { representative: 0, sequence: 0 };
   private written = 0;
-  /** Deletions since this node last told the members how many writes it has seen. */
+  /** The number of deletions since this node last reported how many writes it has seen. */
   private deleted = 0;
-  /** For each member, the number of writes of this ring that it has reported; and the number that all have seen. */
+  /**
+   * The number of this ring's writes that each member has reported seeing. `heardByAll` is the minimum over the
+   * nodelist.
+   */
   private readonly heard = new Map<NodeId, number>();
   private heardByAll = 0;
 
@@ -89,23 +90,23 @@ export class LastWriter<V> {
     return entry?.exists ? this.valueOf(entry) : undefined;
   }
 
-  /** In ascending order of their UTF-16 units, which is the same on every member. */
+  /** Returns the keys, sorted by UTF-16 code units, so in the same order on every member. */
   keys(): readonly string[] {
     const existing = [...this.entries].filter(([, { exists }]) => exists);
     return existing.map(([key]) => key).sort();
   }
 
   /**
-   * Call it in a delivery handler only: then every member makes the same change at the same place in the order. The
-   * key must be well-formed text.
+   * Sets a key, which must be well-formed Unicode. Call it only in a delivery handler, so that every member makes the
+   * same change at the same point in the total order.
    */
   set(key: string, value: V): void {
     this.write(key, 1, encoded(this.codec, value));
   }
 
   /**
-   * As {@link set}. Deleting a key without a value counts as a write too: another part of the cluster may have set
-   * it.
+   * Deletes a key, under the rules of {@link set}. Deleting a missing key counts as a write too, because another
+   * partition may have set it.
    */
   delete(key: string): void {
     this.write(key, 0, NOTHING);
@@ -126,11 +127,11 @@ export class LastWriter<V> {
   private tell(): void {
     const { ring, written } = this;
     const told = this.cluster?.multicast(PIECE, Piece, { ring, total: 0, offset: written, data: NOTHING });
-    // If there is no room now, the next deletion tries again.
+    // If the send queue is full, the next deletion retries.
     if (told) this.deleted = 0;
   }
 
-  /** Forgets the deleted keys that every node knows of: no part of the cluster can bring them back. */
+  /** Drops the tombstones that every node has seen, because no partition can bring those keys back. */
   private hear({ ring, total, offset }: Piece, from: NodeId): void {
     const nodes = this.cluster?.nodes ?? [];
     if (total !== 0 || offset === 0 || !sameRing(ring, this.ring)) return;

@@ -14,8 +14,8 @@ import { most, mostVoters } from './majority.js';
 import { Flag, has, longestList } from './report.js';
 
 /**
- * The rules of earlier releases, for a ring in which one of them runs the engine. All members have to decide alike, so nothing
- * here may change. Each member without the engine votes as a quorum device does.
+ * The rules of earlier releases, for a ring in which one of them runs the engine. All members must reach the same
+ * decision, so nothing here may change. Each member without the engine votes as a quorum device does.
  */
 export class LegacyDecision extends EpochDecision {
   protected override get lastMembers(): readonly NodeId[] {
@@ -98,7 +98,7 @@ export class LegacyDecision extends EpochDecision {
     return this.isPresent(node) && !this.reports.has(node);
   }
 
-  /** Is a majority of these nodes here, and configured with exactly this list? */
+  /** Whether a majority of `list` is present and configured with exactly this nodelist. */
   private isSupported(list: readonly NodeId[]): boolean {
     const text = list.join();
     const agrees = (node: NodeId): boolean =>

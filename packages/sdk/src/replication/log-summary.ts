@@ -3,19 +3,25 @@ import { list } from '../codec/list.js';
 import { safeU64, u32 } from '../codec/scalars.js';
 import { struct } from '../codec/struct.js';
 
-/** A log reaches back over so many rings with messages. */
+/** The number of rings with messages that a log summary covers. */
 const MAX_RINGS = 64;
 
-/** Message number `index` of one ring, counted from 1. The nonce keeps apart rings whose numbers repeat after a rollback. */
+/**
+ * Message number `index` of one ring, counted from 1. The nonce distinguishes rings whose numbers repeat after a
+ * rollback.
+ */
 const LogPoint = struct({ ring: safeU64, index: safeU64, nonce: u32 });
 export type LogPoint = Infer<typeof LogPoint>;
 const START: LogPoint = { ring: 0, index: 0, nonce: 0 };
 
-/** Names the messages that have led to a durable state, as Raft's log does without its entries. */
+/** Identifies the messages that produced a durable state, like a Raft log without its entries. */
 export const LogSummary = struct({
-  /** Nothing is known about the rings before this one. */
+  /** The first ring that the summary covers. Nothing is known about earlier ones. */
   since: safeU64,
-  /** The last message that has changed the durable state, and the last such one that is known to be acknowledged. */
+  /**
+   * The last message that changed the durable state. `commit`, the commit point, is the last such message known to be
+   * acknowledged.
+   */
   lastWrite: LogPoint,
   commit: LogPoint,
   forces: u32,
@@ -27,12 +33,15 @@ export type LogSummary = Infer<typeof LogSummary>;
 
 export const EMPTY_LOG: LogSummary = { since: 0, lastWrite: START, commit: START, forces: 0, rings: [] };
 
-/** For a state that comes without a log: it may have been written to at any time before ring `since`. */
+/** Returns a summary for a state without a log, which may have been written to at any time before ring `since`. */
 export function unknownLog(since: number): LogSummary {
   return { ...EMPTY_LOG, since, lastWrite: { ...START, index: 1 } };
 }
 
-/** Log matching: a log with this point has all that came before it. Undefined: the log does not reach back so far. */
+/**
+ * Whether the log contains `point`, and so, by log matching, everything before it. Returns undefined if the log does
+ * not reach back that far.
+ */
 export function contains(log: LogSummary | undefined, point: LogPoint = START): boolean | undefined {
   if (point.index === 0) return true;
   if (log === undefined || point.ring < Math.max(1, log.since)) return undefined;
@@ -48,7 +57,7 @@ export class RingLog {
   forces: number;
   private readonly ring: number;
   private index = 0;
-  /** {@link lastWrite} before the present message. Undefined: that message is no write. */
+  /** The value of {@link lastWrite} before the current message. Undefined if that message cannot count as a write. */
   private before: LogPoint | undefined;
 
   constructor(
@@ -73,7 +82,7 @@ export class RingLog {
     this.before = this.lastWrite;
   }
 
-  /** The present message changes the durable state. */
+  /** Records that the current message changes the durable state. */
   wrote(): void {
     const { ring, index, nonce } = this;
     if (this.before === this.lastWrite) this.lastWrite = { ring, index, nonce };

@@ -9,8 +9,9 @@ const LEAVING = 0xfff7;
 const Leaving = struct({ ring: Ring });
 
 /**
- * As `HandOver`, for a state that is merged and so has no epochs: a node with the last copy stays until a member that does not
- * leave has it. Otherwise a rolling restart can stop the last holder while the restarted nodes are still on rings of their own.
+ * The counterpart of `HandOver` for a merged state, which has no epochs. A node with the last copy delays its leave
+ * until a remaining member has the state. Otherwise a rolling restart can stop the last holder while the restarted
+ * nodes are still on rings of their own.
  */
 export class MergedHandOver {
   readonly delivery: SyncDelivery = on(LEAVING, Leaving, ({ ring }, from) => {
@@ -18,12 +19,12 @@ export class MergedHandOver {
   });
   private cluster!: Cluster;
   private custody: Custody | undefined;
-  /** The members of the present ring that have said that they leave. */
+  /** The members of the current ring that have announced their leave. */
   private readonly leaving = new Set<NodeId>();
   private announced = false;
   private hasSuccessor = false;
 
-  /** @param isAtRisk true: a stop of this node loses its copy of the state */
+  /** @param isAtRisk returns whether stopping this node loses its copy of the state */
   constructor(private readonly isAtRisk: () => boolean) {}
 
   connect(cluster: Cluster, merged: boolean): void {
@@ -32,7 +33,7 @@ export class MergedHandOver {
     this.custody?.delayLeave?.(() => this.mayLeave(this.custody!));
   }
 
-  /** The ring has ended. */
+  /** Called when the ring has ended. */
   init(): void {
     this.leaving.clear();
     this.announced = this.hasSuccessor = false;
@@ -51,7 +52,7 @@ export class MergedHandOver {
     const { cluster, custody, leaving } = this;
     if (custody === undefined) return;
     leaving.add(from);
-    // Of nodes that leave together, the last in the order has no successor.
+    // If all nodes leave together, the last one to announce it has no successor.
     if (from === cluster.nodeId) this.hasSuccessor = custody.speakers.some((node) => !leaving.has(node));
   }
 }

@@ -14,12 +14,15 @@ import { assertNotEarlier } from './invariants.js';
 import { EMPTY_LOG, RingLog, unknownLog } from './log-summary.js';
 import { Flag, flagsOf, has, historyOf, type Report } from './report.js';
 
-/** `recovered`: a voter that knows its epochs from its file. `delegated`: it has given its vote to another member. */
+/**
+ * A node's voting role. A `recovered` voter knows its epochs only from its file. A `delegated` node has given its vote
+ * to another member.
+ */
 export type Role = 'learner' | 'recovered' | 'voter' | 'delegated';
 
 const PERSISTENT = Flag.votes | Flag.used | Flag.durable | Flag.excluded;
 
-/** What a node takes along when it goes on under another id. */
+/** What a node carries over when it rejoins under another id. */
 export type Knowledge = Pick<NodeState, 'config' | 'version' | 'used'>;
 
 /**
@@ -29,17 +32,17 @@ export type Knowledge = Pick<NodeState, 'config' | 'version' | 'used'>;
 export class NodeState {
   role: Role = 'learner';
   config: EpochConfig | undefined;
-  /** Of this node's complete state. While it gets another one, it keeps these. */
+  /** The version and log of this node's complete state. They stay unchanged while the node receives another state. */
   version: StateVersion | undefined;
   log = new RingLog(EMPTY_LOG);
-  /** The epoch of the state in its store. */
+  /** The epoch of the state in this node's store. */
   stored: EpochId | undefined;
   used = false;
   durable = false;
   damaged = false;
   excluded = false;
 
-  /** @param ephemeral true: no ring waits for this state */
+  /** @param ephemeral whether rings may start without waiting for this state */
   constructor(private readonly ephemeral: boolean) {}
 
   get votes(): boolean {
@@ -75,14 +78,17 @@ export class NodeState {
     Object.assign(this, { config, version, used });
   }
 
-  /** This node has the complete state of a ring. */
+  /** Records that this node has a ring's complete state. */
   adopt(version: StateVersion | undefined, log: RingLog): void {
     this.version = version;
     this.log = log;
     this.damaged &&= version === undefined;
   }
 
-  /** The state was written to. @param durable true: the write is acknowledged, and in the stores */
+  /**
+   * Records a write to the state.
+   * @param durable whether the write is acknowledged and stored
+   */
   wrote(durable: boolean): void {
     this.used = true;
     this.durable ||= durable;
@@ -96,14 +102,17 @@ export class NodeState {
     this.excluded = excluded;
   }
 
-  /** Is a store with this head older than the one that this node has committed to? */
+  /** Whether a store with this head is older than this node's last recorded commit. */
   isRolledBack(head: Head | undefined): boolean {
     const { stored } = this;
     if (stored === undefined || !this.durable) return false;
     return head === undefined || (sameHistory(head.id, stored) && compareEpochs(head.id, stored) < 0);
   }
 
-  /** Its store has lost commits, so this node may have been one of a majority that had a write. */
+  /**
+   * Demotes this node to a learner after its store has lost commits: it may have been part of the majority that had a
+   * write.
+   */
   lostCommits(): void {
     this.role = 'learner';
     this.stored = undefined;
@@ -122,7 +131,7 @@ export class NodeState {
     if (log?.lastWrite.index !== 0) this.used = this.durable = true;
   }
 
-  /** Takes over the configuration of a ring, and the role that this node has there. */
+  /** Adopts a ring's configuration, and this node's role in it. */
   follow(decision: EpochDecision, me: NodeId): void {
     const { config, version, voting, writable } = decision;
     if (config === undefined) return;
@@ -135,7 +144,10 @@ export class NodeState {
     else if (this.role !== 'voter') this.role = writable ? 'voter' : 'recovered';
   }
 
-  /** Learns what the members know about the state of a ring. In a new epoch it forgets what it knew about any other. */
+  /**
+   * Adopts the members' flags about the ring's state. Once a new epoch begins, the flags about any other state are
+   * dropped.
+   */
   inherit({ source, reports, reason, round }: EpochDecision): void {
     const knows = ([node, report]: [NodeId, Report]): boolean => {
       const id = historyOf(report);
@@ -147,7 +159,7 @@ export class NodeState {
     const flags = [...reports].filter(knows).reduce((all, [, report]) => all | report.flags, 0);
     const keeps = reason === undefined;
     this.used = has({ flags }, Flag.used) || (keeps && this.used);
-    // Until this node has the state of the ring, the flag would be taken for one about its own.
+    // Until this node has the ring's state, the flag would be mistaken for one about its own state.
     this.durable = keeps ? this.durable : has({ flags }, Flag.durable);
   }
 }

@@ -9,33 +9,42 @@ const SAVE_RETRY_MS = 1000;
 const TRUNCATED =
   'the other members may lack its last writes. After a crash, those were never acknowledged. If the folders of the others were replaced by old copies, keep this backup';
 
-/** The state in memory, and the way in which it travels. */
+/** Access to the state in memory and its transfer. */
 export interface Transfer {
-  /** True: the state differs from that with which every node starts. */
+  /** Whether the state differs from the initial state. */
   changed(): boolean;
-  /** The members that are still getting the state. */
+  /** Returns the members that are still receiving the state. */
   readonly loading: () => readonly NodeId[];
-  /** The present state, encoded. It stays valid when the state is replaced. */
+  /** Returns the current state, encoded. The copy stays valid when the state is replaced. */
   copy(): Iterable<Uint8Array>;
-  /** Takes over a copy before the first ring. @param wire the version of the engine's messages in which it was made */
+  /**
+   * Loads a copy before the first ring.
+   * @param wire the wire version in which the copy was encoded
+   */
   load(copy: readonly Uint8Array[], wire: number): void;
 }
 
 /** The state in this node's store. */
 export interface Disk {
-  /** True: no part of the state is ever in memory only. */
+  /** Whether the whole state is always durable, with no part in memory only. */
   readonly isWhole: boolean;
-  /** True: a restart of this node would lose nothing. */
+  /** Whether a restart of this node would lose nothing. */
   readonly hasEverything: boolean;
-  /** False: a transfer has begun to replace the state in memory, and only the store still has it. */
+  /**
+   * Whether the state can be backed up. False once a transfer has begun to overwrite it in memory and only the store
+   * has it.
+   */
   readonly canSetAside: boolean;
   /** Calls `then` when the store has all changes so far, unless the ring ends before. */
   flush(then: () => void): void;
   /** Commits if the agreed time has advanced since the last commit. */
   storeTime(): void;
-  /** The node is leaving. False: a last commit is underway. */
+  /** Makes the final commits of a leaving node. Returns false while one is in flight. */
   settle(): boolean;
-  /** Writes a backup before the next commit, and returns its name. Undefined: there is nothing to write, or no store. */
+  /**
+   * Writes a backup before the next commit, and returns its name. Returns undefined if there is nothing to write, or no
+   * store.
+   */
   setAside(label: string, warning?: string): string | undefined;
   /** Empties the store, after any backup. */
   erase(then: () => void): void;
@@ -47,7 +56,10 @@ interface Replica {
   readonly disk: Disk | undefined;
 }
 
-/** Keeps a copy of a state that the winner's is about to replace, if writes may be lost. False: it must not be replaced yet. */
+/**
+ * Backs up this node's state before the winner's replaces it, if writes may be lost. Returns false if the state must
+ * not be replaced yet.
+ */
 export function preserve(replica: Replica, own: Report, winner: Report, changedInMinority: boolean): boolean {
   const { custody, transfer, disk } = replica;
   const why = transfer.changed() ? whyDiscarded(own, winner, changedInMinority) : undefined;
@@ -61,7 +73,7 @@ export function preserve(replica: Replica, own: Report, winner: Report, changedI
   return true;
 }
 
-/** An operator gives up the state of a node that was excluded. The engine then starts again, empty. */
+/** Discards an excluded node's state at an operator's request. The engine then restarts empty. */
 export function giveUp(replica: Replica): void {
   const { custody, disk } = replica;
   const forget = (): void =>
@@ -81,12 +93,17 @@ function discard({ custody, transfer, disk }: Replica, why: string): void {
     custody.discarded(why, transfer.copy());
 }
 
-/** Named by the last write: a later truncation keeps this backup, and a node in a crash loop writes only one. */
+/**
+ * Names a backup after the last write, so that a later truncation keeps it, and a node in a crash loop writes only one.
+ */
 function truncatedLabel({ lastWrite: { ring, index, nonce } }: LogSummary): string {
   return `truncated-${ring}-${index}-${nonce}`;
 }
 
-/** A store does not know whether its last writes were acknowledged, and a log may not reach back to them. */
+/**
+ * Whether the winner may lack an acknowledged write: a store does not know whether its last writes were acknowledged,
+ * and a log may not reach back to them.
+ */
 function isInDoubt(own: Report, winner: Report): boolean {
   if (winner.log === undefined || own.log === undefined || own.log.lastWrite.ring === 0) return false;
   const found = contains(winner.log, own.log.lastWrite);

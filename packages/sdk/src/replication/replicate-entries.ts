@@ -25,41 +25,46 @@ import { on } from './sync-delivery.js';
 
 /** The state of an engine, as entries. */
 export interface ReplicatedEntries<T> {
-  /** All entries. None of them may change any more: to change the state, the engine puts another one in its place. */
+  /** Returns all entries. Entries must be immutable: to change the state, replace an entry with a new one. */
   entries(): Iterable<T>;
-  /** Removes all entries, because those of another node follow. */
+  /** Removes all entries, before those of another node are added. */
   clear(): void;
   /**
-   * Adds an entry. They come in the order in which the other node returns them. For an entry that takes long, it may return a
-   * generator, between whose steps the daemon can do its other work.
+   * Adds an entry. Entries arrive in the order in which the sending node's {@link entries} returned them. If an entry
+   * takes long to add, return a generator: the daemon does other work between its steps.
    */
   add(entry: T): unknown;
   /**
-   * Required for durable state: the entries that go to the disk, each with a key of its own. After a restart, `add` gets them in
-   * the order of these keys.
+   * Returns the entries to store, each with a unique key. Required for durable state. After a restart, `add` receives
+   * them in key order.
    */
   keyed?(): Iterable<readonly [key: string, entry: T]>;
   /**
-   * Without it, each commit compares all {@link keyed} entries with the last one. With it, the engine calls `changed` for each key
-   * that it sets or deletes, except in `clear` and `add`, or `rescan` to have the next commit compare all entries. All members
-   * make the same number of calls.
+   * Registers callbacks for changes, so that a commit need not compare all {@link keyed} entries with the previous
+   * commit. Call `changed` for each key that you set or delete, except in `clear` and `add`, or call `rescan` to make
+   * the next commit compare all entries. All members must make the same number of calls.
    */
   track?(changed: (key: string, entry: T | undefined) => void, rescan: () => void): void;
-  /** The disk has an entry from `changed` or `keyed`. Its commit reads it no more. */
+  /** Called when an entry from `changed` or `keyed` is on disk. Its commit will not read it again. */
   stored?(entry: T): void;
-  /** True: {@link keyed} leaves out entries. After a restart, a ring then waits a while for nodes that may still have them. */
+  /**
+   * Returns whether {@link keyed} omits entries. If so, after a restart a ring waits a while for nodes that may still
+   * have them.
+   */
   partial?(): boolean;
 }
 
 /**
- * As `replicate`, for a large state: it travels entry by entry, and no limit but the memory. Members with the state that wins
- * go on at once. The others get the entries while the cluster works, those that they have already excepted. Meanwhile the messages
- * to their engine wait, and so do their programs: `connect` of the SDK does that. Programs that the engine has served before are
- * disconnected. `onSynchronised` comes when they have everything.
+ * Like `replicate`, but for a large state, which is transferred entry by entry and limited only by memory. Members with
+ * the winning state continue at once. The others receive the entries that they lack while the cluster works. Meanwhile
+ * the messages to their engine are queued, and their programs wait in the SDK's `connect`. Programs that were already
+ * connected are disconnected. `onSynchronised` is called when the transfer is complete.
  *
- * The same side wins as with `replicate`, and the same rules hold. The engine begins with the same state on all nodes. It has a
- * service number of 64 or more, and no delivery handlers from 0xfff0 on. An entry has less than 4 GiB.
+ * The same side wins as with `replicate`, and the same rules apply. The engine must start with the same state on all
+ * nodes, have a service number of 64 or more, and use no message ids from 0xfff0 on. An entry must be smaller than 4
+ * GiB.
  *
+ * @throws TypeError if `options.durable` is set and `state` has no `keyed`
  * @example
  * readonly sync = replicateEntries(Row, {
  *   entries: () => this.rows.values(),
@@ -78,20 +83,21 @@ export function replicateEntries<T>(
 
 type Announced = Announcement & Candidate;
 
-/** What a node had before it fell behind. If nobody has a newer state any more, this one counts again. */
+/** A node's state from before it fell behind. It counts again if no member has a newer one any more. */
 interface Held<T> {
   readonly entries: readonly T[];
   readonly quorateIn: number;
   readonly time: number;
-  /** Entries that have come in a transfer which the ring has ended. */
+  /** The entries received in a transfer that a ring change aborted. */
   spare: readonly T[];
 }
 
 /**
- * All nodes announce what they have, so that all know which state wins and which nodes are behind. The first node to announce
- * the winning side sends its entries as they are at the end of the synchronisation. A node that is behind puts them into its
- * state, and then handles the messages that have come since. When it says that it is complete, all members hear that at the same
- * place in the order. If the ring changes before, the node is still behind, and the next ring begins anew with what it has by then.
+ * Transfers a state entry by entry. All nodes announce their state, so all know which one wins and which nodes are
+ * behind. The first node to announce the winning side sends its entries as of the end of the synchronisation. A node
+ * that is behind adds them to its state, handles the messages queued since, and then multicasts that it is complete,
+ * which all members learn at the same point in the total order. If the ring changes first, the node is still behind,
+ * and the next ring restarts the transfer with the entries that it has by then.
  */
 class EntryTransfer<T> implements Synchroniser {
   private readonly epochs: EpochTracker;
@@ -107,20 +113,23 @@ class EntryTransfer<T> implements Synchroniser {
   ];
   private cluster!: Cluster;
   private election!: Election<Announced>;
-  /** Undefined: this node has the state of the last ring. */
+  /** This node's previous state while it is behind. Undefined if it has the last ring's state. */
   private held: Held<T> | undefined;
   /** Members that do not have the state of the last ring yet. */
   private readonly behind = new Set<NodeId>();
 
-  /** The ring of the last synchronisation, and who sends entries there. */
+  /** The last synchronised ring. `speaker` is the node that sends the entries on it. */
   private last: View = { ring: { representative: 0, sequence: 0 }, members: [] };
   private speaker: NodeId = 0;
-  /** When the state that won there had quorum last, and when that was so for the state that this node has taken over. */
+  /**
+   * The last ring on which the winning state had quorum. `inherited` is the same for the state that this node has
+   * adopted.
+   */
   private winnerQuorateIn = 0;
   private inherited = 0;
-  /** The state that won there has changed since its nodes have started. */
+  /** Whether the winning state differs from the initial state. */
   private winnerChanged = false;
-  /** A message has changed the state that this node is about to have. */
+  /** Whether a message has changed the state that this node is receiving. */
   private changedSince = false;
   private sender: EntrySender<T> | undefined;
   private receiver: EntryReceiver<T> | undefined;
@@ -249,7 +258,10 @@ class EntryTransfer<T> implements Synchroniser {
     return this.cluster.agreement!;
   }
 
-  /** When this state had quorum last. A ring does not count on which this node was behind, because it had another state there. */
+  /**
+   * The last ring on which this state had quorum. A ring on which this node was behind does not count, because it had
+   * another state there.
+   */
   private get quorateIn(): number {
     const { quorateIn } = this.epochs;
     return quorateIn >= this.election.agreed.sequence ? quorateIn : this.inherited;
@@ -277,7 +289,10 @@ class EntryTransfer<T> implements Synchroniser {
     return this.election.view === undefined && sameRing(ring, this.last.ring);
   }
 
-  /** The receiver, if a message of the node that sends the entries is for it. */
+  /**
+   * Returns the receiver if the message is from the current transfer's sender. On the sender, also counts the message
+   * as delivered.
+   */
   private fromSpeaker(ring: RingId, from: NodeId): EntryReceiver<T> | undefined {
     if (!this.isNow(ring) || from !== this.speaker) return undefined;
     if (from === this.cluster.nodeId) this.sender?.arrived();
@@ -312,7 +327,7 @@ class EntryTransfer<T> implements Synchroniser {
     try {
       yield* receiver.receive(digests);
     } catch (error) {
-      // Frees the entries so far: there may have been too many.
+      // Release the entries received so far: there may have been too many.
       this.receiver = undefined;
       throw error;
     }
@@ -336,7 +351,7 @@ class EntryTransfer<T> implements Synchroniser {
     if (this.behind.size === 0) this.sender = undefined;
   }
 
-  /** The ring has changed. */
+  /** Aborts the transfer when the ring changes, and keeps the received entries for the next one. */
   private endTransfer(): void {
     const { receiver, held } = this;
     const entries = receiver?.entries.filter((entry) => entry !== undefined) ?? [];
@@ -346,7 +361,7 @@ class EntryTransfer<T> implements Synchroniser {
   }
 }
 
-/** Nodes without any change have the same state: that with which they have started. */
+/** Whether a member needs the winner's state. Nodes without any change all have the initial state. */
 function lacks({ side, behind }: Announced, winner: Announced): boolean {
   return behind === 1 || (winner.side.size + side.size > 0 && !sameSide(side, winner.side));
 }

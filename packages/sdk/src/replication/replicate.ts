@@ -19,45 +19,45 @@ import { on } from './sync-delivery.js';
 
 /** The state of an engine, as one value. */
 export interface ReplicatedState<T> {
-  /** Returns the present state. */
+  /** Returns the current state. */
   snapshot(): T;
-  /** Replaces the present state. */
+  /** Replaces the current state. */
   restore(state: T): void;
   /**
-   * Merges the states of two sides that were apart. Without it all members take over the state of one side. All
-   * members merge the states of all sides in the same order, that of their announcements, so they get the same result
-   * if `merge` depends on its arguments only. The sides have a common past, and partitions heal in any order: so
-   * `merge` should be idempotent (`merge(a, a) = a`), associative and commutative. A union of sets, a maximum and the
-   * later of two writes are; a sum is not.
+   * Merges the states of two sides of a partition. Without it, all members adopt the state of one side. All members
+   * merge the sides in the order of their announcements, so they get the same result if `merge` is a pure function. The
+   * sides have a common past, and partitions heal in any order, so `merge` should be idempotent (`merge(a, a) = a`),
+   * associative and commutative. A set union, a maximum and the later of two writes are; a sum is not.
    */
   merge?(one: T, other: T): T;
 }
 
-/** The functions of the engine's service that {@link replicate} uses. */
+/** The message ids of {@link replicate} within the engine's service. */
 const ANNOUNCE = 0xfffe;
 export const PIECE = 0xffff;
-/** Bytes of a snapshot in one message. */
+/** The maximum snapshot bytes in one message. */
 const PIECE_SIZE = 32 * 1024;
 
 /** Each message names the ring for which it was sent: messages of an aborted round are ignored. */
 const Announcement = struct({ ring: Ring, side: Side, more: rest });
 type Announcement = Infer<typeof Announcement>;
-/** What follows an announcement. Members that run an earlier release neither send nor read it. */
+/** The extension of an announcement. Members that run an earlier release neither send nor read it. */
 const More = struct({ quorateIn: safeU64, time: f64 });
 export const Piece = struct({ ring: Ring, total: u32, offset: u32, data: rest });
 export type Piece = Infer<typeof Piece>;
 
 /**
- * Brings an engine's state into agreement after a change of the ring, if the state changes only in delivery handlers.
- * Nodes that were apart take over the whole state of one side: the side that was writable last; if there are several, or no
- * quorum provider, the side with the most nodes that have been together since they last agreed; if two have as many, the
- * one with the lowest node id. Nodes that have got no message since their start take over the state of any other side.
+ * Returns a synchroniser that makes an engine's state equal on all members after a ring change. The state must change
+ * only in delivery handlers. After a partition, all nodes adopt the whole state of one side: the side that was writable
+ * last; if there are several, or no quorum provider, the side with the most nodes that have stayed together since they
+ * last agreed; in a tie, the side with the lowest node id. Nodes that have received no message since their start adopt
+ * the state of any other side.
  *
- * `Cluster.quorate` of the engine is true only on a ring that knows that it has the latest state: see docs/guarantees.md.
- * The changes of the other sides are lost. If your engine must not lose changes, make none while the cluster is not
- * quorate, or use a state that can be merged: see {@link ReplicatedState.merge} and {@link LastWriter}. The engine
- * must not multicast during synchronisation, and must not have delivery handlers from 0xfff0 on. A snapshot has at
- * most 64 MiB. During a merge a node has the snapshots of all sides in memory.
+ * `Cluster.quorate` of the engine is true only on a ring that knows that it has the latest state: see
+ * docs/guarantees.md. The changes of the other sides are lost. If your engine must not lose changes, make none while
+ * the cluster is not quorate, or use a state that can be merged: see {@link ReplicatedState.merge} and {@link
+ * LastWriter}. The engine must not multicast during synchronisation, and must use no message ids from 0xfff0 on. A
+ * snapshot is limited to 64 MiB. During a merge a node holds the snapshots of all sides in memory.
  *
  * @example
  * readonly sync = replicate(Sum, { snapshot: () => ({ sum: this.sum }), restore: ({ sum }) => (this.sum = sum) });
@@ -87,11 +87,13 @@ class SnapshotTransfer<T> implements Synchroniser {
   private election!: Election<Candidate>;
   private own!: Side;
   private quorateIn = 0;
-  /** As {@link quorateIn}, of the state that this node has taken over last: it may have had quorum where this node had none. */
+  /**
+   * The {@link quorateIn} of the state that this node adopted last, which may have had quorum where this node had none.
+   */
   private inherited = 0;
   /** The sides, in the order of their announcements. */
   private sides: SideState[] = [];
-  /** All announcements so far say when their side had quorum last. */
+  /** Whether all announcements so far include the last ring on which their side had quorum. */
   private quorumKnown = true;
   /** The snapshot that this node sends, and the number of bytes sent so far. */
   private outgoing: Uint8Array | undefined;
@@ -181,7 +183,7 @@ class SnapshotTransfer<T> implements Synchroniser {
       return cluster.multicast(ANNOUNCE, Announcement, { ring: view.ring, side: this.own, more });
     });
     if (!heard) return 'again';
-    // An announcement that is still to come may decide which ranking holds, or let a durable state of any rank win.
+    // A later announcement may change which ranking applies, or let a durable state of any rank win.
     const wanted = this.durable ? this.sides : RANKINGS.flatMap((each) => this.needed(election.leader(each)));
     return wanted.some(({ speaker }) => speaker === cluster.nodeId) ? this.send(view) : 'done';
   }
@@ -197,19 +199,19 @@ class SnapshotTransfer<T> implements Synchroniser {
     const kept = first === undefined || needed.some(({ side }) => this.isOwn(side));
     if (!epochs.admit(outcome, kept)) return;
     this.comparison.resume(view.ring);
-    // Where states are merged, nothing may end too early.
+    // A merged state takes the earliest agreed time, so that nothing expires too early.
     this.cluster.agreement?.reached(kept, Math.min(...needed.map(({ time }) => time)));
     if (first !== undefined && (others.length > 0 || !kept)) {
       const { codec } = this;
       let state = first.state(codec);
-      // There are several only if the states can be merged.
+      // There are several sides only if the states can be merged.
       for (const other of others) state = this.state.merge!(state, other.state(codec));
       election.changed = first.side.size > 0;
       this.inherited = Math.max(...needed.map(({ quorateIn }) => quorateIn));
       this.state.restore(state);
       this.durable?.replace();
     }
-    // Last: a node that could not take over the state must not claim its version.
+    // This comes last, because a node that failed to restore the state must not claim its version.
     election.adopt(included(view, outcome));
     epochs.activate(outcome);
   }
@@ -264,7 +266,7 @@ class SnapshotTransfer<T> implements Synchroniser {
     sender.take(total, offset, data);
   }
 
-  /** Sends as much of the snapshot as there is room for. */
+  /** Sends as much of the snapshot as the send queue accepts. */
   private send({ ring }: SyncView): 'done' | 'again' {
     const snapshot = (this.outgoing ??= this.encoded());
     do {

@@ -8,53 +8,59 @@ import { EpochConfig, StateVersion, best, type EpochId } from './epoch.js';
 import { LogSummary } from './log-summary.js';
 import { Ring } from './sides.js';
 
-/** What a member says of itself. */
+/** The flags of a report. Each describes the reporting member. */
 export const Flag = {
-  /** Its provider finds the ring quorate. */
+  /** The member's quorum provider finds the ring quorate. */
   quorate: 1,
-  /** Its provider may be quorate without a majority of the nodes. */
+  /** The member's quorum provider may be quorate without a majority of the nodes. */
   lenient: 2,
-  /** It knows of every epoch that was confirmed with its vote, and has lost nothing from its disk. */
+  /** The member may vote: it knows every epoch that it has confirmed, and has lost nothing from its disk. */
   votes: 4,
-  /** It knows that from its memory, and not from a file, which may lack the last epoch. */
+  /** The member knows its epochs from memory, not from a file, which may lack the last one. */
   uninterrupted: 8,
-  /** It knows that the state was written to. */
+  /** The member knows that the state was written to. */
   used: 16,
-  /** It has waited for the founding timeout. */
+  /** The member's founding timeout has expired. */
   timedOut: 32,
   forces: 64,
   leaving: 128,
-  /** It has given up its vote, for a delegate. */
+  /** The member has given up its vote to a delegate. */
   delegates: 256,
-  /** Its store has lost commits. */
+  /** The member's store has lost commits. */
   damaged: 512,
-  /** It knows that the history has durable writes. */
+  /** The member knows that the history has durable writes. */
   durable: 1024,
-  /** Its store has a state of the history. */
+  /** The member's store has a state of this history. */
   stored: 2048,
-  /** That state comes from a backup. */
+  /** The stored state comes from a backup. */
   restored: 4096,
-  /** A ring has excluded it, and none has taken it in since. */
+  /** A ring has excluded the member, and none has admitted it since. */
   excluded: 8192,
-  /** Its release lets the next voters catch up before joint consensus. All members have to decide alike. */
+  /**
+   * The member's release lets the next voters catch up before joint consensus. That needs the flag from all members, so
+   * that they reach the same decision.
+   */
   catchesUp: 16384,
-  /** Its release reports the position of a state in memory. */
+  /** The member's release reports the position of a state in memory. */
   countsMessages: 32768,
-  /** Its code does not make the state durable. */
+  /** The member's version of the engine is not durable. */
   volatile: 65536,
 } as const;
 
 export const REPORT = 0xfff8;
 
-/** What a member tells the others in each synchronisation, and again when something changes. Only the first has the log. */
+/**
+ * What a member multicasts in each synchronisation, and again when something changes. Only the first report on a ring
+ * has the log.
+ */
 export const Report = extended(
   struct({
     ring: Ring,
     incarnation: u32,
     flags: u32,
-    /** The last step of this ring's epoch that it has saved. */
+    /** The last configuration step of this ring's epoch that the member has saved. */
     saved: u32,
-    /** The time of day, for a history that is founded now. */
+    /** The member's wall clock in milliseconds since 1970, used if a history is founded now. */
     wall: safeU64,
     versionCount: u32,
     configCount: u32,
@@ -73,7 +79,10 @@ export function has(report: Pick<Report, 'flags'> | undefined, flag: number): bo
   return report !== undefined && (report.flags & flag) !== 0;
 }
 
-/** @param first a member's report in the synchronisation. Earlier releases lack the flag, and leave out the log if the state is not durable. */
+/**
+ * Whether a member's state is not durable. Earlier releases lack the flag, but omit the log in that case.
+ * @param first the member's first report on the ring
+ */
 export function isVolatile(first: Report): boolean {
   return has(first, Flag.volatile) || (has(first, Flag.catchesUp) && first.log === undefined);
 }
@@ -84,7 +93,7 @@ export function flagsOf(set: Readonly<Partial<Record<keyof typeof Flag, boolean>
   return flags;
 }
 
-/** Undefined: the member is empty. */
+/** Returns the epoch id that identifies the member's history, or undefined if the member is empty. */
 export function historyOf({ version, config }: Report): EpochId | undefined {
   return (version[0] ?? config[0])?.id;
 }

@@ -1,6 +1,9 @@
 import type { Codec } from '../codec/codec.js';
 
-/** Returns a function that encodes into memory which its next call overwrites. A buffer for each entry would double the state's memory. */
+/**
+ * Returns an encoder that reuses one buffer, so each call overwrites the previous result. A buffer per entry would
+ * double the state's memory.
+ */
 export function scratchEncoder<T>(codec: Codec<T>): (entry: T) => Uint8Array {
   let view = new DataView(new ArrayBuffer(0));
   return (entry) => {

@@ -3,13 +3,13 @@ import { sameRing, type NodeId } from '../ring.js';
 import { safeU64, u32 } from '../codec/scalars.js';
 import { struct } from '../codec/struct.js';
 
-/** The largest size of a snapshot in bytes. */
+/** The maximum size of a snapshot in bytes. */
 export const SNAPSHOT_LIMIT = 64 * 1024 * 1024;
 
 export const Ring = struct({ representative: u32, sequence: safeU64 });
 /**
- * Members with the same state: they have been together since they last agreed. Size 0: their state has not changed
- * since they have started.
+ * A group of members with the same state, because they have stayed together since they last agreed. `size` is 0 if they
+ * still have the initial state.
  */
 export const Side = struct({ agreed: Ring, lowest: u32, size: u32 });
 export type Side = Infer<typeof Side>;

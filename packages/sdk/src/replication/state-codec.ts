@@ -2,13 +2,16 @@ import type { Codec } from '../codec/codec.js';
 import type { Cluster } from '../ports/cluster.js';
 
 /**
- * The codec of the state. If the state differs between the versions of the engine's messages, there is one for each version
- * (`wire` in the manifest), which also serves later versions up to the next one that is named. All members use the codec of
- * the version that they have agreed on, so a node can be upgraded while the others still speak the earlier version.
+ * The codec of the state. If the state's format differs between the engine's wire versions (`wire` in the manifest),
+ * pass a codec per version: each also serves later versions, up to the next one that is named. All members use the
+ * codec of the agreed version, so a node can be upgraded while the others still use the earlier one.
  */
 export type StateCodec<T> = Codec<T> | Readonly<Record<number, Codec<T>>>;
 
-/** The codec of the version that the members speak now. @throws TypeError if there is none */
+/**
+ * Returns the codec for a wire version.
+ * @throws TypeError if there is none
+ */
 export function agreedCodec<T>(codecs: StateCodec<T>, { wire }: Pick<Cluster, 'wire'>): Codec<T> {
   if (isCodec(codecs)) return codecs;
   const versions = Object.keys(codecs).map(Number);
@@ -17,7 +20,10 @@ export function agreedCodec<T>(codecs: StateCodec<T>, { wire }: Pick<Cluster, 'w
   return codec;
 }
 
-/** The version in which a store keeps the state: the latest, so that no field is lost while the members speak an earlier one. */
+/**
+ * Returns the wire version in which a store keeps the state: the latest, so that no field is lost while the members use
+ * an earlier one.
+ */
 export function storedWire<T>(codecs: StateCodec<T>, { wire }: Pick<Cluster, 'wire'>): number {
   return isCodec(codecs) ? wire : Math.max(...Object.keys(codecs).map(Number));
 }

@@ -13,11 +13,11 @@ type Done = (error?: Error) => void;
 /** Writes to one store, one job at a time. So no commit replaces a state before its backup is on the disk. */
 export class StoreWriter<T> {
   diff = new DurableDiff<T>();
-  /** True: the files were lost, and no commit has replaced them yet. */
+  /** Whether the files were lost, and no commit has replaced them yet. */
   private lost = false;
   private readonly jobs: (() => void)[] = [];
 
-  /** @param retrying gets the error of a job that is tried again, and nothing when it has succeeded */
+  /** @param retrying called with the error before a job is retried, and without one when the job has succeeded */
   constructor(
     private readonly store: DurableStore,
     private readonly port: Durability,
@@ -26,12 +26,12 @@ export class StoreWriter<T> {
     private readonly stored?: (entry: T) => void,
   ) {}
 
-  /** True: the next commit needs all entries. */
+  /** Returns whether the files were lost, in which case the next commit needs all entries. */
   checkLost(): boolean {
     return (this.lost ||= this.store.lost?.() === true);
   }
 
-  /** @param entries all of them, or those that have changed since the last commit */
+  /** @param entries an array of all entries, or a map of those that have changed since the last commit */
   commit(head: Head, entries: Keyed<T>[] | Map<string, T | undefined>, codec: Codec<T>, done: Done): void {
     const whole = this.lost && Array.isArray(entries);
     this.enqueue(() => {
@@ -47,7 +47,10 @@ export class StoreWriter<T> {
     });
   }
 
-  /** Returns the name of the backup. Undefined: the store or the executive is of a release without that. */
+  /**
+   * Queues a backup and returns its file name. Returns undefined if the store or the executive is too old to support
+   * backups.
+   */
   setAside(label: string, records: () => Iterable<StoreRecord>): string | undefined {
     const file = this.port.file?.(`${label}.backup`);
     if (file === undefined || this.store.setAside === undefined) return undefined;
@@ -76,7 +79,7 @@ export class StoreWriter<T> {
     batch.commit((error) => this.port.run(() => done(error)));
   }
 
-  /** Repeats `write` until it succeeds. */
+  /** Retries `write` until it succeeds. */
   private persist(write: (done: Done) => void, then: () => void): void {
     const { port } = this;
     const ended = (error: Error | undefined): void => {

@@ -2,7 +2,7 @@ import type { Codec } from '../codec/codec.js';
 import type { SyncDelivery } from '../ports/cluster.js';
 import type { NodeId } from '../ring.js';
 
-/** A delivery whose handler gets the type of its codec. */
+/** Builds a delivery whose handler is typed by its codec. */
 export function on<M>(
   fn: number,
   codec: Codec<M>,
