@@ -23,8 +23,8 @@ const Digest = struct({ ring: Ring, round: u32, digest: u32 });
 /**
  * The minimum time between two rounds, and the extra delay per position in the member list before a member starts one.
  */
-const INTERVAL = 3000;
-const TURN = 200;
+const INTERVAL_MS = 3000;
+const TURN_MS = 200;
 /**
  * Work is measured in bytes: the overhead per entry, the budget per step, and the work that adds 1 ms to the interval.
  */
@@ -68,7 +68,7 @@ export class Comparison<T> {
   /** The agreed time at the last round. Clock ticks can change the state too. */
   private time = 0;
   private busy = false;
-  private rest = INTERVAL;
+  private rest = INTERVAL_MS;
   private readonly digests = new Map<NodeId, number>();
   /** The members of the last round that found a difference. Empty if the states are equal. */
   private suspects: readonly NodeId[] = [];
@@ -101,7 +101,7 @@ export class Comparison<T> {
 
   private wait(): void {
     const { view, nodeId } = this.cluster;
-    this.timer?.start(this.rest + Math.max(0, view.members.indexOf(nodeId)) * TURN);
+    this.timer?.start(this.rest + Math.max(0, view.members.indexOf(nodeId)) * TURN_MS);
   }
 
   private begin(): void {
@@ -172,7 +172,7 @@ export class Comparison<T> {
       pauseAt = work + STEP;
       yield;
     }
-    this.rest = Math.max(INTERVAL, Math.round(work / PER_MILLISECOND));
+    this.rest = Math.max(INTERVAL_MS, Math.round(work / PER_MILLISECOND));
     return sum;
   }
 

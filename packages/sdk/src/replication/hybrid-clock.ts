@@ -16,8 +16,8 @@ type Reading = Infer<typeof Reading>;
 /**
  * The time scale, shared with the ring ids of members without a folder: 32 ticks per second since the start of 2026.
  */
-const BEGINNING = 1_767_225_600_000;
-const TICK = 1000 / 32;
+const BEGINNING_MS = 1_767_225_600_000;
+const TICK_MS = 1000 / 32;
 const LAST_TICK = 2 ** 36;
 /** Ring sequences from this value on derive from some node's wall clock. Lower ones are plain counters. */
 const FIRST_BY_CLOCK = 2 ** 26;
@@ -26,7 +26,7 @@ const FIRST_BY_CLOCK = 2 ** 26;
  */
 const UNSAVED = 1024;
 /** The clock skew that is tolerated without a warning. A slow synchronisation adds to the measured skew. */
-const MOST_SKEW = 10_000;
+const MOST_SKEW_MS = 10_000;
 
 export interface HybridClockOptions {
   /** The clock's name. Its file in the state folder is `NAME_NODE.clock`. */
@@ -151,7 +151,7 @@ export class HybridClock {
     if (median === 0) return;
     for (const [node, { wall }] of this.readings) {
       const skew = wall - median;
-      if (Math.abs(skew) <= MOST_SKEW) this.skewed.delete(node);
+      if (Math.abs(skew) <= MOST_SKEW_MS) this.skewed.delete(node);
       else if (!this.skewed.has(node)) {
         this.skewed.add(node);
         const how = `${Math.round(Math.abs(skew) / 1000)} s ${skew > 0 ? 'ahead of' : 'behind'}`;
@@ -162,7 +162,7 @@ export class HybridClock {
 }
 
 function ticks(wall: number): number {
-  return Math.max(0, Math.ceil((wall - BEGINNING) / TICK));
+  return Math.max(0, Math.ceil((wall - BEGINNING_MS) / TICK_MS));
 }
 
 /**
@@ -170,7 +170,7 @@ function ticks(wall: number): number {
  * ahead cannot be undone.
  */
 function lowerMedian(walls: readonly number[]): number {
-  const set = walls.filter((wall) => wall > BEGINNING).sort((a, b) => a - b);
+  const set = walls.filter((wall) => wall > BEGINNING_MS).sort((a, b) => a - b);
   return set[(set.length - 1) >> 1] ?? 0;
 }
 
