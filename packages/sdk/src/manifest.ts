@@ -8,7 +8,7 @@ import {
 
 export type { TransportCapabilities, TransportKeys } from './plugin/transport-capabilities.js';
 
-/** A service engine of a plugin, and the versions of its messages that it understands. */
+/** A service engine of a plugin, and the wire versions that it supports. */
 export interface ManifestService {
   readonly name: string;
   readonly number: number;
@@ -27,7 +27,7 @@ export interface Manifest {
   readonly services: readonly ManifestService[];
   /** Names that `totem.transport` can select. */
   readonly transports: readonly string[];
-  /** What each of them can do. Absent: `transports` is written as a list of names. */
+  /** The capabilities of each transport. Absent if the manifest writes `transports` as a list of names. */
   readonly transportCapabilities?: Readonly<Record<string, TransportCapabilities>>;
   /** Capabilities, as `name@major`. */
   readonly provides: readonly string[];

@@ -9,8 +9,8 @@ interface NodeGypBuild {
 }
 
 /**
- * Loads the native part of a package that depends on node-gyp-build. Its folder `native` has the sources with their binding.gyp, and
- * the prebuilt files for some platforms in `prebuilds`. What was built in that folder comes first.
+ * Loads the native part of a package that depends on node-gyp-build. Its folder `native` has the sources with their
+ * binding.gyp, and the prebuilt files for some platforms in `prebuilds`. A local build in that folder takes precedence.
  *
  * @param home the folder of the package; the URL ends with a slash
  * @throws Error that says which part does not load, why, and how to build it

@@ -1,4 +1,4 @@
-/** The number of a node: a u32, not 0. */
+/** A node's id: a non-zero u32. */
 export type NodeId = number;
 
 /** The largest number of members of a ring (corosync: PROCESSOR_COUNT_MAX). */
@@ -23,7 +23,7 @@ export interface View {
 export interface ViewChange extends View {
   /** The members that do not come from this node's previous ring. */
   readonly joined: readonly NodeId[];
-  /** The members of the previous ring that did not come along. */
+  /** The members of the previous ring that did not move to the new one with this node. */
   readonly left: readonly NodeId[];
 }
 

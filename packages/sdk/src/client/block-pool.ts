@@ -8,15 +8,15 @@ export interface Block {
 }
 
 /**
- * Memory for frames that is used again. V8 counts each new buffer towards its next major GC, and at hundreds of MB a
- * second those cost more than all other work.
+ * A pool of reusable memory blocks for frames. V8 counts each new buffer towards its next major GC, and at hundreds of
+ * MB a second those collections cost more than all other work.
  */
 export class BlockPool {
   /** Oldest first. */
   private readonly free: Block[] = [];
   private freeBytes = 0;
 
-  /** Returns a block of at least `size` bytes, with any content. */
+  /** Returns a block of at least `size` bytes. Its contents are arbitrary. */
   take(size: number): Block {
     let length = MIN_BLOCK_BYTES;
     while (length < size) length *= 2;
@@ -26,7 +26,7 @@ export class BlockPool {
     return this.free.splice(at, 1)[0]!;
   }
 
-  /** Takes back a block that nothing reads any more. */
+  /** Returns a block to the pool. Nothing may read it afterwards. */
   give(block: Block): void {
     this.free.push(block);
     this.freeBytes += block.bytes.length;

@@ -13,15 +13,22 @@ import { unlessAborted } from './unless-aborted.js';
 const MAX_ATTEMPTS = 10;
 
 export interface ChannelOptions<S> extends ServiceOptions {
-  /** Sets up each new connection, before any request uses it. Requests get what it returns. */
+  /**
+   * Sets up each new connection before any request uses it. Its result is passed to each {@link Exchange} as `state`.
+   */
   readonly prepare?: (connection: Connection) => S | Promise<S>;
-  /** Milliseconds after the loss of a connection in which requests wait for a daemon that is gone. Default 0. */
+  /** How long requests wait for the daemon to come back after a connection is lost, in milliseconds. Default 0. */
   readonly grace?: number;
-  /** As in `DaemonOptions`, for each later connection. The `wait` of the `Connections` holds for the first one only. */
+  /**
+   * `DaemonOptions.wait` for each reconnection. The `wait` of the `Connections` applies only to the first connection.
+   */
   readonly wait?: number | undefined;
 }
 
-/** Requests on one connection. `state` is what {@link ChannelOptions.prepare} has returned for it. */
+/**
+ * A function that makes requests on one connection. `state` is what {@link ChannelOptions.prepare} returned for that
+ * connection.
+ */
 export type Exchange<S, T> = (connection: Connection, state: S) => Promise<T>;
 
 interface Prepared<S> {
@@ -30,8 +37,8 @@ interface Prepared<S> {
 }
 
 /**
- * A connection to a service that is opened again after a loss, as soon as a request needs it. If the daemon is gone, the request
- * fails with COTERIE_E_CLIENT_LOST, and the next one tries again. The channel ends when its `Connections` are closed.
+ * A connection to a service that reconnects on demand after a loss. If the daemon is gone, the request fails with
+ * COTERIE_E_CLIENT_LOST, and the next request tries again. The channel ends when its `Connections` are closed.
  */
 export class Channel<S = undefined> {
   private current: Prepared<S> | undefined;
@@ -58,7 +65,7 @@ export class Channel<S = undefined> {
     return channel;
   }
 
-  /** The node of the daemon. */
+  /** The id of the daemon's node. */
   get nodeId(): NodeId {
     return this.latest.nodeId;
   }
@@ -68,20 +75,20 @@ export class Channel<S = undefined> {
     return this.latest;
   }
 
-  /** That of the present connection. Undefined: there is none. */
+  /** What {@link ChannelOptions.prepare} returned for the current connection. Undefined if there is no connection. */
   get state(): S | undefined {
     return this.current?.state;
   }
 
   /**
-   * Runs requests that change something. They are repeated on the next connection only if the lost one has certainly not carried
-   * them out. Otherwise the error is thrown, and `mayHaveTakenEffect` is true for it.
+   * Runs requests that change something. They are retried on the next connection only if they certainly had no effect
+   * on the lost one. Otherwise the error is thrown, and `mayHaveTakenEffect` is true for it.
    */
   write<T>(exchange: Exchange<S, T>, signal?: AbortSignal): Promise<T> {
     return this.run(exchange, signal, false);
   }
 
-  /** Runs requests that can be repeated: those that read, and those whose effect ends with their connection. */
+  /** Runs requests that are safe to retry: reads, and requests whose effect ends with their connection. */
   read<T>(exchange: Exchange<S, T>, signal?: AbortSignal): Promise<T> {
     return this.run(exchange, signal, true);
   }
@@ -96,7 +103,7 @@ export class Channel<S = undefined> {
     return this.read((connection) => connection.call(id, codec, value, answer, options), options?.signal);
   }
 
-  /** A connection, for requests that belong together. They fail if it is lost. */
+  /** Returns a live connection, for requests that belong together. They fail if it is lost, and are not retried. */
   connected(signal?: AbortSignal): Promise<Connection> {
     return this.read((connection) => Promise.resolve(connection), signal);
   }

@@ -15,15 +15,19 @@ const JOIN_TIMEOUT_MS = 10_000;
 /** Milliseconds between attempts. */
 const RETRY_DELAY_MS = 50;
 
-/** Names the daemon, and says how long to wait for it. */
+/** Which daemon to connect to, and how long to wait for it. */
 export interface DaemonOptions {
   /** The daemon's socket. Default: `coteried.sock` in `runDir`. */
   readonly path?: string;
-  /** Opens a stream to a node that runs in this process, in place of a socket. A `Member` of `@coterie/member` has it. */
+  /**
+   * Opens a stream to a node that runs in this process, instead of a socket. A `Member` of `@coterie/member` provides
+   * it.
+   */
   readonly open?: (options?: Pick<DaemonOptions, 'leases'>) => StreamSocket;
   /**
-   * The connection holds something that other programs wait for, such as a lock. A member with a `stallTimeout` closes it when
-   * the program's event loop has been blocked for that long. A daemon does not. Default: only a connection to the locks engine.
+   * Whether the connection holds a lease that other programs wait for, such as a lock. A member with a `stallTimeout`
+   * closes such a connection when the program's event loop has been blocked for that long; a daemon does not. Default:
+   * true only for the locks engine.
    */
   readonly leases?: boolean;
   /** The daemon's run folder. Default: `defaultRunDir`, or `SYSTEM_RUN_DIR` if no daemon listens there. */
@@ -38,7 +42,7 @@ export interface DaemonOptions {
 }
 
 export interface ServiceOptions {
-  /** Number of the service. */
+  /** The service number. */
   readonly service: number;
   /** The names of the service's requests, with their ids. Error messages use them. */
   readonly requests?: RequestNames;

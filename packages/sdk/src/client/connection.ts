@@ -20,19 +20,19 @@ const EVENT_LIMIT = 8192;
 const MAX_PIPELINED_REQUESTS = 128;
 
 export interface CallOptions {
-  /** Bytes after the value. */
+  /** Raw bytes to send after the encoded value. */
   readonly tail?: Uint8Array;
-  /** Ends the waiting. If the request was sent already, the daemon still handles it, and its answer is ignored. */
+  /** Aborts the wait. If the request was already sent, the daemon still handles it, and its answer is ignored. */
   readonly signal?: AbortSignal;
   /**
-   * True: the request does not wait for the answers to other pipelined requests right before it, up to 128. Only for requests that
-   * the engine answers in their order.
+   * Sends the request without waiting for the answers to the pipelined requests directly before it, with up to 128 in
+   * flight. Use it only for requests that the engine answers in order. Default false.
    */
   readonly pipelined?: boolean;
 }
 
 export interface EventOptions {
-  /** The largest number of events that wait for the reader. Default 8,192. */
+  /** The maximum number of events buffered for the reader. Default 8,192. */
   readonly limit?: number;
   readonly signal?: AbortSignal;
 }
@@ -44,8 +44,8 @@ interface Listener {
 
 /**
  * A connection to one service of the local daemon. It ends when either side closes it, when the daemon stops, or when
- * the daemon sends something invalid. It does not connect again by itself: {@link closed} reports the end, and
- * `connect` makes a new connection. A `Channel` does that by itself.
+ * the daemon sends something invalid. It does not reconnect: {@link closed} reports the end, and `connect` makes a new
+ * connection. A `Channel` reconnects automatically.
  *
  * Answers and events may contain views of memory. They stay valid, and each keeps up to 64 KiB in memory.
  */
@@ -69,13 +69,13 @@ export class Connection implements AsyncDisposable {
   private over: CoterieError | undefined;
   private settleClosed!: (reason: CoterieError | undefined) => void;
 
-  /** Use `connect`: it has finished the handshake, and has stopped the flow. */
+  /** Use `connect` instead. It calls this after the handshake, with the stream paused. */
   constructor(
     private readonly inflow: Inflow,
     private readonly reader: FrameReader,
-    /** The node of the daemon. */
+    /** The id of the daemon's node. */
     readonly nodeId: NodeId,
-    /** Bytes of the largest request, with its header of 16 bytes. */
+    /** The maximum size of a request in bytes, including its header of 16 bytes. */
     readonly maxMessageSize: number,
     private readonly path: string,
     /** The names of the service's requests, for error messages. */
@@ -134,8 +134,8 @@ export class Connection implements AsyncDisposable {
 
   /**
    * Sends a request that gets no answer. It does not wait for the answers of earlier calls. Requests that are sent in
-   * the same turn of the event loop leave together. Backpressure: returns a promise only if the daemon has yet to read
-   * more than 1 MiB. Await it before you send more.
+   * the same turn of the event loop are written together. Backpressure: returns a promise only if the daemon has yet to
+   * read more than 1 MiB. Await it before you send more.
    *
    * @throws TypeError for a value that `codec` cannot represent.
    * @throws CoterieError COTERIE_E_CLIENT_TOO_BIG, _OVERFLOW (64 MiB are waiting), _LOST, _CLOSED.
@@ -150,13 +150,13 @@ export class Connection implements AsyncDisposable {
     return this.outbox.backedUp ? this.outbox.drained() : undefined;
   }
 
-  /** Resolves when everything that was sent so far has left this process. */
+  /** Resolves when everything sent so far has left this process. */
   async drained(): Promise<void> {
     if (this.over !== undefined) throw copyError(this.over);
     return this.outbox.drained();
   }
 
-  /** Calls `handler` for each event `id` from now on. Returns the function that removes it. */
+  /** Adds a listener for event `id`. Returns a function that removes it. */
   on<E>(id: number, codec: Codec<E>, handler: (event: E) => void): () => void {
     const listener: Listener = { codec, handler };
     this.listeners.set(id, [...(this.listeners.get(id) ?? []), listener]);
@@ -167,18 +167,19 @@ export class Connection implements AsyncDisposable {
   }
 
   /**
-   * The events `id` from now on, for `for await`. If the connection is lost, the loop throws the reason. When half of
-   * `limit` events wait, the connection stops reading, so that further events wait in the daemon. It goes on reading
-   * while a call waits for its answer, or a sender has waited for long. At `limit` the loop ends with
-   * COTERIE_E_CLIENT_OVERFLOW. The daemon disconnects a client that leaves too many events unread.
+   * Returns an async iterator over future events `id`. If the connection is lost, the loop throws the reason.
+   *
+   * Backpressure: when half of `limit` events are buffered, the connection stops reading, so that further events queue
+   * in the daemon. It keeps reading while a call awaits its answer, or a sender has been blocked for long. At `limit`
+   * the loop ends with COTERIE_E_CLIENT_OVERFLOW. The daemon disconnects a client that leaves too many events unread.
    */
   events<E>(id: number, codec: Codec<E>, options?: EventOptions): AsyncIterableIterator<E, undefined> {
     return this.collect<E>((push) => [this.on(id, codec, push)], options);
   }
 
   /**
-   * As {@link events}, for events of several ids in their common order, or for values made from them. `register` adds
-   * handlers that push them, and returns the function that removes the handlers.
+   * Like {@link events}, but for events of several ids in their common order, or for values derived from them.
+   * `register` adds the listeners that push the values, and returns a function that removes those listeners.
    */
   collect<E>(
     register: (push: (event: E) => void) => readonly (() => void)[],
@@ -203,18 +204,18 @@ export class Connection implements AsyncDisposable {
     return queue;
   }
 
-  /** @internal The descriptor of the socket. Undefined: it is closed, or the daemon is in this process. */
+  /** @internal The socket's file descriptor. Undefined if it is closed, or the daemon is in this process. */
   get descriptor(): number | undefined {
     const descriptor = (this.socket as { _handle?: { fd?: number } | null })._handle?.fd ?? -1;
     return descriptor < 0 ? undefined : descriptor;
   }
 
-  /** From now on the connection does not keep the program running. */
+  /** Lets the process exit although the connection is open, like `net.Socket.unref`. */
   unref(): void {
     (this.socket as { unref?(): void }).unref?.();
   }
 
-  /** Ends the connection. Requests that were sent before still leave if the daemon reads them within a second. */
+  /** Closes the connection. Requests that were already sent are flushed if the daemon reads them within a second. */
   async close(): Promise<void> {
     if (this.over === undefined) {
       this.outbox.flush();

@@ -4,19 +4,19 @@ import type { Connection } from './connection.js';
 import { leavable } from './leavable.js';
 
 /**
- * The connections of a client to its daemon. They are opened when they are needed, and closed together. Requests that
- * wait for an answer then fail with COTERIE_E_CLIENT_CLOSED, as does an attempt to open another connection. Loops
- * over events end without an error.
+ * A client's connections to its daemon, which are opened on demand and closed together. After the close, pending
+ * requests fail with COTERIE_E_CLIENT_CLOSED, as does an attempt to open another connection. Loops over events end
+ * without an error.
  */
 export class Connections implements AsyncDisposable {
   private readonly open = new Set<Connection>();
   private readonly closing = new AbortController();
   private connected = false;
 
-  /** @param daemon the place of the daemon, or other connections: closing those closes these too */
+  /** @param daemon the daemon's address, or parent connections whose close also closes these */
   constructor(private readonly daemon: Omit<DaemonOptions, 'signal'> | Connections) {}
 
-  /** True: {@link close} was called here or on the connections to which these belong. */
+  /** Whether {@link close} was called on these connections or on their parent. */
   get closed(): boolean {
     return this.closing.signal.aborted || (this.daemon instanceof Connections && this.daemon.closed);
   }
@@ -27,7 +27,9 @@ export class Connections implements AsyncDisposable {
     return this.daemon instanceof Connections ? AbortSignal.any([own, this.daemon.signal]) : own;
   }
 
-  /** True: the node runs in this process, and says itself what it waits for. So a client connects without a timeout. */
+  /**
+   * Whether the node runs in this process. Such a node logs what it waits for, so a client connects without a timeout.
+   */
   get patient(): boolean {
     const { daemon } = this;
     return daemon instanceof Connections
@@ -58,8 +60,8 @@ export class Connections implements AsyncDisposable {
   }
 
   /**
-   * A loop over the values of `steps`, which use these connections. Closing the connections ends the loop, and
-   * leaving the loop ends the steps.
+   * Wraps a generator that uses these connections. Closing the connections ends the loop, and leaving the loop ends the
+   * generator.
    */
   loop<E>(steps: AsyncGenerator<E, void>): AsyncGenerator<E, void> {
     return leavable(this.follow(steps), () => this.close());

@@ -5,8 +5,8 @@ import { REQUEST_HEADER, SIZE_AT } from './frames.js';
 const MAX_SHARED_BYTES = 64 * 1024;
 
 /**
- * Cuts a stream of bytes into frames. It reads a frame where it is if a chunk has all of it. It copies a frame that
- * spans several chunks once. It never writes again to memory that it has returned, unless it has a pool.
+ * Splits a byte stream into frames. A frame within one chunk is read in place, and a frame that spans chunks is copied
+ * once. Without a pool, the reader never overwrites memory that it has returned.
  *
  *     reader.push(chunk);
  *     while (reader.next()) use(reader.view, reader.offset, reader.length);
@@ -17,7 +17,7 @@ export class FrameReader {
   view: DataView = new DataView(new ArrayBuffer(0));
   offset = 0;
   length = 0;
-  /** Why no further frame can be read. Undefined: there is no fault. */
+  /** Why no further frame can be read. Undefined if the stream is intact. */
   fault: string | undefined;
 
   private chunk: Uint8Array = new Uint8Array(0);
@@ -39,9 +39,10 @@ export class FrameReader {
   private lent = false;
 
   /**
-   * @param smallest smallest size of a frame in bytes, with its header
-   * @param largest largest size
-   * @param pool has the memory for frames that span chunks; such a frame is then valid only until {@link next} is called again
+   * @param smallest the minimum frame size in bytes, including the header
+   * @param largest the maximum frame size
+   * @param pool supplies the memory for frames that span chunks; such a frame is valid only until the next call of
+   * {@link next}
    */
   constructor(
     public smallest: number,
@@ -52,7 +53,7 @@ export class FrameReader {
   /**
    * Adds the next chunk. Call it only after {@link next} has returned false.
    *
-   * @param lent true: the chunk will be overwritten after that, so the reader returns copies of its frames
+   * @param lent whether the caller will overwrite the chunk, in which case the reader returns copies of its frames
    */
   push(chunk: Uint8Array, lent = false): void {
     this.lent = lent;
@@ -62,7 +63,7 @@ export class FrameReader {
     this.at = 0;
   }
 
-  /** Moves to the next complete frame. False: there is none yet, or never will be because of a {@link fault}. */
+  /** Moves to the next complete frame. Returns false if there is none yet, or after a {@link fault}. */
   next(): boolean {
     if (this.fault !== undefined) return false;
     if (this.taken !== undefined) this.pool?.give(this.taken);

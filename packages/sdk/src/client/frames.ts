@@ -13,15 +13,15 @@ import { u32 } from '../codec/scalars.js';
 export const STREAM_VERSION = 1;
 
 export const REQUEST_HEADER = 16;
-/** Bytes of the header of responses and events. */
+/** The size in bytes of the header of responses and events. */
 export const RESPONSE_HEADER = 24;
 
 /** Offsets within the header of a frame. */
 export const ID_AT = 0;
-/** In frames from the daemon: {@link RESPONSE} or {@link EVENT}. In requests: zero. */
+/** The offset of the kind: {@link RESPONSE} or {@link EVENT} in frames from the daemon, zero in requests. */
 export const KIND_AT = 4;
 export const SIZE_AT = 8;
-/** In frames from the daemon: a cs_error_t, which is OK in events. */
+/** The offset of the cs_error_t in frames from the daemon. It is OK in events. */
 export const ERROR_AT = 16;
 
 export const RESPONSE = 0;
@@ -40,9 +40,9 @@ export const Hello = struct({
 
 /** The body of the daemon's answer. Its error is OK, or the reason why the daemon closes the connection after it. */
 export const Welcome = message({
-  /** The version of the daemon. */
+  /** The daemon's version of the client stream. */
   version: u32,
-  /** Bytes of the largest frame that either side may send, with its header. */
+  /** The maximum size in bytes of a frame in either direction, including its header. */
   maxMessageSize: u32,
   nodeId: u32,
 });
@@ -67,8 +67,8 @@ export function defaultRunDir(): string {
 }
 
 /**
- * Has the run folders of this user's programs that are members without a daemon. It is beside the daemon's, which a service
- * manager removes when the daemon stops.
+ * The folder that contains the run folders of this user's members (programs without a daemon). It is beside the
+ * daemon's run folder, because a service manager removes that one when the daemon stops.
  */
 export function membersRunDir(): string {
   return `${resolve(defaultRunDir())}-members`;

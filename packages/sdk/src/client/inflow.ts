@@ -8,11 +8,11 @@ const LARGE_READ_BYTES = 256 * 1024;
 /** The reading side of a stream. */
 export interface Inflow {
   readonly socket: StreamSocket;
-  /** True: a chunk is overwritten once `data` has returned and the flow is on. */
+  /** Whether a chunk is overwritten once `data` has returned and the stream is flowing. */
   readonly lends: boolean;
-  /** Gets each chunk. */
+  /** Called with each chunk. */
   data: (chunk: Uint8Array) => void;
-  /** False: stops calling `data`. True: goes on, but not before this call has returned. */
+  /** Pauses (false) or resumes (true) the calls of `data`. They resume only after this call has returned. */
   flow(on: boolean): void;
 }
 

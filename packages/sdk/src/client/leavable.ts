@@ -1,8 +1,8 @@
 /**
- * Makes a loop that can be left at any time. A generator's own `return` waits for the next event, and does nothing if
- * the loop has not begun.
+ * Wraps a generator so that its loop can be left at any time. A generator's own `return` waits for the next event, and
+ * does nothing if the loop has not begun.
  *
- * @param leave ends the steps, and whatever was started for them. It may be called several times.
+ * @param leave ends the generator and releases its resources. It may be called several times.
  */
 export function leavable<E>(
   steps: AsyncGenerator<E, void>,

@@ -53,13 +53,13 @@ function writeFrame<T>(
 }
 
 /**
- * Requests on their way to the daemon. They are encoded one after the other into blocks of memory. Requests that are
- * sent in the same turn of the event loop leave in one write.
+ * The buffer of outgoing requests. They are encoded back to back into blocks of memory, and those sent in the same turn
+ * of the event loop go out in one write.
  */
 export class Outbox {
   private readonly buffer: WriteBuffer;
   private flushing = false;
-  /** True: senders have been waiting for long. */
+  /** Whether senders have been blocked for a long time. */
   stuck = false;
   private drain: PromiseWithResolvers | undefined;
   private stuckTimer: NodeJS.Timeout | undefined;
@@ -71,8 +71,8 @@ export class Outbox {
   };
 
   /**
-   * @param largest bytes of the largest frame, with its header
-   * @param names of requests, for error messages
+   * @param largest the maximum frame size in bytes, including the header
+   * @param names the names of the requests, for error messages
    * @param stuckChanged called when {@link stuck} has changed
    */
   constructor(

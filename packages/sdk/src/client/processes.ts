@@ -20,7 +20,10 @@ const DRAIN_TIMEOUT_MS = 100;
 export interface SystemProcessesOptions {
   /** The standard input of the programs: empty, or that of this process. */
   readonly input: 'empty' | 'shared';
-  /** Number and primary group of a user. Undefined: there is no such user. The program gets no further groups. */
+  /**
+   * Looks up a user's uid and primary group. Returns undefined if there is no such user. The program gets no
+   * supplementary groups.
+   */
   account?(user: string): { readonly uid: number; readonly gid: number } | undefined;
 }
 
@@ -127,7 +130,10 @@ class Channel {
     else if (this.socket.writable) this.socket.write(`${line}\n`);
   }
 
-  /** Does not wait for ever: a descendant of the program may keep the other end open. */
+  /**
+   * Calls `run` after the program's last lines, with a timeout: a descendant of the program may keep the other end
+   * open.
+   */
   afterLastWords(run: () => void): void {
     if (this.socket.destroyed || this.socket.readableEnded) return run();
     const late = setTimeout(() => this.socket.destroy(), DRAIN_TIMEOUT_MS);

@@ -10,14 +10,20 @@ const BUSY_DELAY_MS = 20;
 export const RECONNECT_DELAY_MS = 200;
 
 export interface RetryOptions {
-  /** Milliseconds after which the last error is thrown. Default 10,000. */
+  /**
+   * How long to keep retrying after the first failure, in milliseconds. Then the last error is thrown. Default 10,000.
+   */
   readonly timeout?: number;
-  /** The errors after which the request is repeated. Default: {@link isBusy}. */
+  /** Returns whether to retry after an error. Default: {@link isBusy}. */
   readonly when?: (error: unknown) => boolean;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Repeats a request while it fails for a transient reason. @throws the last error, or the reason of `signal` */
+/**
+ * Retries a request while it fails for a transient reason: after 20 ms if the daemon is busy, and otherwise after 200
+ * ms.
+ * @throws the last error, or the reason of `signal`
+ */
 export async function retry<T>(
   request: () => Promise<T>,
   { timeout = TIMEOUT_MS, when = isBusy, signal }: RetryOptions = {},
@@ -34,12 +40,15 @@ export async function retry<T>(
   }
 }
 
-/** The daemon has answered TRY_AGAIN: it has no quorum, its ring changes, or its send queue is full. Nothing has changed. */
+/**
+ * Whether the daemon answered TRY_AGAIN: it has no quorum, its ring is changing, or its send queue is full. The request
+ * had no effect.
+ */
 export function isBusy(error: unknown): boolean {
   return isAnswer(error, CsError.TRY_AGAIN);
 }
 
-/** The connection has ended, or no daemon listens. */
+/** Whether the error means that the connection has ended, or that no daemon is listening. */
 export function isLost(error: unknown): error is CoterieError {
   const code = error instanceof CoterieError && error.code;
   return code === 'COTERIE_E_CLIENT_LOST' || code === 'COTERIE_E_CLIENT_ABSENT';

@@ -6,7 +6,10 @@ const BRAND = Symbol.for('@coterie/sdk/ServiceError@1');
 /** The daemon has refused a connection or a request. `csError` is the cs_error_t of its answer. */
 export class ServiceError extends CoterieError {
   readonly [BRAND] = true;
-  /** A service answers TIMEOUT if it does not know the outcome. Any other refusal has changed nothing. */
+  /**
+   * True only for TIMEOUT, which a service answers if it does not know the outcome. Any other refusal has changed
+   * nothing.
+   */
   override readonly mayHaveTakenEffect: boolean;
 
   constructor(
@@ -18,7 +21,7 @@ export class ServiceError extends CoterieError {
     this.mayHaveTakenEffect = csError === CsError.TIMEOUT;
   }
 
-  /** True for a ServiceError of any copy of the SDK. */
+  /** Makes `instanceof` accept a ServiceError from any copy of the SDK. */
   static override [Symbol.hasInstance](value: unknown): boolean {
     return typeof value === 'object' && value !== null && BRAND in value;
   }
@@ -29,7 +32,7 @@ export function isAnswer(error: unknown, ...codes: readonly number[]): boolean {
   return error instanceof ServiceError && codes.includes(error.csError);
 }
 
-/** The result of a request, or `value` if the answer is one of these codes. */
+/** Returns the result of a request, or `value` if the daemon refuses it with one of `codes`. */
 export async function unless<T, U>(value: U, codes: readonly number[], answer: Promise<T>): Promise<T | U> {
   try {
     return await answer;

@@ -1,4 +1,4 @@
 import type { Duplex } from 'node:stream';
 
-/** What the client needs of a connection to a daemon: a stream that can end when all that was written has left. */
+/** The stream that a client needs to reach a daemon. `destroySoon` closes it once all writes are flushed. */
 export type StreamSocket = Duplex & { destroySoon(): void };

@@ -1,4 +1,7 @@
-/** Waits for a promise that others may wait for, too. @throws the reason of `signal` if it aborts before that */
+/**
+ * Awaits a shared promise without cancelling it for others.
+ * @throws the reason of `signal` if it aborts first
+ */
 export async function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return promise;
   signal.throwIfAborted();

@@ -4,7 +4,7 @@ import { type Counted, type Field, Fault, isFault, bytesOf, field, fixed } from 
 
 /** Exactly `length` bytes. The decoded value is a view of the message, not a copy. */
 export function bytes(length: number): Field<Uint8Array>;
-/** A number of bytes that the earlier field `by` holds. Encoding fills that field in. */
+/** Bytes whose length is in the earlier field `by`. Encoding fills in that field. */
 export function bytes<By extends string>(by: By): Counted<Uint8Array, By>;
 export function bytes(length: number | string): Field<Uint8Array> {
   return typeof length === 'number' ? fixedBytes(length) : countedBytes(length);

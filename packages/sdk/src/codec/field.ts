@@ -11,7 +11,7 @@ export class Fault {
     readonly path = '',
   ) {}
 
-  /** For structs of other copies of the SDK, which have this one's fields. */
+  /** Prefixes the path with a field name. Structs from other copies of the SDK call this on this copy's fields. */
   within(name: string): Fault {
     return within(this, name);
   }
@@ -27,7 +27,7 @@ export function isFault(value: unknown): value is Fault {
   return typeof value === 'object' && value !== null && !ArrayBuffer.isView(value) && BRAND in value;
 }
 
-/** The fault of a field, as one of the struct around it. The result is of this copy of the SDK. */
+/** Converts a field's fault into a fault of the enclosing struct. The result belongs to this copy of the SDK. */
 export function within({ reason, path }: Fault, name: string): Fault {
   const joint = path === '' || path.startsWith('[') ? '' : '.';
   return new Fault(reason, `${name}${joint}${path}`);
@@ -35,27 +35,30 @@ export function within({ reason, path }: Fault, name: string): Fault {
 
 /** A codec that can be a field of a struct, an item of a list, or a whole body. */
 export interface Field<T> extends Codec<T> {
-  /** The offset of the field in a struct is a multiple of this: 1, 2, 4 or 8. */
+  /** The field's alignment in a struct, in bytes: 1, 2, 4 or 8. */
   readonly align: number;
-  /** The smallest number of bytes that the field takes. */
+  /** The minimum size of the field in bytes. */
   readonly least: number;
   /**
    * `fixed`: the field takes `least` bytes. `varies`: its own bytes tell how many. `rest`: it takes all remaining
    * bytes.
    */
   readonly extent: 'fixed' | 'varies' | 'rest';
-  /** The earlier field of the struct with the number of items. */
+  /** The name of the earlier field that holds the number of items. */
   readonly by?: string;
   /**
    * Reads a value from the bytes between `at` and `end`. The caller has checked that there are `least` or more.
    * `count` is the value of the field {@link by}.
    */
   read(from: DataView, at: number, end: number, count: number): T | Fault;
-  /** Why `value` would not be read back as it is. Undefined: it would, or `encode` throws for it. The clients check all that a program writes. */
+  /**
+   * Returns why `value` would not survive encoding and decoding. Returns undefined if it would, or if `encode` throws
+   * for it. Clients check every value that a program writes.
+   */
   check?(value: unknown): Fault | undefined;
 }
 
-/** A field whose number of items is in the earlier field `By`. The decoded value does not show that field. */
+/** A field whose number of items is in the earlier field `By`. The decoded value omits that field. */
 export interface Counted<T, By extends string> extends Field<T> {
   readonly by: By;
 }

@@ -3,7 +3,7 @@ import { type Counted, type Field, Fault, isFault, bytesOf, field, fixed, roundU
 
 /** An array with room for `capacity` items. Encoding fills unused ones with zeros; decoding returns all of them. */
 export function array<T>(item: Field<T>, capacity: number): Field<readonly T[]>;
-/** An array with room for `capacity` items. The earlier field `by` says how many of them count. */
+/** An array with room for `capacity` items. The earlier field `by` holds the number of items in use. */
 export function array<T, By extends string>(
   item: Field<T>,
   capacity: number,
@@ -31,7 +31,7 @@ export function array<T>(item: Field<T>, capacity: number, by?: string): Field<r
 
 /** Items up to the end of the body: the last field of a struct, or a whole body. */
 export function list<T>(item: Field<T>): Field<readonly T[]>;
-/** A number of items that the earlier field `by` holds. Encoding fills that field in. */
+/** A list whose length is in the earlier field `by`. Encoding fills in that field. */
 export function list<T, By extends string>(item: Field<T>, by: By): Counted<readonly T[], By>;
 export function list<T>(item: Field<T>, by?: string): Field<readonly T[]> {
   if (item.extent === 'rest') throw new TypeError('an item of a list cannot take all that is left');

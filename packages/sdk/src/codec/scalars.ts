@@ -160,7 +160,7 @@ export function slot<T>(inner: Field<T>): Field<T> {
 /** More bytes of padding are not written by statements of their own. */
 const MAX_INLINE_BYTES = 64;
 
-/** Bytes without a meaning. Encoding writes zeros, decoding skips them, and the value does not show them. */
+/** Unused bytes. Encoding writes zeros, decoding skips them, and the decoded value omits them. */
 export interface Padding extends Field<undefined> {
   readonly padding: true;
 }

@@ -16,12 +16,12 @@ export class ChangeRound<Change, Phase extends string, Vote extends Pick<ReloadR
   private readonly received = new Map<NodeId, Vote>();
   private readonly timer: Timer;
 
-  /** @param timedOut a phase lacks votes after its timeout. The round stays open until {@link end}. */
+  /** @param timedOut called when a phase times out with votes missing. The round stays open until {@link end}. */
   constructor(timers: Timers, timedOut: () => void) {
     this.timer = timers.timer(timedOut);
   }
 
-  /** Undefined: no round is open. */
+  /** The change of the open round. Undefined if no round is open. */
   get change(): Change | undefined {
     return this.current?.change;
   }
@@ -30,7 +30,7 @@ export class ChangeRound<Change, Phase extends string, Vote extends Pick<ReloadR
     return this.current?.phase;
   }
 
-  /** Of the latest round, for its messages: a u32, from 1. */
+  /** The number of the latest round, to put into its messages: a u32, from 1. */
   get number(): number {
     return this.count;
   }
@@ -40,17 +40,17 @@ export class ChangeRound<Change, Phase extends string, Vote extends Pick<ReloadR
     return [...this.awaited];
   }
 
-  /** A copy of each node's latest vote in this round, in the order of the ids. */
+  /** A copy of each node's latest vote in this round, in order of node id. */
   get votes(): Map<NodeId, Vote> {
     return new Map([...this.received].sort(([a], [b]) => a - b));
   }
 
-  /** The errors of these votes, each with its node. */
+  /** The errors in this round's votes, each with its node. */
   get errors(): string[] {
     return [...this.votes].flatMap(([node, { errors }]) => errors.map((error) => `node ${node}: ${error}`));
   }
 
-  /** Opens the next round, in place of any that is open. */
+  /** Opens the next round, replacing any open one. */
   begin(change: Change): void {
     this.end();
     this.count = (this.count % 0xffff_ffff) + 1;
@@ -83,7 +83,7 @@ export class ChangeRound<Change, Phase extends string, Vote extends Pick<ReloadR
   }
 }
 
-/** Cuts a node's report to a size that fits into its vote. */
+/** Truncates a node's report so that it fits into its vote. */
 export function truncatedReport<Report extends Pick<ReloadReport, 'changed' | 'warnings' | 'errors'>>(
   report: Report,
 ): Report {

@@ -9,12 +9,12 @@ export interface ConfSettings {
 export interface ConfSource {
   readonly text?: string;
   readonly sections?: Readonly<Record<string, ConfSettings>>;
-  /** The file was not UTF-8, and was decoded as Latin-1. */
+  /** Whether the file was decoded as Latin-1, because it is not UTF-8. */
   readonly isLegacy?: boolean;
 }
 
 export interface ConfProblem {
-  /** Only `latin-1` leaves the file usable. */
+  /** The kind of problem. Only `latin-1` leaves the file usable. */
   readonly kind: 'syntax' | 'utf-16' | 'latin-1';
   readonly line: number;
   readonly message: string;
@@ -31,9 +31,9 @@ export interface ConfEntry {
 export interface ConfSection {
   readonly kind: 'section';
   readonly name: string;
-  /** The line of the opening brace, from 1. 0: this is the file itself. */
+  /** The line of the opening brace, from 1. 0 for the root section, which is the whole file. */
   readonly line: number;
-  /** The line of the closing brace. Absent: there is none. */
+  /** The line of the closing brace. Absent if there is none. */
   readonly endLine?: number;
   /** Entries and sections in the order of the file. */
   readonly items: (ConfEntry | ConfSection)[];
@@ -45,9 +45,9 @@ const LINE_LIMIT_BYTES = 511;
 const PATH_LIMIT_CHARS = 255;
 
 /**
- * Reads the grammar of corosync's parse_section (coroparse.c). It goes on after every error, so that one run reports
- * all of them, and never throws. Some errors corosync only finds when it stores a key: empty names, and characters
- * that no database key has. This reports them at once.
+ * Parses a corosync.conf with the grammar of corosync's parse_section (coroparse.c). It never throws, and continues
+ * after each error so that one run reports all of them. It also reports the errors that corosync finds only when it
+ * stores a key: empty names, and characters that are invalid in a database key.
  */
 export function parseConf(source: ConfSource): { root: ConfSection; problems: readonly ConfProblem[] } {
   const { text = '', sections = {} } = source;
@@ -76,7 +76,7 @@ export function confSections(parent: ConfSection, name: string): ConfSection[] {
   return parent.items.filter((item): item is ConfSection => item.kind === 'section' && item.name === name);
 }
 
-/** The last value of a setting, which counts, in sections of one name. */
+/** Returns a setting's value in sections of one name. If it is set several times, the last value wins. */
 export function confValue(sections: readonly ConfSection[], key: string): string | undefined {
   const items = sections.flatMap((section) => section.items);
   return items.findLast((item): item is ConfEntry => item.kind === 'entry' && item.key === key)?.value;

@@ -2,7 +2,7 @@ import type { NodeId } from '../ring.js';
 
 const MARK = /^# This machine was node (\d+), and was removed from the cluster\.\s*$/;
 
-/** The corosync.conf with which a removed node is left. */
+/** Returns the corosync.conf that a removed node is left with. */
 export function withRemovalMark(text: string, node: NodeId): string {
   return `${text.trimEnd()}\n# This machine was node ${node}, and was removed from the cluster.\n`;
 }

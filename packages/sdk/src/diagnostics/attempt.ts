@@ -1,4 +1,4 @@
-/** The result of `act`, or undefined if it throws. For what may be missing or invalid, whatever the reason. */
+/** Returns the result of `act`, or undefined if it throws. Use it where the reason for a failure does not matter. */
 export function attempt<T>(act: () => T): T | undefined {
   try {
     return act();

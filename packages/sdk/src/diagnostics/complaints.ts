@@ -17,7 +17,7 @@ export class Complaints {
     private readonly clock: Clock,
   ) {}
 
-  /** Warns, unless it has warned about the topic within the last minute. True: it has warned now. */
+  /** Logs a warning, unless the topic had one within the last minute. Returns whether it was logged. */
   warn(message: string, topic = message): boolean {
     const now = this.clock.now();
     const last = this.topics.get(topic);

@@ -9,7 +9,10 @@ const BRAND = Symbol.for('@coterie/sdk/CoterieError@1');
 export class CoterieError extends Error {
   override readonly name = 'CoterieError';
   readonly [BRAND] = true;
-  /** On the error of a request. False: nothing has changed. True: the daemon may have carried it out, or still may. */
+  /**
+   * Set on the error of a request: whether the daemon may have carried it out, or still may. If false, nothing has
+   * changed.
+   */
   declare readonly mayHaveTakenEffect?: boolean;
 
   constructor(
@@ -20,7 +23,7 @@ export class CoterieError extends Error {
     super(message, options);
   }
 
-  /** True for a CoterieError of any copy of the SDK. */
+  /** Makes `instanceof` accept a CoterieError from any copy of the SDK. */
   static override [Symbol.hasInstance](value: unknown): boolean {
     return typeof value === 'object' && value !== null && BRAND in value;
   }

@@ -14,8 +14,8 @@ const declared: Map<string, ErrorText> = ((globalThis as Record<symbol, unknown>
 )) as Map<string, ErrorText>;
 
 /**
- * Adds the codes of a package, `NAME_E_…` for errors and `NAME_W_…` for warnings, and returns the table. A code never
- * changes its meaning. If a process has two versions of a package, the texts of the first one count.
+ * Registers the error codes of a package, `NAME_E_…` for errors and `NAME_W_…` for warnings, and returns the table. A
+ * code never changes its meaning. If a process has two versions of a package, the texts of the first one win.
  */
 export function declareErrors<const Table extends Readonly<Record<string, ErrorText>>>(table: Table): Table {
   for (const [code, text] of Object.entries(table)) if (!declared.has(code)) declared.set(code, text);

@@ -1,18 +1,21 @@
 import { value, type Database } from '../ports/database.js';
 
-/** The keys are `runtime.problem.SOURCE.KIND`. Each has what is wrong, a line break, and the remedy. */
+/**
+ * The prefix of the database keys `runtime.problem.SOURCE.KIND`. Each value is the problem, a line break, and the
+ * remedy.
+ */
 export const PROBLEM_KEYS = 'runtime.problem.';
 const MAX_CHARS = 1000;
 
-/** Something that an operator should mend, in whole sentences. */
+/** Something that an operator should fix, described in whole sentences. */
 export interface Problem {
   readonly what: string;
   readonly hint: string;
 }
 
 /**
- * Shows a problem of a plugin in `coterie status` on every node, and in the metric `coterie_problem`, until it is reported as
- * undefined. Equal texts of several nodes are shown once.
+ * Shows a plugin's problem in `coterie status` on every node, and in the metric `coterie_problem`, until it is reported
+ * as undefined. Equal texts from several nodes are shown once. Each text is truncated to 1,000 characters.
  * @param source the name of the plugin
  * @param kind a word of a-z, 0-9 and `_`
  */

@@ -11,8 +11,8 @@
 export type LinkDownReason = 'closed' | 'noAddress' | 'unresolved' | 'keyMismatch' | 'noResponse';
 
 /**
- * Why an engine stops the daemon. `asked`: a user with the right to do so has asked for it. `killed`: another node has told
- * this one to stop. `configVersion`: the configuration of this node is outdated.
+ * Why an engine stops the daemon. `asked`: an authorised user requested it. `killed`: another node requested it.
+ * `configVersion`: this node's configuration is outdated.
  */
 export type ShutdownReason = 'asked' | 'killed' | 'configVersion';
 

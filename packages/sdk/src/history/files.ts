@@ -19,8 +19,8 @@ const FLUSH_TIMEOUT_MS = 1000;
 const MAX_FILE_BYTES = 4 * ROTATE_AT_BYTES;
 
 /**
- * Writes the history to files with rising numbers, in the background, and removes the oldest. A full or slow disk costs
- * records, and the next one that is written says how many.
+ * Writes the history to numbered files in the background, and removes the oldest. If the disk is full or slow, records
+ * are dropped, and the next record written says how many.
  */
 export class HistoryFiles implements HistoryStore {
   private readonly folder: string;

@@ -5,7 +5,7 @@ import { parseRecord } from './record.js';
 export interface HistoryFolder {
   /** The numbers of the files, the oldest first. */
   numbers(): Promise<readonly number[]>;
-  /** Undefined: the file is gone. */
+  /** Reads a file. Resolves with undefined if it is gone. */
   content(number: number): Promise<Buffer | undefined>;
 }
 

@@ -16,10 +16,10 @@ export interface NodeHistory {
 }
 
 /**
- * Reads the lines of a history. If the clock of the machine has stepped, the records before move by that step, so that
- * their order and the times between them stay true. Undefined: nobody knows whose history it is.
+ * Parses the lines of a history. If the machine's clock has stepped, the earlier records are shifted by that step, so
+ * that their order and intervals stay correct. Returns undefined if the node cannot be identified.
  *
- * @param node whose history it is, if the lines that say so may be damaged
+ * @param node the history's node, in case the lines that identify it are damaged
  */
 export function readHistory(text: string, node: NodeId): NodeHistory;
 export function readHistory(text: string): NodeHistory | undefined;

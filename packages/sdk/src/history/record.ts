@@ -3,7 +3,7 @@ import type { GatherReason, LinkDownReason, ShutdownReason } from '../diagnostic
 import type { NodeId } from '../ring.js';
 import type { StallCause } from '../ports/node-events.js';
 
-/** The format of the lines. A reader passes over the records that it does not know. */
+/** The format version of the lines. A reader skips records that it does not know. */
 export const FORMAT = 1;
 
 /** The longest text in a record: it may quote an error or a program. */
@@ -94,8 +94,8 @@ type Fields<K extends RecordKind> = {
 export type Noted<K extends RecordKind = RecordKind> = { [E in K]: { readonly kind: E } & Fields<E> }[K];
 
 /**
- * `at`: milliseconds since the Unix epoch. `up`: of the machine's monotonic clock. `pings`: by peer, how the pings of the last
- * seconds fared, if not well. It is not checked.
+ * A record with its timestamps. `at` is in milliseconds since the Unix epoch, and `up` in milliseconds on the machine's
+ * monotonic clock. `pings` has the recent ping results of each peer that had problems; it is not validated.
  */
 export type HistoryRecord<K extends RecordKind = RecordKind> = {
   readonly at: number;
@@ -103,14 +103,14 @@ export type HistoryRecord<K extends RecordKind = RecordKind> = {
   readonly pings?: unknown;
 } & Noted<K>;
 
-/** A line of the file, without its end. */
+/** Formats a record as a line of the file, without the line break. */
 export function recordLine(record: HistoryRecord): string {
   return JSON.stringify(record, (_, part: unknown) =>
     typeof part === 'string' ? part.slice(0, MAX_TEXT_CHARS) : part,
   );
 }
 
-/** The record of a line. Undefined: the line is damaged, or of a later version. */
+/** Parses a line. Returns undefined if it is damaged, or from a later version. */
 export function parseRecord(line: string): HistoryRecord | undefined {
   const record = attempt((): unknown => JSON.parse(line));
   if (!isObject(record) || !is.number(record['at']) || !is.number(record['up'])) return undefined;

@@ -3,12 +3,12 @@ import type { KeptLines } from '../ports/kept-lines.js';
 
 /** Keeps the lines of the history. Neither `begin` nor `add` may wait for a disk. */
 export interface HistoryStore extends KeptLines {
-  /** Each file begins with this line from now on. */
+  /** Sets the header line with which each file begins from now on. */
   begin(line: string): void;
   add(line: string): void;
-  /** Resolves when the last lines were written, or would take too long. */
+  /** Resolves when the last lines are written, or after a timeout. */
   close?(): Promise<void>;
 }
 
-/** A host that keeps the history elsewhere than in the state folder gives this port: a member, or the simulator. */
+/** The port through which a host, such as a member or the simulator, keeps the history outside the state folder. */
 export const HistoryStore = token<HistoryStore>('HistoryStore');

@@ -1,6 +1,8 @@
 import type { Session } from '../ports/sessions.js';
 
-/** A value for each session. An engine that indexes its state with it finds what an ended session owned without a scan. */
+/**
+ * A map keyed by session. An engine that indexes its state with it finds what an ended session owned without a scan.
+ */
 export class BySession<T> {
   private readonly all = new Map<string, readonly [Session, T]>();
 
@@ -24,14 +26,14 @@ export class BySession<T> {
     this.all.clear();
   }
 
-  /** The entries of the sessions that have ended. It takes the arguments of a listener of `Sessions.onEnd`. */
+  /** Returns the entries of the sessions that have ended. Pass the arguments of a `Sessions.onEnd` listener. */
   ended(ended: (session: Session) => boolean, only?: Session): (readonly [Session, T])[] {
     if (only === undefined) return [...this].filter(([session]) => ended(session));
     const entry = this.all.get(keyOf(only));
     return entry === undefined ? [] : [entry];
   }
 
-  /** In order of insertion. */
+  /** Iterates in insertion order. */
   [Symbol.iterator](): Iterator<readonly [Session, T]> {
     return this.all.values();
   }

@@ -5,12 +5,12 @@ import type { Codec } from '../codec/codec.js';
 import type { ConfigurationFault } from '../ports/config.js';
 import type { NodeId, ViewChange } from '../ring.js';
 
-/** The members that a service engine may have besides its handlers. */
+/** The optional properties and lifecycle hooks of a service engine, besides its handlers. */
 export interface Engine {
   /**
-   * False: the configuration does not want this engine. The executive then calls none of its handlers, leaves it out
-   * of synchronisation, and answers clients that ask for it with NOT_EXIST. It reads this once, after construction.
-   * Default true.
+   * Set to false if the configuration does not enable this engine. The executive then calls none of its handlers,
+   * leaves it out of synchronisation, and answers its clients with NOT_EXIST. Read once, after construction. Default
+   * true.
    */
   readonly active?: boolean;
   /**
@@ -27,25 +27,29 @@ export interface Engine {
   /** Called after the construction of all engines and before the ring starts. It may be asynchronous. */
   start?(): void | Promise<void>;
   /**
-   * The node was asked to leave: the engine ends the work that needs the ring. Members and clients stay until the
-   * promise settles, 90 seconds at most. Not called when the node has failed.
+   * Called when the node is asked to leave, so that the engine can finish the work that needs the ring. The node keeps
+   * its membership and its clients until the promise settles, for at most 90 seconds. Not called when the node has
+   * failed.
    */
   quiesce?(): Promise<void>;
   /**
-   * The node is about to leave the ring. The other members still get what the engine multicasts now. The clients are
-   * disconnected already.
+   * Called just before the node leaves the ring. The other members still receive what the engine multicasts now. The
+   * clients are already disconnected.
    */
   leaving?(): void;
-  /** The node has left the ring, or {@link FailurePolicy} ends this instance. The engine has two seconds for it. */
+  /**
+   * Called after the node has left the ring, or when the {@link FailurePolicy} ends this instance. It has two seconds
+   * to finish.
+   */
   stop?(): void | Promise<void>;
-  /** The ring has installed a regular configuration. Synchronisation follows. */
+  /** Called when the ring has installed a regular configuration. Synchronisation follows. */
   onView?(view: ViewChange): void;
-  /** All members agree again on the new ring. Requests and messages come from now on. */
+  /** Called when all members agree again on the new ring. Requests and messages resume from now on. */
   onSynchronised?(): void;
   onConnect?(client: Client): void;
-  /** The connection has ended: the engine can no longer answer `client`. */
+  /** Called when a client's connection has ended. The engine can no longer answer `client`. */
   onDisconnect?(client: Client): void;
-  /** The engine's part of the state dump (SIGUSR2): anything that JSON can hold. */
+  /** Returns the engine's part of the state dump (SIGUSR2): any JSON value. */
   dump?(): unknown;
 }
 
@@ -56,32 +60,33 @@ export interface EngineIdentity {
 }
 
 /**
- * What the executive does with an engine that throws in a handler of deliveries, synchronisation, views or timers.
- * The other members run the same code, perhaps without an error: the engine's state may then differ from theirs.
+ * What the executive does with an engine that throws in a handler of deliveries, synchronisation, views or timers. The
+ * other members run the same code, perhaps without an error: the engine's state may then differ from theirs.
  *
- * - `continue`: the engine goes on. The failure is logged and counted (`stats.<engine>.failures`).
+ * - `continue`: the engine keeps running. The failure is logged and counted (`stats.<engine>.failures`).
  * - `disable`: the engine is suspended until the daemon is started again. It gets no messages, sends none, and has no
- * clients.
+ *   clients.
  * - `restart`: the executive constructs the engine again, which takes part as on a node that has just started: clients
- * have to connect again, and the other members bring its state by synchronisation. If all members throw at the same
- * message, all of them lose the state. After three restarts within a minute (`stats.<engine>.restarts`) the engine is
- * disabled. Only services from 64 on can restart: corosync's cannot tell the other members.
+ *   have to reconnect, and it receives its state from the other members by synchronisation. If all members throw at the
+ *   same message, all of them lose the state. After three restarts within a minute (`stats.<engine>.restarts`) the
+ *   engine is disabled. Only services from 64 on can restart: corosync's cannot tell the other members.
  * - `stop`: the daemon leaves the ring and exits as after any failure. A service manager may start it again.
  *
- * With `disable` and `restart` the executive ends the timers of the instance, its connections and its listeners to
- * quorum, and then calls {@link Engine.stop}. There the instance ends whatever else it has opened or listens to:
- * database, configuration, processes.
+ * With `disable` and `restart` the executive ends the timers of the instance, its connections and its quorum listeners,
+ * and then calls {@link Engine.stop}. There the instance must release its other resources and listeners: database,
+ * configuration, processes.
  */
 export type FailurePolicy = 'continue' | 'disable' | 'restart' | 'stop';
 
 export interface EngineOptions extends EngineIdentity {
   /**
-   * Default `continue`. It does not apply to requests: an error there concerns the client that has sent the request.
+   * What happens when a handler throws. Default `continue`. It does not apply to request handlers, whose errors affect
+   * only the requesting client.
    */
   readonly onFailure?: FailurePolicy;
   /**
-   * Milliseconds of CPU time after which the watchdog stops a handler or callback as an endless loop. The engine is then
-   * disabled, unless `onFailure` is `restart` or `stop`. Default 10,000; `Infinity` turns it off.
+   * Milliseconds of CPU time after which the watchdog stops a handler or callback as an endless loop. The engine is
+   * then disabled, unless `onFailure` is `restart` or `stop`. Default 10,000, minimum 500; `Infinity` turns it off.
    */
   readonly handlerTimeout?: number;
 }
@@ -93,8 +98,8 @@ export interface RequestOptions<T = never> {
    */
   readonly flowControl?: boolean;
   /**
-   * The client does not wait for an answer (as for cpg's mcast): the executive drops and counts a request that it
-   * refuses. Default false.
+   * Whether the client expects no answer, as with cpg's mcast. If the executive refuses such a request, it drops and
+   * counts it. Default false.
    */
   readonly oneWay?: boolean;
   /**
@@ -103,13 +108,13 @@ export interface RequestOptions<T = never> {
    */
   readonly paced?: (request: T) => boolean;
   /**
-   * The request changes nothing that other programs see, sends nothing to them, and takes nothing that they may need.
-   * Users who may only read can send it. They get ACCESS for all other requests. Default false.
+   * Declares that the request changes nothing that other programs see, sends nothing to them, and takes nothing that
+   * they may need. Read-only users may send it; they get ACCESS for all other requests. Default false.
    */
   readonly readOnly?: boolean;
   /**
-   * The method keeps no bytes of the request after it has returned. The executive then saves a copy, and passes views of
-   * memory that it will overwrite. Default false.
+   * Declares that the handler keeps no bytes of the request after it returns. The executive then skips a copy, and
+   * passes views of memory that it will overwrite. Default false.
    */
   readonly zeroCopy?: boolean;
 }
@@ -125,16 +130,19 @@ export interface RequestHandler extends Required<Omit<RequestOptions, 'paced' | 
 
 export interface DeliveryOptions {
   /**
-   * `safe`: the engine gets the message when every member of the ring has it, about two rotations of the token later. The
-   * handler is then called as `(message, from, stable)`. False means that the ring has changed before that was known. Then a
-   * member that has left may lack the message, but all members that stay together get it with the same value.
-   * Everything else that the engine gets keeps its place in the order: later messages and views wait, too.
+   * `safe`: the engine gets the message when every member of the ring has it, about two rotations of the token later.
+   * The handler is then called as `(message, from, stable)`. `stable` is false if the ring changed before that was
+   * known. Then a member that has left may lack the message, but all members that stay together get it with the same
+   * value. Everything else that the engine gets keeps its place in the order: later messages and views wait, too.
    */
   readonly when: 'safe';
 }
 
 export interface DeliveryHandler {
-  /** As in {@link DeliveryOptions}. Undefined: the engine gets the message as soon as its place in the order is known. */
+  /**
+   * See {@link DeliveryOptions}. If undefined, the engine gets the message as soon as its place in the total order is
+   * known.
+   */
   readonly when?: 'safe';
   readonly fn: number;
   readonly codec: Codec<unknown>;
@@ -170,8 +178,8 @@ export function ServiceEngine(identity: EngineOptions) {
 }
 
 /**
- * The method handles request `id` of a local client, as `(request, client)`. If the codec refuses a request, the
- * executive answers with INVALID_PARAM and does not call the method.
+ * Marks a method as the handler of request `id` from local clients. It is called as `(request, client)`. If the codec
+ * cannot decode a request, the executive answers with INVALID_PARAM and does not call the method.
  */
 export function Request<T>(id: number, codec: Codec<T>, options: RequestOptions<T> = {}) {
   return <M extends (request: T, client: Client) => void>(
@@ -192,7 +200,10 @@ export function Request<T>(id: number, codec: Codec<T>, options: RequestOptions<
   };
 }
 
-/** The method handles message `fn` of a member, as `(message, from)`. All members call it in the same order. */
+/**
+ * Marks a method as the handler of multicast message `fn`. It is called as `(message, from)`, in the same order on all
+ * members.
+ */
 export function Delivery<T>(
   fn: number,
   codec: Codec<T>,
@@ -201,7 +212,7 @@ export function Delivery<T>(
   method: string | symbol,
   _: TypedPropertyDescriptor<M>,
 ) => void;
-/** As above, with safe delivery: see {@link DeliveryOptions}. */
+/** Marks a method as the handler of multicast message `fn`, with safe delivery: see {@link DeliveryOptions}. */
 export function Delivery<T>(
   fn: number,
   codec: Codec<T>,
@@ -216,7 +227,7 @@ export function Delivery(fn: number, codec: Codec<unknown>, options?: DeliveryOp
     append<DeliveryHandler>(DELIVERIES, prototype, { fn, codec, method, ...options });
 }
 
-/** The options given to {@link ServiceEngine}. Undefined: the class is not a service engine. */
+/** Returns the options given to {@link ServiceEngine}, or undefined if the class is not a service engine. */
 export function engineIdentity(type: Class): EngineOptions | undefined {
   return Reflect.getOwnMetadata(ENGINE, type) as EngineOptions | undefined;
 }

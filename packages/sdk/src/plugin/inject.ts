@@ -5,7 +5,7 @@ const PARAMETERS = Symbol.for('@coterie/sdk/parameters@1');
 
 export interface InjectedParameter {
   readonly token: symbol;
-  /** True: the parameter is undefined if nothing provides the token. False: that is an error. */
+  /** If true, the parameter is undefined when nothing provides the token. If false, that is an error. */
   readonly optional: boolean;
 }
 

@@ -18,7 +18,7 @@ export interface Plugin {
   readonly $type: '@coterie/plugin';
   readonly version: 1;
   readonly engines: readonly Injectable<Engine>[];
-  /** By their names in `totem.transport`. */
+  /** The transport classes, keyed by their names in `totem.transport`. */
   readonly transports: Readonly<Record<string, TransportClass>>;
   readonly frontEnds: readonly Injectable<FrontEnd>[];
   readonly provides: readonly Provision[];

@@ -4,27 +4,30 @@ import type { TotemTransportSettings } from '../ports/transport.js';
 export interface TransportCapabilities {
   /** How many links a node may have, up to 8. Default 1. */
   readonly links?: number;
-  /** It gets the key, `crypto_cipher` and `crypto_hash`. Needs `reconfigure`, because a reload may bring another key. */
+  /**
+   * Whether the transport encrypts, and so gets the key, `crypto_cipher` and `crypto_hash`. Requires `reconfigure`,
+   * because a reload may change the key.
+   */
   readonly encryption?: boolean;
-  /** It sends to an IP multicast group: `mcastaddr` is checked, and `ttl` is allowed. */
+  /** Whether the transport sends to an IP multicast group. If so, `mcastaddr` is checked and `ttl` is allowed. */
   readonly multicast?: boolean;
-  /** It has `Transport.reconfigure`. Otherwise a change of its settings needs a restart. */
+  /** Whether the transport implements `Transport.reconfigure`. If not, a change of its settings needs a restart. */
   readonly reconfigure?: boolean;
   /** The default of `totem.ip_version`. Default `ipv6-4`. */
   readonly ipVersion?: TotemTransportSettings['ipVersion'];
-  /** Each node needs a `nodeid` up to this number; none is derived from an address. */
+  /** The highest node id. If set, each node needs an explicit `nodeid`: none is derived from an address. */
   readonly maxNodeId?: number;
   /** The range and the default of `totem.netmtu`, in bytes. */
   readonly netmtu?: {
     readonly min?: number;
     readonly max?: number;
     readonly default?: number;
-    /** By the name of a cipher or hash: how much lower the default is with it. */
+    /** The bytes by which each cipher or hash, keyed by name, lowers the default. */
     readonly overhead?: Readonly<Record<string, number>>;
   };
-  /** Its own keys in `totem`. */
+  /** The transport's own keys in `totem`. */
   readonly totem?: TransportKeys;
-  /** Its own keys in `totem.interface`. */
+  /** The transport's own keys in `totem.interface`. */
   readonly interface?: TransportKeys;
 }
 
@@ -33,11 +36,11 @@ export interface TransportKeys {
   readonly [key: string]: {
     readonly [keyword: string]: unknown;
     readonly default?: unknown;
-    /** 0 in the file means the default, as with most numbers of corosync. */
+    /** Whether 0 in the file means the default, as with most of corosync's numbers. */
     readonly 'x-zero-is-default'?: boolean;
-    /** A reload does not change it. */
+    /** Whether a change needs a restart, because a reload does not apply it. */
     readonly 'x-restart'?: boolean;
-    /** Other values are valid in corosync.conf, but the transport does not implement them. */
+    /** The values that the transport implements, if corosync.conf allows more. */
     readonly 'x-supported'?: readonly unknown[];
   };
 }

@@ -10,25 +10,26 @@ export interface Agreement {
   /** The agreed time of this node's state. */
   readonly time: number;
   /**
-   * All members have the same state now: that of this node's side, or another one, which is about to be restored.
+   * Reports that all members have agreed on a state.
+   * @param kept whether that is this node's state; if not, the winning state is about to be restored
    * @param time the agreed time of that state
    */
   reached(kept: boolean, time: number): void;
   /**
-   * This node gets its state after the synchronisation. Until {@link resume} the messages to the engine wait, and until
-   * {@link complete} its programs have to.
+   * Declares that this node receives its state after the synchronisation. Messages to the engine are queued until
+   * {@link resume}, and its programs wait until {@link complete}.
    */
   postpone(): void;
-  /** The state is there, so the engine gets the messages that have waited, some at a time. Then calls `then`. */
+  /** Delivers the queued messages in batches once the state has arrived, and then calls `then`. */
   resume(then: () => void): void;
-  /** This node has everything that the others have. The engine's `onSynchronised` follows. */
+  /** Declares that this node has caught up with the others. The engine's `onSynchronised` follows. */
   complete(): void;
   /** Calls `step` soon, and again while it returns true. In between the daemon does its other work. */
   work(step: () => boolean): void;
-  /** Votes and epochs. Undefined without a quorum provider. */
+  /** The port for votes and epochs. Undefined without a quorum provider. */
   readonly custody?: Custody | undefined;
-  /** The store, and the acknowledgements of disks. */
+  /** The port for the store and for disk acknowledgements. */
   readonly durability?: Durability | undefined;
-  /** Reports of divergence. Undefined for services below 1024. */
+  /** The port for reporting divergence. Undefined for services below 1024. */
   readonly audit?: Audit | undefined;
 }

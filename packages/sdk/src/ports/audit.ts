@@ -1,12 +1,15 @@
 import type { Timer } from './runtime.js';
 
-/** What the SDK needs of the executive to report the bugs of an engine. Engines do not use it. */
+/** The port through which the SDK reports an engine's bugs to the executive. Engines do not use it. */
 export interface Audit {
   timer(expire: () => void): Timer;
-  /** The members' states differ as described. Undefined: they are equal again. @param outvoted true: no majority has this node's */
+  /**
+   * Reports how the members' states differ, or with undefined that they are equal again.
+   * @param outvoted whether no majority has this node's state
+   */
   diverged(how: string | undefined, outvoted?: boolean): void;
-  /** The state is no longer compared on this node. */
+  /** Reports that this node no longer compares the state. */
   skipped(why: string): void;
-  /** The SDK has caught and logged an exception of the engine's code, which the status should show. */
+  /** Reports an exception from the engine's code that the SDK has caught and logged, so that the status shows it. */
   threw(where: string, error: unknown): void;
 }

@@ -4,15 +4,15 @@ import { token } from './token.js';
 
 /** One connection of a local program to one engine. */
 export interface Client {
-  /** Unique among this daemon's connections and never used again; a u32. */
+  /** A u32 that is unique among this daemon's connections, and never reused. */
   readonly id: number;
-  /** The process at the other end, or -1 if the operating system does not tell. */
+  /** The id of the client's process, or -1 if the operating system does not report it. */
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
-  /** True: its user may only send requests that are `readOnly`. Absent in earlier releases. */
+  /** Whether the client's user may send only `readOnly` requests. Absent in earlier releases. */
   readonly readOnly?: boolean;
-  /** The client has 1 MiB or more to read. An engine may refuse requests that would add to it. */
+  /** Whether the client has 4 MiB or more of unread data. An engine may refuse requests that would add to it. */
   readonly behind: boolean;
   /** The engine keeps its state for this connection here. */
   state: unknown;
@@ -22,8 +22,8 @@ export interface Client {
   respond(id: number, error: CsError): void;
   respond<T>(id: number, error: CsError, codec: Codec<T>, value: T, tail?: Uint8Array): void;
   /**
-   * Sends an event. Up to 64 MiB of events wait for a slow client, and less if many are slow. Then the executive
-   * disconnects it, logs why, and returns false.
+   * Sends an event. Up to 64 MiB of events are queued for a slow client, and less if many are slow. Beyond that the
+   * executive disconnects the client, logs why, and returns false.
    */
   dispatch<T>(id: number, codec: Codec<T>, value: T, tail?: Uint8Array): boolean;
   /** Disconnects the client and logs `reason`. The executive then calls the engine's `onDisconnect`. */

@@ -4,11 +4,11 @@ import type { NodeId, View } from '../ring.js';
 import type { Agreement } from './agreement.js';
 import { token } from './token.js';
 
-/** Milliseconds. The other members give up a node that has fallen silent after the sum of both. */
+/** The timeouts of failure detection, in milliseconds. The other members drop a silent node after the sum of both. */
 export interface FailureTimeouts {
-  /** Until the token counts as lost. */
+  /** The time until the token counts as lost. */
   readonly token: number;
-  /** Until a node that does not answer joins counts as failed. */
+  /** The time until a node that does not answer joins counts as failed. */
   readonly consensus: number;
 }
 
@@ -17,58 +17,66 @@ export interface Cluster {
   readonly nodeId: NodeId;
   /** The regular configuration installed last. Before the first one: this node alone, on ring `nodeId.0`. */
   readonly view: View;
-  /** All nodes of the cluster, whether they run or not. Undefined or empty: the configuration does not list them. */
+  /** All nodes of the cluster, running or not. Undefined or empty if the configuration has no nodelist. */
   readonly nodes?: readonly NodeId[];
   /** True from the installation of a regular configuration to the end of its synchronisation. */
   readonly synchronising: boolean;
-  /** The verdict of the quorum provider about this ring, and false until it has given one. True if there is no provider. */
+  /**
+   * Whether the quorum provider finds this ring quorate. False until it has decided, and always true if there is no
+   * provider.
+   */
   readonly quorate: boolean;
   /**
-   * The sequence of the last ring with quorum on which the engines of this node have worked. 0 or undefined: there was
-   * none since the start, or there is no quorum provider.
+   * The sequence number of the last quorate ring on which this node's engines ran. 0 or undefined if there was none
+   * since the start, or there is no quorum provider.
    */
   readonly quorateIn?: number;
-  /** Those in force, which `totem.failure_timeout` may have shortened, or repeated pauses lengthened. Undefined: the executive is of an earlier release. */
+  /**
+   * The timeouts in force, which `totem.failure_timeout` may have shortened, or repeated pauses lengthened. Undefined
+   * if the executive is from an earlier release.
+   */
   readonly failureTimeouts?: FailureTimeouts | undefined;
-  /** For synchronisers. Undefined for services below 64. */
+  /** The port that synchronisers use. Undefined for services below 64. */
   readonly agreement?: Agreement;
   /**
-   * The version in which the engine sends its messages now: the latest that all members with the engine speak. The
-   * members agree on it at each synchronisation, from `wire` in their manifests. If they have no version in common,
-   * the one that most of them speak wins, and the others suspend the engine: it gets no messages and {@link
+   * The wire version in which the engine sends its messages now: the latest that all members with the engine support.
+   * The members agree on it at each synchronisation, from `wire` in their manifests. If they have no version in common,
+   * the one that most of them support wins, and the others suspend the engine: it gets no messages and {@link
    * multicast} returns false. Always 1 for services below 64.
    */
   readonly wire: number;
   /**
-   * Sends a message to the same engine on every member, this node included. All members get all messages in the same
-   * order. The message is the service header, `value`, then `tail`, which is copied. If a message without a tail fits
-   * into a packet (some 1,300 bytes), every member of the ring that delivers it gets it. A change of the ring may cut
-   * any other message. Of services from 64 on, the message is then sent again, so that all members get it or none. Of
-   * others, and while a member runs a release that does not do so, only those members get it that were there when its
-   * first packet was sent.
-   * False is backpressure: the send queue is full, and nothing was sent. Answer TRY_AGAIN, or use `Outbox`.
+   * Sends a message to the same engine on every member, including this node. All members get all messages in the same
+   * order. The message consists of the service header, `value`, and a copy of `tail`.
+   *
+   * If a message without a tail fits into one packet (about 1,300 bytes), every member of the ring that delivers it
+   * gets it. A ring change may interrupt any other message. For services from 64 on, the message is then sent again, so
+   * that all members get it or none. For other services, and while a member runs a release that does not resend, only
+   * the members that were present for its first packet get it.
+   *
+   * Returns false under backpressure: the send queue is full, and nothing was sent. Answer TRY_AGAIN, or use `Outbox`.
    */
   multicast<T>(fn: number, codec: Codec<T>, value: T, tail?: Uint8Array): boolean;
-  /** Does the send queue have room for a message of so many bytes? */
+  /** Whether the send queue has room for a message of this size. */
   room(bytes: number): boolean;
   /**
-   * Leaves the ring and stops this node's daemon. The log has the `reason`, and `coterie why` branches on the `code`. With
-   * `asked`, the daemon exits as after SIGTERM. Otherwise its exit status says that an engine could not go on.
+   * Leaves the ring and stops this node's daemon. The log has the `reason`, and `coterie why` branches on the `code`.
+   * With `asked`, the daemon exits as after SIGTERM. Otherwise its exit status says that an engine could not continue.
    */
   shutdown(reason: string, code?: ShutdownReason): void;
   /**
-   * Calls `listener` whenever the provider's verdict has changed, and when an engine has asked for {@link quorate} before
-   * there was one about the present ring. Returns the function that removes the listener.
+   * Calls `listener` whenever the provider's verdict has changed, and when an engine has asked for {@link quorate}
+   * before there was one about the current ring. Returns a function that removes the listener.
    */
   onQuorum(listener: (quorate: boolean) => void): () => void;
 }
 export const Cluster = token<Cluster>('Cluster');
 
-/** For engines that decide whether there is quorum (`provides: ["quorum-provider@1"]`). */
+/** The port for engines that decide whether there is quorum (`provides: ["quorum-provider@1"]`). */
 export interface QuorumControl {
   /**
-   * For the constructor of a provider: does `quorum.provider` name it? If not, the provider has `active: false` and
-   * decides nothing.
+   * Registers a provider, from its constructor. Returns whether `quorum.provider` names it. If not, the provider must
+   * have `active: false` and decide nothing.
    * @throws CoterieError COTERIE_E_QUORUM_PROVIDER if another engine has the same name
    */
   provide(name: string): boolean;
@@ -77,15 +85,16 @@ export interface QuorumControl {
    * verdict to people.
    */
   set(quorate: boolean, reason?: string): void;
-  /** True: the provider that the configuration names is there. */
+  /** Whether the provider that the configuration names is loaded. */
   readonly provided: boolean;
-  /** The reason given to {@link set} last. */
+  /** The reason from the last call of {@link set}. */
   readonly reason: string;
   /** Calls `listener` after each {@link set}. */
   onSet(listener: () => void): void;
   /**
-   * For the active provider: lets a node that is cut off lose quorum before it has a new ring. Without a forecast, a node
-   * forms its new ring early if it has lost more than half of the members, and the provider decides as usual.
+   * Registers the active provider's forecast, which lets a node that is cut off lose quorum before it has a new ring.
+   * Without a forecast, a node forms its new ring early if it has lost more than half of the members, and the provider
+   * decides as usual.
    */
   forecast?(forecast: QuorumForecast): void;
 }
@@ -93,11 +102,11 @@ export const QuorumControl = token<QuorumControl>('QuorumControl');
 
 /** What the executive asks a quorum provider while a new ring is being formed. */
 export interface QuorumForecast {
-  /** Could a ring of these nodes be quorate? True in case of doubt. It must have no side effects. */
+  /** Returns whether a ring of these nodes could be quorate, and true if in doubt. It must have no side effects. */
   possible(nodes: readonly NodeId[]): boolean;
   /**
-   * Only these nodes are left, {@link possible} is false for them, and the others may go on at any moment. The provider sets
-   * its verdict to false, and keeps it so until it has judged another ring.
+   * Called when only these nodes are left, {@link possible} is false for them, and the others may form a quorate ring
+   * at any moment. The provider must set its verdict to false until it has judged another ring.
    */
   resign(nodes: readonly NodeId[]): void;
 }
@@ -117,7 +126,7 @@ export interface SyncView extends View {
  */
 export interface Synchroniser {
   init(view: SyncView): void;
-  /** It may multicast. `again`: the executive calls it once more at the next token. */
+  /** Does a step of the synchronisation, and may multicast. Return `again` to be called again at the next token. */
   process(): 'done' | 'again';
   activate(): void;
   abort(): void;
@@ -125,7 +134,7 @@ export interface Synchroniser {
   connect?(cluster: Cluster): void;
   /** Called before each of the engine's own delivery handlers. */
   delivered?(): void;
-  /** Messages of synchronisation itself, besides the engine's own. */
+  /** Handlers for the synchroniser's own messages, in addition to those of the engine. */
   readonly deliveries?: readonly SyncDelivery[];
 }
 

@@ -8,11 +8,14 @@ import { token } from './token.js';
 export interface ConfigurationEditor {
   /** The absolute path of the file. */
   readonly path: string;
-  /** Of the configuration that is in force. */
+  /** The agreed settings of the configuration in force. */
   readonly settings: AgreedSettings;
-  /** The file as it is on the disk now. */
+  /** Returns the file's current text from the disk. */
   read(): string;
-  /** The key file that it names. Undefined: the ring has no key, or the key stands in corosync.conf. */
+  /**
+   * Returns an editor for the key file that the configuration names. Returns undefined if the ring has no key, or the
+   * key is inline in corosync.conf.
+   */
   keyFile?(): KeyFileEditor | undefined;
   /** Reports what a reload would do if the file had this text. Without a key, changes of commands, paths and users are errors. */
   preview(text: string): Promise<ReloadReport>;
@@ -22,7 +25,7 @@ export interface ConfigurationEditor {
   discard(): Promise<void>;
   /** Replaces the file atomically and durably, and keeps the old one as `PATH.previous`. */
   install(text: string): Promise<void>;
-  /** Puts the file into force on this node. */
+  /** Applies the file on this node. */
   reload(): Promise<ReloadReport>;
   /** Calls `listener` after each reload, and when the file may have changed. Returns the function that removes it. */
   onChange(listener: () => void): () => void;
@@ -39,7 +42,7 @@ export interface KeyFileEditor {
 }
 
 /**
- * The database has this key while a plugin may still fetch a newer configuration from the other members. Until it is
+ * A database key that exists while a plugin may still fetch a newer configuration from the other members. Until it is
  * deleted, an outdated `config_version` does not stop the node.
  */
 export const CATCHING_UP = 'runtime.config.catching_up';

@@ -5,7 +5,7 @@ import type { MemberLink } from './transport.js';
 /** The plugin's own section of corosync.conf, checked by the plugin's schema, with defaults filled in. */
 export interface Config<T = Record<string, unknown>> {
   readonly section: T;
-  /** True: corosync.conf has the section, perhaps an empty one. */
+  /** Whether corosync.conf has the section, even an empty one. */
   readonly present: boolean;
   /** Calls `listener` after each reload that changed, added or removed the section. Returns the function that removes the listener. */
   onReload(listener: (section: T) => void): () => void;
@@ -23,11 +23,11 @@ export interface ConfigurationFault {
 /** A node of the nodelist that is in force. The database has the same under `nodelist.`. */
 export interface ConfiguredNode {
   readonly nodeId: number;
-  /** Undefined: the file gives no name. */
+  /** The node's name. Undefined if the file gives none. */
   readonly name: string | undefined;
   readonly address: string;
   readonly votes: number;
-  /** The node's end of each link. Absent: the transport has one link. */
+  /** The node's address on each link. Absent if the transport has one link. */
   readonly links?: readonly MemberLink[];
 }
 export interface Nodelist {
@@ -47,24 +47,24 @@ export interface ReloadReport {
   readonly warnings: readonly string[];
   readonly errors: readonly string[];
   /**
-   * How the transport would protect packets. Absent: it cannot encrypt, or {@link ConfigurationFile.check} got no
+   * How the transport would protect packets. Absent if it cannot encrypt, or {@link ConfigurationFile.check} got no
    * challenge.
    */
   readonly protection?: Protection;
-  /** Absent if the file has errors. */
+  /** The settings that must agree between nodes. Absent if the file has errors. */
   readonly settings?: AgreedSettings;
-  /** True: the only error of the file is that its nodelist lacks this node. */
+  /** Whether the file's only error is that its nodelist lacks this node. */
   readonly unlisted?: boolean;
 }
 
 /** The settings of a file that must be the same on all nodes, as text, by name. */
 export type AgreedSettings = Readonly<Record<string, string>>;
 
-/** Nodes understand each other if this is the same on both. It does not reveal the key. */
+/** How packets are encrypted. Two nodes can communicate if theirs are equal. It does not reveal the key. */
 export interface Protection {
-  /** Cipher and hash, such as `aes256/sha256`. `none`: the packets are not encrypted. */
+  /** The cipher and hash, such as `aes256/sha256`, or `none` if packets are not encrypted. */
   readonly method: string;
-  /** Eight hexadecimal digits, made of the key and the challenge. Empty: there is no key. */
+  /** Eight hexadecimal digits, derived from the key and the challenge. Empty if there is no key. */
   readonly fingerprint: string;
 }
 
@@ -72,7 +72,7 @@ export interface Protection {
 export interface ConfigurationFile {
   /** Reads the file and reports what {@link reload} would do. Each call needs a new challenge. */
   check(challenge?: string): Promise<ReloadReport>;
-  /** Reads the file and puts it into force, unless it has an error. */
+  /** Reads the file and applies it, unless it has an error. */
   reload(): Promise<ReloadReport>;
   /** Opens the log files again by their names, after a rotation. */
   reopenLogs(): void;

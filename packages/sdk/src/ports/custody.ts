@@ -1,14 +1,14 @@
 import type { NodeId } from '../ring.js';
 import type { Timer } from './runtime.js';
 
-/** Whether the state of an engine accepts writes on the present ring. */
+/** Whether an engine's state accepts writes on the current ring. */
 export interface CustodyVerdict {
   /** `pending`: the members are about to decide, so requests wait. `waiting`: writes are refused, for the `reason`. */
   readonly kind: 'writable' | 'pending' | 'waiting';
   readonly reason: string;
   /** Set if only other nodes or an operator can end the wait. */
   readonly code?: 'absentNodes' | 'lostFiles' | 'conflict';
-  /** What a force would do. */
+  /** A description of what a force would do. */
   readonly force?: string;
   /** Why this node is not ready, although the state is writable. Unlike the `kind`, it may differ between members. */
   readonly unready?: string;
@@ -16,81 +16,103 @@ export interface CustodyVerdict {
   readonly voters: readonly NodeId[];
 }
 
-/** What the executive tells the replication of an engine. */
+/** The callbacks through which the executive drives an engine's epoch protocol. */
 export interface Custodian {
-  /** The synchronisation has ended, or the provider's verdict or the nodelist may have changed. */
+  /** Called when a synchronisation has ended, or the provider's verdict or the nodelist may have changed. */
   changed(): void;
-  /** An operator wants this ring to accept writes with the state that it has. */
+  /** Called when an operator forces this ring to accept writes with the state that it has. */
   force(): void;
-  /** The node wants to leave. Called again until it returns true, or the hand-over times out. */
+  /** Called when the node wants to leave, and repeatedly until it returns true or the hand-over times out. */
   handOver(): boolean;
-  /** The voters that this node knows. This and the rest are undefined in the SDK of an earlier release. */
+  /** The voters that this node knows. Earlier releases of the SDK lack this and the following properties. */
   readonly voters?: readonly NodeId[];
-  /** True: the state is not in use, so the readiness of the node does not depend on it. */
+  /** Whether the state is unused, so that the node's readiness does not depend on it. */
   readonly dormant?: boolean;
-  /** The state of a node that has left its ring, for the `import` of the node that follows it in the same process. */
+  /** Returns the state of a node that has left its ring, for the `import` of its successor in the same process. */
   export?(): unknown;
   import?(state: unknown): void;
 }
 
-/** The members of the present ring that do not run an engine. Those in none of the lists have nothing of it. */
+/**
+ * The members of the current ring that do not run an engine. A member in none of the lists has neither the engine nor
+ * its files.
+ */
 export interface Peers {
-  /** They have corosync's services only. */
+  /** The members that have only corosync's services. */
   readonly corosync: readonly NodeId[];
-  /** They have the engine or its files. */
+  /** The members that have the engine or its files, but do not run it. */
   readonly suspended: readonly NodeId[];
-  /** An operator has removed it there on purpose. */
+  /** The members from which an operator has deliberately removed the engine. */
   readonly retired: readonly NodeId[];
 }
 
-/** What the executive does for a state that is in doubt. */
+/** The executive's operations for a state that conflicts with others or may have lost writes. */
 export interface Recovery {
-  /** Undefined: a member runs the engine with the rules of an earlier release. */
+  /** The members that do not run the engine. Undefined if a member runs it with the rules of an earlier release. */
   readonly peers: Peers | undefined;
-  /** True: the state of this node outlives its leaving, through `Custodian.export`. */
+  /** Whether this node's state survives its leaving, through `Custodian.export`. */
   readonly carriesOver: boolean;
-  /** Suspends the engine, which then only takes part in synchronisations. Undefined ends that. */
+  /** Suspends the engine, which then takes part only in synchronisations. Pass undefined to resume it. */
   exclude(reason: string | undefined): void;
   /** Replaces this instance of the engine with a new one. */
   restart(reason: string): void;
-  /** This node gives up a durable state, which goes to the file `backup`. */
+  /** Reports that this node discards a durable state, and saves it in the file `backup`. */
   setAside(reason: string, backup: string): void;
 }
 
-/** What `replicate` and `replicateEntries` need of the executive to decide whether a ring has the latest state. Engines do not use it. */
+/**
+ * The executive's port for an engine's epoch protocol: the voters, the quorum, the hard state file, and whether the
+ * engine may accept writes. With it, `replicate` and `replicateEntries` decide whether a ring has the latest state.
+ * Engines do not use it.
+ */
 export interface Custody {
-  /** Undefined: the executive is of an earlier release. */
+  /** The operations for conflicts and lost writes. Undefined if the executive is from an earlier release. */
   readonly recovery?: Recovery | undefined;
   /** The nodes of this node's nodelist that have votes, in ascending order. */
   readonly listed: readonly NodeId[];
-  /** The members of the present ring that run the engine. */
+  /** The members of the current ring that run the engine. */
   readonly speakers: readonly NodeId[];
-  /** False from a transitional configuration until the next ring is synchronised. Undefined in an earlier release. */
+  /**
+   * Whether messages are delivered in a regular configuration: false from a transitional one until the next ring is
+   * synchronised. Undefined in an earlier release.
+   */
   readonly regular?: boolean;
-  /** The verdict of the quorum provider about the present ring. */
+  /** Whether the quorum provider finds the current ring quorate. */
   readonly quorate: boolean;
-  /** True: the provider requires a majority of the listed nodes. False: it may accept fewer, as with `two_node` or a quorum device. */
+  /**
+   * Whether the provider requires a majority of the listed nodes. It may accept fewer with `two_node` or a quorum
+   * device, for example.
+   */
   readonly byMajority: boolean;
-  /** True: what {@link save} stores ends with the process. */
+  /** Whether what {@link save} stores is lost when the process ends. */
   readonly volatile: boolean;
-  /** Milliseconds that a majority without any state waits for the other nodes. May be Infinity. */
+  /** How long a majority without any state waits for the other nodes, in milliseconds. May be Infinity. */
   readonly foundingTimeout: number;
   /** Milliseconds since the Unix epoch. */
   wall(): number;
   /** A random number from 1 to 2^32 - 1. */
   nonce(): number;
   timer(expire: () => void): Timer;
-  /** What was saved last. Undefined: nothing, or it cannot be read. */
+  /** Returns the hard state that was saved last, or undefined if there is none or it cannot be read. */
   load(): Uint8Array | undefined;
-  /** Replaces a small file in the background, and tells whether it is on the disk. */
+  /** Replaces the hard state file in the background, and calls `then` with whether it reached the disk. */
   save(bytes: Uint8Array, then: (saved: boolean) => void): void;
-  /** From now on `Cluster.quorate` of the engine is true only after the verdict `writable` about the present ring. */
+  /**
+   * Registers the engine's callbacks. From now on its `Cluster.quorate` is true only after the verdict `writable` for
+   * the current ring.
+   */
   follow(custodian: Custodian): void;
-  /** For a state without epochs, in place of `Custodian.handOver`. Undefined in an earlier release. */
+  /**
+   * Delays the node's leave until `mayLeave` returns true. A state without epochs uses this instead of
+   * `Custodian.handOver`. Undefined in an earlier release.
+   */
   delayLeave?(mayLeave: () => boolean): void;
   tell(verdict: CustodyVerdict): void;
-  /** The ring goes on without the latest state. */
+  /** Reports that the ring continues without the latest state. */
   lost(reason: string): void;
-  /** This node replaces a state that may have acknowledged writes. `copy` is read step by step, if there is a folder for it. */
+  /**
+   * Reports that this node replaces a state that may have acknowledged writes. If there is a folder for a backup,
+   * `copy` is read incrementally.
+   */
   discarded(reason: string, copy: Iterable<Uint8Array>): void;
 }

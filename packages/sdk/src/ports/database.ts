@@ -45,7 +45,7 @@ export interface Database {
   set(key: string, value: DatabaseValue): void;
   /** Adds `step` (i32, may be negative) to an integer. At the ends of its type it wraps around, as in corosync. */
   adjust(key: string, step: number): Adjusted;
-  /** True: the key existed. */
+  /** Deletes a key. Returns whether it existed. */
   delete(key: string): boolean;
   /** The existing keys that start with `prefix`, in ascending byte order. */
   keys(prefix?: string): string[];
@@ -67,7 +67,7 @@ export interface Database {
    * once that was set or deleted. Returns the function that removes the listener at once.
    */
   onChange(prefixes: readonly string[], listener: (keys: ReadonlySet<string>) => void): () => void;
-  /** May a client write this key? */
+  /** Whether the key is read-only for clients. */
   readOnly(key: string): boolean;
   /** Makes a key read-only for clients, or with `prefix` all keys that start with it. */
   protect(key: string, prefix: boolean): void;

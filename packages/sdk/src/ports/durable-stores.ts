@@ -5,16 +5,19 @@ export type StoreRecord = readonly [key: string, value: Uint8Array];
 
 /** What a store had on its disk. */
 export interface StoreContents {
-  /** In the order of their keys. Empty for a store that was never written, or is damaged. */
+  /** The records in key order. Empty if the store was never written, or is damaged. */
   readonly records: readonly StoreRecord[];
   /** Why the records cannot be trusted. The first commit then replaces them. */
   readonly damage?: string;
 }
 
-/** Changes that reach the disk all together or not at all. */
+/** Changes that reach the disk atomically. */
 export interface StoreBatch {
   put(key: string, value: Uint8Array): void;
-  /** As `put`, for a large batch: the store calls `encode` when it writes the value, so that not all are in memory at once. */
+  /**
+   * Like `put`, for a large batch: the store calls `encode` when it writes the value, so that not all values are in
+   * memory at once.
+   */
   defer?(key: string, bytes: number, encode: () => Uint8Array): void;
   delete(key: string): void;
   /**
@@ -27,25 +30,31 @@ export interface StoreBatch {
 /** The key-value store of one engine on one node. */
 export interface DurableStore {
   /**
-   * Call it once, before the first batch.
-   * @throws CoterieError COTERIE_E_STATE_READ if another process has the store, COTERIE_E_STATE_IO if a later attempt may succeed,
-   * COTERIE_E_STATE_TOO_LARGE if the records would not fit into the memory
+   * Reads all records. Call it once, before the first batch.
+   * @throws CoterieError COTERIE_E_STATE_READ if another process has the store, COTERIE_E_STATE_IO if a later attempt
+   * may succeed, COTERIE_E_STATE_TOO_LARGE if the records would not fit into the memory
    */
   load(): Promise<StoreContents>;
   /**
-   * Begin a batch only when the one before is done.
-   * @param whole true: it replaces all records. If its commit fails, the next batch has to be whole, too
+   * Begins a batch. The previous batch must be done.
+   * @param whole whether the batch replaces all records. If its commit fails, the next batch must be whole too
    */
   batch(whole?: boolean): StoreBatch;
-  /** True: its files were deleted or replaced since it has opened them. Only a whole batch can be committed then. */
+  /**
+   * Whether the store's files were deleted or replaced since it opened them. If so, only a whole batch can be
+   * committed.
+   */
   lost?(): boolean;
   /** Writes these records of the engine to a file of the state folder, as a backup. It replaces a file of that name atomically. */
   setAside?(file: string, records: Iterable<StoreRecord>, done: (error?: Error) => void): void;
-  /** Waits for a commit that is underway. */
+  /** Closes the store, after any commit in flight. */
   close(): Promise<void>;
 }
 
-/** The records that a store is about to have, for a backup. Undefined: this node cannot know that it has the latest state. */
+/**
+ * Returns the records that a store is about to have, for a backup, or undefined if this node cannot know that it has
+ * the latest state.
+ */
 export type CurrentRecords = () => Iterable<StoreRecord> | undefined;
 
 /**
@@ -56,7 +65,7 @@ export type CurrentRecords = () => Iterable<StoreRecord> | undefined;
  * these names the executive finds data that it would ignore.
  */
 export interface DurableStores {
-  /** Touches no file yet. Undefined: this node has no state folder. */
+  /** Returns an engine's store without touching any file yet, or undefined if this node has no state folder. */
   open(name: string, node: NodeId, current: CurrentRecords): DurableStore | undefined;
 }
 export const DurableStores = token<DurableStores>('DurableStores');

@@ -1,6 +1,6 @@
 import { declareErrors } from '../diagnostics/declared-errors.js';
 
-/** With these codes a store, or the executive, refuses to load the files of an engine. */
+/** The error codes with which a store, or the executive, refuses to load an engine's files. */
 export const errors = declareErrors({
   COTERIE_E_STATE_FOREIGN: {
     meaning:

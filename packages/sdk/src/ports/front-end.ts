@@ -1,6 +1,6 @@
 import { token } from './token.js';
 
-/** The process at the other end of a connection. -1: the operating system does not tell. */
+/** The process at the other end of a connection. A field is -1 if the operating system does not report it. */
 export interface Peer {
   readonly pid: number;
   readonly uid: number;
@@ -12,19 +12,19 @@ export interface Peer {
  * this (`scope: daemon`).
  */
 export interface PeerCredentials {
-  /** False: it does not work on this machine. */
+  /** Whether the lookup works on this machine. */
   readonly available: boolean;
   /**
-   * Undefined: the operating system does not tell.
-   * @param descriptor of a connected socket of this process
+   * Returns the peer of a socket, or undefined if the operating system does not report it.
+   * @param descriptor the file descriptor of a connected socket of this process
    */
   of(descriptor: number): Peer | undefined;
 }
 export const PeerCredentials = token<PeerCredentials>('PeerCredentials');
 
-/** A connection keeps at most so many bytes for a peer that does not read them. */
+/** The maximum number of bytes that a connection queues for a peer that does not read them. */
 export const EVENT_QUEUE_LIMIT = 64 * 1024 * 1024;
-/** A peer with so many unread bytes is `behind`: backpressure throttles its requests. */
+/** The number of unread bytes at which a peer is `behind`, and backpressure throttles its requests. */
 export const BEHIND = 4 * 1024 * 1024;
 
 /**
@@ -32,18 +32,18 @@ export const BEHIND = 4 * 1024 * 1024;
  */
 export interface Connection {
   readonly peer: Peer;
-  /** The peer has {@link BEHIND} bytes or more to read. Requests that need no answer are then throttled. */
+  /** Whether the peer has {@link BEHIND} or more unread bytes. Requests that need no answer are then throttled. */
   readonly behind: boolean;
   /** Bytes that the peer has not read yet. If this is known, a peer that reads as much as it adds to the traffic never waits. */
   readonly unread?: number;
   /**
-   * True: the peer reads no events while it waits for a response. A paced request that has a response then gets
+   * Whether the peer reads no events while it waits for a response. A paced request that has a response then gets
    * TRY_AGAIN instead of waiting for its turn.
    */
   readonly blocking?: boolean;
   /**
-   * Returns room for a response or event frame of exactly `size` bytes. The router fills it in and calls {@link
-   * commit} at once. The frames wait in the connection until the peer reads them. Undefined: the connection is
+   * Returns room for a response or event frame of exactly `size` bytes. The router fills it in and calls {@link commit}
+   * at once. The frames wait in the connection until the peer reads them. Returns undefined if the connection is
    * closed, or would have more than `limit` bytes unread; the router then closes it.
    * @param limit default: {@link EVENT_QUEUE_LIMIT}. The router allows more to a peer that still reads or is in a call,
    * if {@link unread} is known.
@@ -55,29 +55,31 @@ export interface Connection {
   ): { view: DataView; offset: number } | undefined;
   commit(): void;
   /**
-   * True: the router has answered `busy`. The front-end keeps that request and those that follow it. False: the
-   * front-end offers them again, perhaps before this call returns.
+   * Called with true after the router has answered `busy`: the front-end keeps that request and those that follow.
+   * Called with false to resume: the front-end offers them again, perhaps before this call returns.
    */
   pause(paused: boolean): void;
-  /** The router logs the reason. A front-end logs only the connections that it ends by itself. */
+  /**
+   * Closes the connection. The router logs the reason: a front-end logs only the connections that it closes by itself.
+   */
   close(reason: string): void;
 }
 
 /** Front-ends pass connections and request frames to this part of the executive. */
 export interface ClientRouter {
-  /** Does an engine have this service number? */
+  /** Whether an engine has this service number. */
   serves(service: number): boolean;
   /**
-   * A program asks for a service. If the router accepts the connection, it returns a handle (u32). If not, it returns
-   * the CS_ERR number and the reason: NOT_EXIST (there is no such engine), TRY_AGAIN (the node has not synchronised
-   * yet), ACCESS, NO_RESOURCES (too many connections).
+   * Connects a program to a service. If the router accepts the connection, it returns a handle (u32). If not, it
+   * returns the CS_ERR number and the reason: NOT_EXIST (there is no such engine), TRY_AGAIN (the node has not
+   * synchronised yet), ACCESS, NO_RESOURCES (too many connections).
    */
   accept(service: number, connection: Connection): { handle: number } | { error: number; reason: string };
-  /** The peer knows that it was accepted. From now on the engine may send it events. */
+  /** Reports that the peer knows that it was accepted. From now on the engine may send it events. */
   opened(handle: number): void;
   /**
    * Passes on one whole request frame: `length` bytes at `offset` of `bytes`, which are valid during the call only.
-   * `busy`: there is no room. The front-end keeps the frame and offers it again after `pause(false)`.
+   * Returns `busy` under backpressure: the front-end keeps the frame and offers it again after `pause(false)`.
    */
   request(handle: number, bytes: DataView, offset: number, length: number): 'taken' | 'busy';
   /**
@@ -85,9 +87,9 @@ export interface ClientRouter {
    * the requests ahead of it must not wait for the peer to read.
    */
   queued(handle: number, bytes: DataView, offset: number): void;
-  /** The peer is no longer `behind`. */
+  /** Reports that the peer is no longer `behind`. */
   caughtUp(handle: number): void;
-  /** The connection has ended. */
+  /** Reports that the connection has ended. */
   closed(handle: number): void;
 }
 export const ClientRouter = token<ClientRouter>('ClientRouter');

@@ -9,7 +9,7 @@ export interface HttpAddress {
 
 /** A request with the method GET or HEAD. The listener answers all others itself. */
 export interface HttpRequest {
-  /** Without the query, such as `/metrics`. */
+  /** The path without the query, such as `/metrics`. */
   readonly path: string;
   readonly query: URLSearchParams;
 }

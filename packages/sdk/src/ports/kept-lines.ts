@@ -6,20 +6,23 @@ import { token } from './token.js';
  */
 export type LinesWanted = { readonly before?: number } | { readonly from: number };
 
-/** Some lines that follow one another. */
+/** A page of consecutive lines. */
 export interface LinePage {
-  /** Oldest first. Without any, there is nothing more in this direction. */
+  /** The lines, oldest first. Empty if there is nothing more in this direction. */
   readonly lines: readonly string[];
-  /** The line that describes the others and stands before them. Empty: there is none. */
+  /** The header line that describes the others. Empty if there is none. */
   readonly head: string;
-  /** The positions of the first line and behind the last one: read on from there. */
+  /** The position of the first line. `end` is the position after the last one. Continue reading from either. */
   readonly begin: number;
   readonly end: number;
 }
 
-/** Lines that a node keeps for people who look for the cause of a problem. The oldest go when there are too many. */
+/** Lines that a node keeps for troubleshooting. The oldest are dropped when there are too many. */
 export interface KeptLines {
-  /** @param bytes the page has no more than this, or a single line */
+  /**
+   * Reads a page.
+   * @param bytes the maximum size of the page, which only a single long line may exceed
+   */
   read(wanted: LinesWanted, bytes: number): Promise<LinePage>;
 }
 

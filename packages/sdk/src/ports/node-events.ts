@@ -7,7 +7,9 @@ export type StallCause = 'token' | 'membership' | 'receive' | 'send' | 'flow-con
 
 /** What happens to a node and its membership. `why` is for people, `code` for programs. Times are in milliseconds. */
 export type NodeEvent =
-  /** Before `start`, and after each reload. `names` is by node id. The members must agree on `settings`. */
+  /**
+   * Emitted before `start`, and after each reload. `names` is keyed by node id. The members must agree on `settings`.
+   */
   | {
       readonly kind: 'configured';
       readonly node: NodeId;
@@ -36,9 +38,9 @@ export type NodeEvent =
   | { readonly kind: 'synchronised' }
   /** The quorum provider has given a verdict, perhaps the same as before. */
   | { readonly kind: 'quorum'; readonly quorate: boolean; readonly why: string }
-  /** Once a second. */
+  /** The status of the links, emitted once a second. */
   | { readonly kind: 'links'; readonly links: readonly LinkStatus[] }
-  /** For this time, which ends now, the process did not run, or the ring waited for the disk. */
+  /** The process did not run (`stall`), or the ring waited for the disk (`disk`), for `time` milliseconds until now. */
   | { readonly kind: 'stall' | 'disk'; readonly time: number }
   /** This node asks for a new ring. With `withdrawal` it leaves the ring, which it has stalled. */
   | { readonly kind: 'asked'; readonly why: string; readonly code: GatherReason; readonly stall?: StallCause }
@@ -52,9 +54,9 @@ export type NodeEvent =
 
 /** Where a node saw the token last. */
 export interface TokenTrail {
-  /** The member that got it from this node; 0 before the first token. */
+  /** The member to which this node forwarded the token; 0 before the first token. */
   readonly sentTo: NodeId;
-  /** Milliseconds since it came; -1 before the first one. */
+  /** Milliseconds since the token arrived; -1 before the first token. */
   readonly age: number;
   /** This node's retransmissions of a token since its start. */
   readonly resent: number;

@@ -3,20 +3,20 @@ import type { NodeId, View } from '../ring.js';
 import type { NodeEvent, StallCause, TokenTrail } from './node-events.js';
 import { token } from './token.js';
 
-/** An engine of this node, as programs meet it. */
+/** An engine of this node, as its clients see it. */
 export interface ObservedEngine {
   readonly name: string;
   /** The number of connected programs. */
   readonly clients: number;
-  /** False: it is suspended, or still gets its state, so programs cannot use it. */
+  /** Whether programs can use the engine. False while it is suspended, or still receiving its state. */
   readonly serving: boolean;
-  /** What its replicated state waits for, as a sentence. Undefined: it is complete and writable. */
+  /** What the engine's replicated state waits for, as a sentence. Undefined if it is complete and writable. */
   readonly waiting?: string;
   /** What needs an operator's attention, as `runtime.state.problem.ENGINE.*` of the database has it. */
   readonly problems?: readonly EngineProblem[];
 }
 
-/** docs/monitoring.md explains each. */
+/** A problem of an engine that needs an operator's attention. docs/monitoring.md explains each. */
 export type EngineProblem =
   | 'failed'
   | 'missing'
@@ -27,15 +27,15 @@ export type EngineProblem =
   | 'unwritable';
 
 /**
- * Follows the ring. The functions are called in the turn of the event loop in which something happens, and must neither
- * throw nor take long: the token waits for them.
+ * A listener for the ring's events. Its methods are called synchronously, and must neither throw nor take long, because
+ * the token waits for them.
  */
 export interface RingWatcher {
-  /** The token has come and was passed on. */
+  /** Called when the token has arrived and was forwarded. */
   tokenForwarded(): void;
-  /** The ring has entered a state, for this reason: see {@link Observations.state}. `gather` comes with a code. */
+  /** Called when the ring enters a state: see {@link Observations.state}. `gather` comes with a code. */
   stateChanged(state: string, reason: string, code?: GatherReason): void;
-  /** The engines of all members agree again. */
+  /** Called when the engines of all members agree again. */
   synchronisationEnded(): void;
 }
 
@@ -59,10 +59,10 @@ export interface Observations {
   /** `operational`: the ring works. `gather`, `commit`, `recovery`: the steps to a new ring. */
   readonly state: string;
   readonly view: View;
-  /** False: programs have to wait, because the engines of the members do not agree yet. */
+  /** Whether the engines of all members agree. Until they do, programs have to wait. */
   readonly synchronised: boolean;
   readonly quorate: boolean;
-  /** Undefined while the ring makes progress. */
+  /** The current stall. Undefined while the ring makes progress. */
   readonly ringStall?: RingStall | undefined;
   readonly engines: readonly ObservedEngine[];
   /** How often the process has not run for a large part of the token timeout. */
@@ -74,7 +74,7 @@ export interface Observations {
   readonly disconnected: Readonly<Record<'left' | 'behind' | 'closed', number>>;
   /** The numbers that the database shows, by their keys, except that no program can clear them. */
   counts(): ReadonlyMap<string, number>;
-  /** Returns the function that removes the watcher. */
+  /** Adds a watcher. Returns a function that removes it. */
   watch(watcher: RingWatcher): () => void;
   /** Calls `listener` for each event, under the rules of {@link RingWatcher}. Returns the function that removes it. */
   follow(listener: (event: NodeEvent) => void): () => void;

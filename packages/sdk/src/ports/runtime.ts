@@ -2,23 +2,23 @@ import { token } from './token.js';
 
 /** Monotonic time and wall-clock time. */
 export interface Clock {
-  /** Milliseconds since some start, with fractions. It never goes back. */
+  /** Monotonic milliseconds since an arbitrary origin, with fractions. The value never decreases. */
   now(): number;
   /** Milliseconds since the Unix epoch. It may jump. */
   wall(): number;
 }
 export const Clock = token<Clock>('Clock');
 
-/** Runs out once per start, and can be started again without an allocation. */
+/** A one-shot timer that can be restarted without an allocation. */
 export interface Timer {
-  /** Starts the timer, or starts it again: it runs out after so many milliseconds. */
+  /** Starts or restarts the timer, so that it expires after `milliseconds`. */
   start(milliseconds: number): void;
   stop(): void;
   readonly running: boolean;
 }
 
 export interface Timers {
-  /** Makes a stopped timer that calls `expire` each time it runs out. The timers of an engine end with the engine. */
+  /** Creates a stopped timer that calls `expire` each time it expires. An engine's timers end with the engine. */
   timer(expire: () => void): Timer;
 }
 export const Timers = token<Timers>('Timers');
@@ -36,7 +36,7 @@ export interface Logger {
   info(message: string, fields?: Record<string, unknown>): void;
   debug(message: string, fields?: Record<string, unknown>): void;
   trace(message: string, fields?: Record<string, unknown>): void;
-  /** Does the log take this level? Ask before you build an expensive message. */
+  /** Whether this level is logged. Check it before you build an expensive message. */
   enabled(level: 'debug' | 'trace'): boolean;
 }
 export const Logger = token<Logger>('Logger');

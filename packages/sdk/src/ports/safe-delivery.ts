@@ -6,14 +6,14 @@ import { token } from './token.js';
  * instead. An engine that wants safe delivery for all messages of a kind says so in `@Delivery`.
  */
 export interface SafeDelivery {
-  /** As `multicast` of `Cluster`, and marks the message for its receivers. */
+  /** Like `Cluster.multicast`, but marks the message for safe delivery. */
   multicast<T>(fn: number, codec: Codec<T>, value: T, tail?: Uint8Array): boolean;
-  /** For delivery handlers: was the message that is being delivered marked? */
+  /** Whether the message being delivered was marked for safe delivery. Read it in a delivery handler. */
   readonly wanted: boolean;
   /**
-   * For delivery handlers. Calls `listener` with true when every member has the message that is being delivered. It calls
-   * `listener` with false if the ring has changed before that was known: after the engine's `onView`, and before the members
-   * synchronise the engine. Members that stay together hear the same.
+   * Calls `listener` with true when every member has the message being delivered. If the ring changes before that is
+   * known, calls it with false, after the engine's `onView` and before its synchronisation. Members that stay together
+   * get the same value. Call it in a delivery handler.
    */
   settled(listener: (stable: boolean) => void): void;
 }

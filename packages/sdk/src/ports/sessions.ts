@@ -5,8 +5,8 @@ import type { Client } from './clients.js';
 import { token } from './token.js';
 
 /**
- * The connection of a program, as all members know it. `life` is another number each time the engine starts, because a
- * restarted node has other programs under the same ids.
+ * Identifies a program's connection on all members. `life` is the engine's incarnation: it differs with each start,
+ * because a restarted node reuses client ids for other programs.
  */
 export const Session = struct({ node: u32, life: u32, client: u32 });
 export type Session = Infer<typeof Session>;
@@ -16,9 +16,9 @@ export function sameSession(a: Session, b: Session): boolean {
 }
 
 /**
- * Who owns what, for engines whose programs own something on all members. A session begins with {@link of}. It ends when
- * the program disconnects, or when its node leaves the ring or was apart from the members whose state counts. In the last
- * case the executive closes the connection. Only for services from 64 on.
+ * Tracks ownership, for engines whose programs own something on all members. A session begins with {@link of}. It ends
+ * when the program disconnects, or when its node leaves the ring or was partitioned from the members whose state wins.
+ * In the last case the executive closes the connection. Only for service numbers from 64 on.
  */
 export interface Sessions {
   /** The session of a program of this node. */
@@ -26,8 +26,8 @@ export interface Sessions {
   /** The program with this session, if it is connected to this node. */
   client(session: Session): Client | undefined;
   /**
-   * Calls `listener` on every member at the same place in the order when sessions have ended: those for which `ended`
-   * returns true. If that is one session, `only` names it, which spares a search: see `BySession`.
+   * Calls `listener` on every member, at the same point in the total order, when sessions have ended: those for which
+   * `ended` returns true. If only one has ended, `only` names it, which saves a search: see `BySession`.
    */
   onEnd(listener: (ended: (session: Session) => boolean, only?: Session) => void): void;
 }

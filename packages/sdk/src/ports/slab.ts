@@ -1,6 +1,6 @@
 /**
- * A block of packet memory with a reference count. To keep a packet after the call that delivered it, retain its
- * slab, and release it when you are done. At zero the block is used again.
+ * A block of packet memory with a reference count. To keep a packet after the call that delivered it, retain its slab,
+ * and release it when you are done. At a count of zero the block is reused.
  */
 export class Slab {
   readonly bytes: Uint8Array;
@@ -24,13 +24,13 @@ export class Slab {
   }
 }
 
-/** Slabs of one size. The taker of a slab gets it with one reference. */
+/** A pool of slabs of one size. A slab taken from it has one reference. */
 export class SlabPool {
   private readonly free: Slab[] = [];
 
   /**
-   * @param size bytes of each slab
-   * @param keep number of free slabs that stay in memory
+   * @param size the size of each slab in bytes
+   * @param keep the number of free slabs that stay in memory
    */
   constructor(
     readonly size: number,
@@ -43,7 +43,7 @@ export class SlabPool {
     return slab;
   }
 
-  /** For {@link Slab.release} only. */
+  /** Returns a slab to the pool. Only {@link Slab.release} calls this. */
   give(slab: Slab): void {
     if (this.free.length < this.keep) this.free.push(slab);
   }

@@ -15,16 +15,19 @@ export interface PacketBatch {
   readonly offsets: Uint32Array;
   readonly lengths: Uint32Array;
   /**
-   * `senders[i]`: the node with the address from which packet i came, according to the nodelist. 0: unknown, or
-   * several nodes share the address. Absent: the transport does not know any sender.
+   * `senders[i]` is the node whose nodelist address packet i came from, or 0 if that is unknown or several nodes share
+   * the address. Absent if the transport does not know any sender.
    */
   readonly senders?: Uint32Array;
 }
 
 export interface TransportEvents {
-  /** Never throws. Call it from the event loop, never from inside `broadcast`, `unicast` or `flush`. */
+  /**
+   * Passes received packets to the ring, and never throws. Call it from the event loop, never from inside `broadcast`,
+   * `unicast` or `flush`.
+   */
   received(batch: PacketBatch): void;
-  /** This node's own interface went down or came back. The identity of the node stays the same. */
+  /** Reports that this node's own interface went down or came back. The node's identity stays the same. */
   linkChanged(up: boolean): void;
 }
 
@@ -33,23 +36,23 @@ export interface Member {
   readonly nodeId: NodeId;
   /** IP address or host name (`ring0_addr`). */
   readonly address: string;
-  /** The node's own port (`ring0_port`), for several nodes on one address. 0: the port of the transport. */
+  /** The node's own port (`ring0_port`), for several nodes on one address. 0 means the transport's port. */
   readonly port: number;
   /**
-   * The node's end of each link, in order of the link numbers. `address` and `port` are those of the first. Absent:
+   * The node's address on each link, in order of link number. `address` and `port` are those of the first. Absent if
    * there is only link 0.
    */
   readonly links?: readonly MemberLink[];
-  /** True: the node is in this node's ring. So the addresses in use work, whatever its names resolve to now. */
+  /** Whether the node is in this node's ring. If so, the addresses in use work, whatever its names resolve to now. */
   readonly connected?: boolean;
 }
 
 /** The address of a member on one of the links (`ringN_addr`, `ringN_port`). */
 export interface MemberLink {
-  /** 0 to 7. */
+  /** The link number, 0 to 7. */
   readonly link: number;
   readonly address: string;
-  /** 0: the port of the link. */
+  /** The member's own port. 0 means the link's port. */
   readonly port: number;
 }
 
@@ -57,9 +60,9 @@ export interface LinkStatus {
   readonly link: number;
   readonly address: string;
   readonly up: boolean;
-  /** Why the link is down. Undefined: it is up. */
+  /** Why the link is down. Undefined if it is up. */
   readonly reason: string | undefined;
-  /** The same for programs, if one of the codes fits. */
+  /** The machine-readable form of `reason`, if one of the codes fits. */
   readonly code?: LinkDownReason | undefined;
   /** The connections to the other members, if the transport sets them up one by one. */
   readonly peers?: readonly PeerStatus[];
@@ -69,21 +72,28 @@ export interface PeerStatus {
   readonly nodeId: NodeId;
   readonly address: string;
   readonly up: boolean;
-  /** Why the connection is down. Undefined: it is up. */
+  /** Why the connection is down. Undefined if it is up. */
   readonly reason: string | undefined;
-  /** The same for programs, if one of the codes fits. `coterie status` and `coterie why` branch on it. */
+  /**
+   * The machine-readable form of `reason`, if one of the codes fits. `coterie status` and `coterie why` branch on it.
+   */
   readonly code?: LinkDownReason | undefined;
-  /** The share of the recent pings that were lost, from 0 to 1. Absent: there is no sustained loss, or it is not measured. */
+  /**
+   * The share of recent pings that were lost, from 0 to 1. Absent if there is no sustained loss, or it is not measured.
+   */
   readonly loss?: number;
-  /** True: packet loss may be the reason why `mtu` is not larger. */
+  /** Whether packet loss may be the reason why `mtu` is not larger. */
   readonly mtuUncertain?: boolean;
-  /** The shortest round trip of the last seconds, in milliseconds. Absent: unknown. */
+  /** The shortest round trip of the last seconds, in milliseconds. Absent if unknown. */
   readonly minLatency?: number;
-  /** Mean round trip in milliseconds. Absent: the transport does not measure it, or does not know it yet. */
+  /** The mean round trip in milliseconds. Absent if the transport does not measure it, or does not know it yet. */
   readonly latency?: number;
-  /** Bytes of messages that fit into a packet on this connection. Absent: unknown. */
+  /** The payload bytes that fit into a packet on this connection. Absent if unknown. */
   readonly mtu?: number;
-  /** Running totals: pings to the peer, those that it answered, however late, and pings from it. Absent: the transport has none. */
+  /**
+   * Running totals of the pings sent to the peer, answered by it (however late), and received from it. Absent if the
+   * transport does not ping.
+   */
   readonly pings?: { readonly sent: number; readonly answered: number; readonly received: number };
 }
 
@@ -100,19 +110,19 @@ export const Links = token<Links>('Links');
  * then on a node understands packets under both keys. The engine `cfg` leads the members through the other steps.
  */
 export interface KeyChange {
-  /** True: a reload has brought another key or cipher than the one in use. */
+  /** Whether a reload has configured a key or cipher other than the one in use. */
   readonly pending: boolean;
   /** Encrypts what this node sends with the new key from now on. */
   use(): void;
-  /** All members send with the new key: wipes the old key and refuses packets under it. */
+  /** Wipes the old key and refuses packets encrypted with it. Called once all members send with the new key. */
   finish(): void;
 }
 export const KeyChange = token<KeyChange>('KeyChange');
 
 /**
- * Carries packets between the nodes, best effort: it may lose, double and reorder packets, but never change or cut
- * one. Packets queue until {@link flush}, which passes all of them to the network in the order in which they were
- * queued. A queued packet retains its slab until it has left.
+ * Carries packets between the nodes, best effort: it may lose, duplicate and reorder packets, but never change or
+ * truncate one. Packets queue until {@link flush}, which passes all of them to the network in the order in which they
+ * were queued. A queued packet retains its slab until it has left.
  */
 export interface Transport {
   /**
@@ -123,8 +133,8 @@ export interface Transport {
   /** Queues a packet for every other member. This node may get a copy too, but needs none. */
   broadcast(slab: Slab, offset: number, length: number): void;
   /**
-   * Queues a packet for one member, which may be this node. False: the member has no known address, and nothing was
-   * queued.
+   * Queues a packet for one member, which may be this node. Returns false, and queues nothing, if the member has no
+   * known address.
    */
   unicast(member: NodeId, slab: Slab, offset: number, length: number): boolean;
   flush(): void;
@@ -135,31 +145,31 @@ export interface Transport {
    */
   drain(): void;
   /**
-   * Replaces the packet to broadcast if this process dies before {@link close}; undefined for none. The others then go on at once,
-   * so it must never leave while the process lives, however long that is paused, nor after a packet of the node's next daemon.
-   * Without this method they wait for their timeouts.
+   * Sets the packet to broadcast if this process dies before {@link close}, or undefined for none. On receiving it the
+   * others drop this node at once. So it must never be sent while the process lives, however long that is paused, nor
+   * after a packet of the node's next daemon. Without this method the others wait for their timeouts.
    */
   prepareGoodbye?(packet: Uint8Array | undefined): void;
   /** Sets the nodes of the nodelist, this one included. The sockets of nodes that have not changed stay open. */
   setMembers(members: readonly Member[]): void;
   /**
-   * Puts a reload into force. Called after {@link setMembers}, and perhaps before {@link open}. A transport without this method keeps its settings
-   * until the daemon is started again.
+   * Applies a reload. Called after {@link setMembers}, and perhaps before {@link open}. A transport without this method
+   * keeps its settings until the daemon is started again.
    */
   reconfigure?(context: TransportContext): void;
-  /** Absent: the transport does not encrypt. */
+  /** The steps of a key change. Absent if the transport does not encrypt. */
   readonly keyChange?: KeyChange;
   links(): readonly LinkStatus[];
   /**
-   * The IP address in use for a node on a link, for this node too. Undefined: its name is not resolved yet. Without this
-   * method, tools get no address for a node that is listed by name.
+   * The IP address in use for a node on a link, for this node too. Returns undefined if its name is not resolved yet.
+   * Without this method, tools get no address for a node that is listed by name.
    */
   addressOf?(node: NodeId, link: number): string | undefined;
   /** Dropped packets by reason, and the traffic, by name. */
   counters(): ReadonlyMap<string, number>;
   /** Further values for the database, by their keys without `stats.`. The executive asks once a second. */
   statistics?(): ReadonlyMap<string, DatabaseValue>;
-  /** A program has set `stats.clear.knet`: {@link statistics} starts from zero. */
+  /** Resets {@link statistics} to zero. Called when a program sets `stats.clear.knet`. */
   clearStatistics?(): void;
   close(): Promise<void>;
 }
@@ -168,9 +178,9 @@ export interface Transport {
 export interface TransportClass {
   new (...args: never[]): Transport;
   /**
-   * Bytes of the largest datagram that this node can send and receive. The executive asks before it makes the
-   * transport, if the file has `netmtu: auto`; the `netmtu` of the context has no meaning then. Without this method
-   * it takes the default.
+   * Returns the size in bytes of the largest datagram that this node can send and receive. The executive asks before it
+   * makes the transport, if the file has `netmtu: auto`; the `netmtu` of the context has no meaning then. Without this
+   * method it takes the default.
    * @throws CoterieError if the size cannot be found
    */
   largestDatagram?(context: TransportContext): Promise<number>;
@@ -189,7 +199,7 @@ export interface TransportContext {
    * the end and never shows it.
    */
   readonly key?: Uint8Array;
-  /** A second key, under which the transport only opens packets. A member has one while rollouts rotate its key. */
+  /** A second key, which the transport uses only to decrypt. A member has one while rollouts rotate its key. */
   readonly secondaryKey?: Uint8Array;
 }
 export const TransportContext = token<TransportContext>('TransportContext');
@@ -199,9 +209,9 @@ export interface TotemTransportSettings {
   readonly clusterName: string;
   readonly ipVersion: 'ipv4' | 'ipv6' | 'ipv4-6' | 'ipv6-4';
   readonly netmtu: number;
-  /** The class of service (DSCP) of the packets (`ip_dscp`). 0 or undefined: the transport's own. */
+  /** The DSCP value of the packets (`ip_dscp`). If 0 or undefined, the transport chooses. */
   readonly ipDscp?: number;
-  /** Milliseconds from the death of the process until its goodbye leaves (`goodbye_delay`). Undefined: 0. */
+  /** Milliseconds from the death of the process until its leave message is sent (`goodbye_delay`). Default 0. */
   readonly goodbyeDelay?: number;
   /** Messages that all members together may send in one rotation of the token (`window_size`). */
   readonly windowSize: number;
@@ -215,9 +225,9 @@ export interface TotemTransportSettings {
     readonly broadcast: boolean;
     readonly ttl: number;
   };
-  /** Absent: the manifest does not declare `encryption`. */
+  /** The cipher and hash. Absent if the manifest does not declare `encryption`. */
   readonly encryption?: Encryption;
-  /** Absent: the manifest declares no keys, no encryption and only one link. */
+  /** The transport's own settings. Absent if the manifest declares no keys, no encryption and only one link. */
   readonly declared?: DeclaredSettings;
   /** @deprecated Use `declared` and `encryption`. Only a transport with corosync's `knet_` keys has this. */
   readonly knet?: KnetSettings;
@@ -247,18 +257,18 @@ export interface DeclaredSettings {
 export interface KnetSettings extends Encryption {
   readonly linkMode: 'passive' | 'active' | 'rr';
   /**
-   * True: links to nodes that say another cluster name do not come up, and this node says its own. corosync does not compare
+   * Whether this node sends its cluster name, and refuses links to nodes that send another. corosync does not compare
    * the names, so only members without a daemon do.
    */
   readonly comparesClusterNames?: boolean;
   /**
-   * True: with a key, this node connects to nodes that the nodelist lacks or has at another address, and waits while an older
-   * process has its own id. Only for members without a daemon, whose voters are agreed state.
+   * Whether this node, if it has a key, connects to nodes that the nodelist lacks or has at another address, and waits
+   * while an older process has its own id. Only for members without a daemon, whose voters are agreed state.
    */
   readonly learnsMembers?: boolean;
-  /** In order of the link numbers. */
+  /** The links, in order of link number. */
   readonly links: readonly KnetLinkSettings[];
-  /** `knet_mtu`: bytes of a packet with its IP header. 0: the transport finds out. */
+  /** `knet_mtu`: the size of a packet in bytes, including its IP header. 0 means path MTU discovery. */
   readonly mtu: number;
   /** `knet_pmtud_interval`. */
   readonly mtuInterval: number;
@@ -278,7 +288,7 @@ export interface KnetLinkSettings {
   /** The link with the highest priority is used. */
   readonly priority: number;
   readonly pingInterval: number;
-  /** In place of {@link pingInterval} while the link is sound, and no other one reaches the member. */
+  /** Replaces {@link pingInterval} while the link is healthy and is the only one that reaches the member. */
   readonly solePingInterval?: number;
   readonly pingTimeout: number;
   /** Number of measurements in the mean latency. */

@@ -13,15 +13,17 @@ export interface VoteCount {
   readonly needed: number;
   /** The votes of each member, in the order of the node ids. */
   readonly members: ReadonlyMap<NodeId, number>;
-  /** The votes of the quorum device. Undefined: there is none. */
+  /** The votes of the quorum device. Undefined if there is none. */
   readonly device: number | undefined;
-  /** True: quorum is a majority of the listed nodes, without weights, tie-breakers, devices or other such rules. */
+  /**
+   * Whether quorum is a plain majority of the listed nodes, without weights, tie-breakers, devices or other such rules.
+   */
   readonly byMajority?: boolean;
 }
 
 /** A plugin that decides about quorum by votes provides this (`scope: daemon`). */
 export interface Votes {
-  /** Undefined: another provider decides about quorum, or none. */
+  /** Returns the current votes, or undefined if another provider, or none, decides about quorum. */
   count(): VoteCount | undefined;
 }
 export const Votes = token<Votes>('Votes');

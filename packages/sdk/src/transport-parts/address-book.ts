@@ -75,7 +75,7 @@ export class AddressBook {
     }
   }
 
-  /** The address of a member. Undefined: it is not known. */
+  /** Returns a member's address, or undefined if it is not known. */
   addressOf(nodeId: NodeId): string | undefined {
     return this.entries.get(nodeId)?.address;
   }

@@ -6,7 +6,7 @@ export type IpVersion = TotemTransportSettings['ipVersion'];
 /** A lookup that is in flight. */
 export interface Lookup {
   readonly addresses: Promise<readonly string[]>;
-  /** When it began, by `performance.now()`. */
+  /** When the lookup began, by `performance.now()`. */
   readonly began: number;
 }
 
@@ -34,7 +34,7 @@ export class HostNames {
     return lookup;
   }
 
-  /** The result of the last successful lookup. Each lookup has another array. */
+  /** Returns the result of the last successful lookup. Each lookup produces a new array. */
   last(name: string, version: IpVersion): readonly string[] | undefined {
     return this.answers.get(keyOf(name, version));
   }

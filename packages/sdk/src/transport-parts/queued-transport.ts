@@ -10,7 +10,9 @@ export interface QueueCounters {
   snapshot(): ReadonlyMap<string, number>;
 }
 
-/** What transports with one link have in common: a queue of packets for the other members, and one for this node itself. */
+/**
+ * The base class of transports with one link. It has a queue of packets for the other members, and one for this node.
+ */
 export abstract class QueuedTransport<Counters extends QueueCounters> {
   protected readonly queue = new SendQueue();
   protected readonly self: SelfDelivery;
@@ -43,10 +45,10 @@ export abstract class QueuedTransport<Counters extends QueueCounters> {
     return this.tally.snapshot();
   }
 
-  /** There is a new nodelist: see {@link others}. */
+  /** Called when the nodelist has changed: see {@link others}. */
   protected abstract membersChanged(): void;
 
-  /** Passes the packets of the queue to the network. False: the link is down. */
+  /** Passes the queued packets to the network. Returns false if the link is down. */
   protected abstract transmit(): boolean;
 
   /** The nodes of the nodelist without this one. */

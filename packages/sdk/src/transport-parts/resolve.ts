@@ -25,8 +25,8 @@ export const families: Readonly<Record<TotemTransportSettings['ipVersion'], read
 };
 
 /**
- * Finds the own address, which decides the family of the ring: the first family of `ip_version` in which the name has
- * an address. Undefined: there is none.
+ * Finds this node's address, which decides the ring's address family: the first family of `ip_version` in which the
+ * name has an address. Returns undefined if there is none.
  */
 export async function resolveOwn(
   name: string,

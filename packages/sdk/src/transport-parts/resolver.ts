@@ -16,7 +16,10 @@ export class Resolver {
     private readonly names: HostNames = hostNames,
   ) {}
 
-  /** For an `AddressBook`. A name keeps its address while the answer has it: round-robin DNS changes the order each time. */
+  /**
+   * Resolves a name for an `AddressBook`. A name keeps its address as long as the answer includes it, because
+   * round-robin DNS changes the order each time.
+   */
   readonly resolve: Resolve = async (name, family) => {
     const found = this.unused(name) ?? (await this.names.lookUp(name, this.version).addresses);
     this.used.set(name, found);

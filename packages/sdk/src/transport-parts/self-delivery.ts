@@ -17,7 +17,7 @@ export class SelfDelivery {
     private readonly soon: (run: () => void) => void = setImmediate,
   ) {}
 
-  /** Queues a packet until {@link flush}. False: there is no room. */
+  /** Queues a packet until {@link flush}. Returns false if the queue is full. */
   push(slab: Slab, offset: number, length: number): boolean {
     if (this.filling.full) return false;
     this.filling.push(0, slab, offset, length);
