@@ -6,7 +6,7 @@ import { outputWritten } from './output.js';
 import { paint } from './paint.js';
 import { withCause } from './unreachable.js';
 
-/** Exit code of a command that reads, when the node is not quorate. */
+/** The exit code of a read-only command when the node is not quorate. */
 export const NOT_QUORATE = 2;
 
 const MAX_U32 = 0xffff_ffff;
@@ -24,7 +24,10 @@ export const numberArg = Args.custom<number>({
 export abstract class Command extends OclifCommand {
   readonly #ended = new AbortController();
 
-  /** Ends this process with COTERIE_E_CLIENT_TIMEOUT if the daemon stops responding. For commands that only read. Returns `runDir`. */
+  /**
+   * Ends this process with COTERIE_E_CLIENT_TIMEOUT if the daemon stops responding. Use it in read-only commands.
+   * Returns `runDir`.
+   */
   protected exitIfHung(runDir: string): string {
     void whenHung(runDir, this.#ended.signal).then(async (error) => {
       if (this.jsonEnabled()) this.logJson(this.toErrorJson(error));

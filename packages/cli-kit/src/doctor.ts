@@ -16,7 +16,7 @@ export interface Examined {
 export interface DoctorContext {
   /** The run folder of the node's daemon, which need not be running. */
   readonly runDir: string;
-  /** Undefined: corosync.conf is missing or has errors. */
+  /** The node's configuration. Undefined if corosync.conf is missing or has errors. */
   readonly configuration:
     | {
         /** `totem.transport` */

@@ -1,7 +1,10 @@
 import { Flags } from '@oclif/core';
 import { paint } from './paint.js';
 
-/** For commands that print events. Without a terminal, a program may read the lines, and it does not expect a time. */
+/**
+ * The flag that controls timestamps in commands that print events. Without a terminal, a program may be reading the
+ * lines, and it does not expect a time.
+ */
 export const times = Flags.boolean({
   summary: 'Print the time in front of each line; default: only on a terminal',
   allowNo: true,

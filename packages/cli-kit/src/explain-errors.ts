@@ -3,7 +3,7 @@ import { ServiceError } from '@coterie/sdk/client';
 
 /**
  * Waits for the answer of a service, and explains its errors to the user.
- * @param explanations by CS_ERR; an error without an explanation stays as it is
+ * @param explanations keyed by CS_ERR; an error without an explanation is rethrown unchanged
  */
 export async function explainErrors<T>(
   answer: Promise<T>,

@@ -11,7 +11,7 @@ const TIMEOUT = 7;
 /** No engine has this number. So a daemon that works refuses the probe at once, even while its ring is stalled. */
 const NO_SERVICE = 0xffff;
 
-/** Asks the daemon something. Any outcome shows that it does not hang. */
+/** A request that probes the daemon. Any outcome shows that it is not hung. */
 export type Probe = (signal: AbortSignal) => Promise<unknown>;
 
 /** Probes the daemon until `signal` aborts. Resolves with the error if the daemon stops responding, and otherwise never. */

@@ -36,8 +36,8 @@ export function columns(rows: readonly (readonly string[])[], indent = '  ', num
 }
 
 /**
- * Escapes control characters, and those that change the direction of the line, because names and messages from
- * elsewhere must not command the terminal.
+ * Escapes control characters and bidirectional overrides, so that untrusted names and messages cannot control the
+ * terminal.
  */
 export function printable(text: string): string {
   return text.replace(/[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g, (char) => {

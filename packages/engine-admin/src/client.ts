@@ -30,7 +30,7 @@ export class AdminClient implements AsyncDisposable {
     return new AdminClient(connections, await Channel.open(connections, service, signal));
   }
 
-  /** The file of the local daemon. Like `apply`, it is only for root and the user of the daemon. */
+  /** Reads the local daemon's file. Like `apply`, it is allowed only for root and the daemon's user. */
   read(): Promise<LocalFile> {
     return this.channel.ask(AdminRequest.read, empty, undefined, LocalFile).catch(explainAccess);
   }
@@ -58,7 +58,10 @@ export class AdminClient implements AsyncDisposable {
     return result;
   }
 
-  /** Makes a member leave the ring and exit with code 0. Throws ServiceError with NOT_EXIST if it is none, or lacks this plugin. */
+  /**
+   * Makes a member leave the ring and exit with code 0. Throws ServiceError with NOT_EXIST if the node is not a member,
+   * or lacks this plugin.
+   */
   async stop(node: NodeId): Promise<void> {
     await retry(() => this.channel.call(AdminRequest.stop, Stop, { node }, empty));
   }

@@ -71,7 +71,7 @@ function checksum(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 
-/** The text as a diff may show it: without the stamp, the version that apply sets, and a key that stands in the file. */
+/** Returns the text for a diff: without the stamp, the version that `apply` sets, and any inline key. */
 export function comparable(text: string): string {
   const plain = replaceVersion(unstamped(normalised(text)), '(automatic)');
   // A key is also hidden in a line that the parser rejects.

@@ -19,11 +19,11 @@ export const AdminMessage = {
 } as const;
 
 export interface ApplyOptions {
-  /** Only check the file on all nodes. */
+  /** Only check the file on all nodes, without installing it. */
   readonly dryRun?: boolean | undefined;
-  /** Install it even without quorum, or if it would cost quorum. */
+  /** Install the file even without quorum, or if it would cost quorum. */
   readonly force?: boolean | undefined;
-  /** Write it even where pcs or Proxmox VE owns it. */
+  /** Write the file even where pcs or Proxmox VE owns it. */
   readonly overrideOwner?: boolean | undefined;
   /** Refuse if the local file no longer has this text. */
   readonly base?: string | undefined;
@@ -38,7 +38,7 @@ export interface NodeChange {
 }
 
 export interface ApplyResult {
-  /** False: a dry run, or all nodes have this file already. */
+  /** Whether the file was installed. False for a dry run, or if all nodes already have it. */
   readonly applied: boolean;
   /** `totem.config_version` of the file. */
   readonly version: string;

@@ -27,20 +27,26 @@ export interface Link {
 /** The state of another node as this node sees it. */
 export interface NodeState {
   readonly nodeId: NodeId;
-  /** With udp and udpu: whether the node is in this node's ring. With knet: whether a link to it is connected. */
+  /** Whether the node is in this node's ring (udp and udpu), or a link to it is connected (knet). */
   readonly reachable: boolean;
   readonly link: Omit<Link, 'reachable'>;
   /** All links to the node. The node itself has at most one. */
   readonly links: readonly NodeLink[];
 }
 
-/** `request` only if no program objects; `regardless` after all programs have answered; `immediate` without a question. */
+/**
+ * How to shut down: `request` only if no program objects, `regardless` after all programs have answered, `immediate`
+ * without asking them.
+ */
 export type ShutdownKind = keyof typeof Shutdown;
 
 /** A daemon is about to shut down. Each program that gets this question has to answer it. */
 export interface ShutdownQuestion {
   readonly how: ShutdownKind;
-  /** @param mind true if the daemon should go on running. It then refuses a shutdown of kind `request` */
+  /**
+   * Answers the question.
+   * @param mind true to object, in which case the daemon refuses a shutdown of kind `request`
+   */
   answer(mind: boolean): Promise<void>;
 }
 

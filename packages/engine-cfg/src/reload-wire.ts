@@ -41,13 +41,16 @@ export interface NodeReport extends Omit<ReloadReport, 'protection' | 'settings'
 export interface ReloadResult {
   readonly applied: boolean;
   readonly nodes: readonly NodeReport[];
-  /** The settings that must agree and differ between the files, a line each. Absent: there are none. */
+  /** The settings that must agree but differ between the files, one line each. Absent if there are none. */
   readonly differences?: readonly string[];
-  /** The members whose files were not compared: they run corosync or an earlier release. Absent: there are none. */
+  /**
+   * The members whose files were not compared, because they run corosync or an earlier release. Absent if there are
+   * none.
+   */
   readonly uncompared?: readonly number[];
-  /** The running nodes that no file lists any more. They keep their old configuration. Absent: there are none. */
+  /** The running nodes that no file lists any more. They keep their old configuration. Absent if there are none. */
   readonly removed?: readonly number[];
-  /** The listed nodes that are not in the ring, which the reload has not reached. Absent: there are none. */
+  /** The listed nodes that the reload has not reached, because they are not in the ring. Absent if there are none. */
   readonly unreached?: readonly number[];
 }
 

@@ -80,8 +80,8 @@ export class ConfdbClient implements AsyncDisposable {
   }
 
   /**
-   * Sets the key to `value` if it has exactly the expected value and type. Undefined stands for a missing key, so this can also create
-   * and delete keys. Returns false if the key has another value; nothing has changed then.
+   * Sets the key to `value` if it has exactly the expected value and type. Undefined stands for a missing key, so this
+   * can also create and delete keys. Returns false, and changes nothing, if the key has another value.
    */
   async compareAndSet(
     key: string,

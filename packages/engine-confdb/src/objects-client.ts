@@ -16,7 +16,7 @@ export interface ObjectTrackOptions {
 
 /** A change of a key of a tracked object, or of a direct child of one. */
 export type ObjectChange =
-  /** For a deleted key, `value` is the last one. */
+  /** A key has changed. If it was deleted, `value` is its last value. */
   | {
       readonly kind: 'add' | 'modify' | 'delete';
       readonly object: ConfdbObject;
@@ -63,7 +63,7 @@ export class ObjectClient implements AsyncDisposable {
   }
 }
 
-/** The connections of a client, and the one for its questions. */
+/** A client's connections, and the one that it uses for requests. */
 interface Session {
   readonly connections: Connections;
   readonly connection: Connection;
@@ -80,7 +80,7 @@ export class ConfdbObject {
     readonly name: string,
   ) {}
 
-  /** The object above. The root is its own parent. */
+  /** Returns the parent object. The root is its own parent. */
   async parent(): Promise<ConfdbObject> {
     const { parent } = await this.describe(this.handle);
     return this.at(parent, (await this.describe(parent)).name);

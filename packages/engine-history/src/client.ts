@@ -5,20 +5,23 @@ import { Direction, HistoryRequest, Kind, Lines, LinesQuery, NEWEST, Nodes, SERV
 export type HistoryClientOptions = DaemonOptions;
 
 /**
- * `history`: what a node has recorded about its membership, quorum and links. `log`: the last lines of its log. Each line is a
- * JSON object with its time in `at`.
+ * The kind of lines to read. `history`: what a node has recorded about its membership, quorum and links. `log`: the
+ * last lines of its log. Each line is a JSON object with its time in `at`.
  */
 export type KeptKind = keyof typeof Kind;
 
-/** `answers`: its lines can be read. `silent`: it is in the ring, and has not answered. `absent`: it is not in the ring. */
+/**
+ * A node and its availability. `answers`: its lines can be read. `silent`: it is in the ring, but has not answered.
+ * `absent`: it is not in the ring.
+ */
 export interface HistoryNode {
   readonly node: NodeId;
   readonly state: keyof typeof State;
 }
 
-/** Some lines of a node. */
+/** A page of a node's lines. */
 export interface HistoryPage extends LinePage {
-  /** What the clock of the node showed, in milliseconds since 1970. */
+  /** The node's wall clock when it answered, in milliseconds since 1970. */
   readonly time: number;
 }
 
@@ -38,7 +41,7 @@ export class HistoryClient implements AsyncDisposable {
     return new HistoryClient(connections, await Channel.open(connections, service, signal));
   }
 
-  /** The node of the daemon. */
+  /** The id of the daemon's node. */
   get node(): NodeId {
     return this.channel.nodeId;
   }

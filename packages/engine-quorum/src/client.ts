@@ -21,7 +21,7 @@ export type { Explanation, QuorumChange } from './explanation.js';
 
 export type QuorumClientOptions = DaemonOptions;
 
-/** Whether this node's partition is quorate, and the nodes that came and went since the last time. */
+/** Whether this node's partition is quorate, and the nodes that have joined and left since the previous state. */
 export interface QuorumState {
   readonly quorate: boolean;
   readonly ring: RingId;
@@ -46,8 +46,8 @@ export interface VoteInfo {
 }
 
 /**
- * Asks and watches the quorum service, and also votequorum if that is the provider. Every method throws the errors of
- * `Connection.call`.
+ * Queries and watches the quorum service, and also votequorum if that is the provider. Every method throws the errors
+ * of `Connection.call`.
  */
 export class QuorumClient implements AsyncDisposable {
   private votequorum: Promise<Channel> | undefined;
@@ -63,7 +63,7 @@ export class QuorumClient implements AsyncDisposable {
     return new QuorumClient(connections, await Channel.open(connections, QUORUM, signal));
   }
 
-  /** Whether this node's partition is quorate, that is, allowed to go on. */
+  /** Whether this node's partition is quorate, that is, has the votes that it needs to act. */
   async quorate(): Promise<boolean> {
     const { quorate } = await this.channel.ask(QuorumRequest.quorate, empty, undefined, Quorate);
     return quorate !== 0;

@@ -4,7 +4,7 @@ import { json } from '@coterie/sdk/json';
 /** An event that would give quorum to this partition, or take it away. */
 export interface QuorumChange {
   readonly what: 'join' | 'loss' | 'cancel-wait-for-all' | 'expected-votes';
-  /** The nodes that would all have to come or go. */
+  /** The nodes that would all have to join or leave. */
   readonly nodes: readonly NodeId[];
   /** The expected votes to set. */
   readonly votes?: number;

@@ -18,14 +18,14 @@ export interface Entry {
   readonly pollPeriod: bigint;
   /** The time of the last heartbeat, in nanoseconds since the start of the machine (cs_timestamp_get); 0 if there was none. */
   readonly lastUpdated: bigint;
-  /** The kind of supervisor; `libsam` if it has not said that. */
+  /** The kind of supervisor; `libsam` if it has not identified itself. */
   readonly supervisor: string;
   readonly name: string;
   /** The process id of the program; 0 while it does not run. */
   readonly pid: number;
   readonly instance: number;
   readonly restarts: number;
-  /** The reason for the state, if there is one to tell. */
+  /** The reason for the state, if any. */
   readonly reason: string;
 }
 

@@ -8,13 +8,21 @@ import type { EngineAddress } from './served-engine.js';
 export interface HttpOptions {
   /** Definitions from `defineEngine`, or their names and services. */
   readonly engines: readonly EngineAddress[];
-  /** For operators and their programs. Never give one to a page. */
+  /** Bearer tokens for operators and their programs. Never give one to a web page. */
   readonly tokens?: TokenLists;
-  /** For end users, who reach only what an engine exposes. It gets the requests without a known token. */
+  /**
+   * Authenticates end users, who can reach only what an engine exposes. Called for each request without a known token.
+   */
   readonly authenticate?: Authenticate;
-  /** The other sites whose pages may call, also with cookies: `https://shop.example`. `*` admits any, with bearer tokens only. */
+  /**
+   * The other origins whose pages may call, also with cookies: `https://shop.example`. `*` admits any origin, with
+   * bearer tokens only.
+   */
   readonly origins?: readonly string[];
-  /** The path below which it answers, such as `/api`. Leave it out where a router strips it, as `app.use` of Express does. */
+  /**
+   * The path under which the handler serves, such as `/api`. Omit it where a router strips it, as `app.use` of Express
+   * does.
+   */
   readonly prefix?: string;
 }
 
@@ -31,7 +39,7 @@ export interface HttpHandler {
     },
     done: () => void,
   ) => void;
-  /** Asks `authenticate` about all open streams now, and ends those that it refuses. Call it after a logout. */
+  /** Calls `authenticate` again for all open streams, and ends those that it refuses. Call it after a logout. */
   reauthenticate(): Promise<void>;
   /** Ends the streams, which a server would wait for, and refuses further requests. Resolves when all calls have their answers. */
   close(): Promise<void>;

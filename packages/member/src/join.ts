@@ -16,8 +16,8 @@ import { startInWorker } from './node-in-worker.js';
 import type { ThreadData } from './thread.js';
 
 /**
- * Makes this program a member of a cluster, without a daemon. Resolves when it is on a ring, alone or with others: ask the
- * clients for the quorum.
+ * Makes this program a member of a cluster, without a daemon. Resolves when it is on a ring, alone or with others: that
+ * ring need not be quorate, so await `member.ready` or ask a client.
  *
  * @example const member = await join({ cluster: 'shop', members: { 1: 'shop-1', 2: 'shop-2', 3: 'shop-3' }, key });
  * @throws CoterieError COTERIE_E_MEMBER_OPTIONS with all problems, COTERIE_E_MEMBER_ENDED

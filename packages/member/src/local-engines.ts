@@ -29,7 +29,10 @@ export function localEnginesOf({ engines = [], thread }: Partial<JoinOptions>): 
   });
 }
 
-/** What a package or a module has is known only to the thread of the member. */
+/**
+ * Whether the options certainly lack this engine. Only the member's thread knows which engines a package or a module
+ * has.
+ */
 export function lacks({ engines = [] }: Partial<JoinOptions>, name: string): boolean {
   return engines.every((engine) => isEngineDefinition(engine) && engine.name !== name);
 }

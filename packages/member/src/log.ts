@@ -3,7 +3,7 @@ import { loggerOf, oneLine } from '@coterie/sdk/internal';
 
 export type LogLevel = 'error' | 'warn' | 'info';
 
-/** Takes a line of the member's log. */
+/** Receives a line of the member's log. */
 export type Log = (level: LogLevel, message: string) => void;
 
 /** Shows what needs attention on standard error. */

@@ -24,14 +24,17 @@ export interface NodeHandle {
 }
 
 /**
- * This program as a member of a cluster. The clients of all engines take it in place of the options of a daemon:
+ * This program as a member of a cluster. The clients of all engines accept it instead of the options of a daemon:
  * `CpgClient.connect(member)`.
  */
 export class Member implements AsyncDisposable {
-  /** For the clients: opens a stream to the node. @throws CoterieError COTERIE_E_MEMBER_ENDED */
+  /**
+   * Opens a stream to the node. The engines' clients call this.
+   * @throws CoterieError COTERIE_E_MEMBER_ENDED
+   */
   readonly open = (options?: Pick<DaemonOptions, 'leases'>): StreamSocket => this.connect(options?.leases);
 
-  /** Resolves when this program is no member any more: with the reason, or with undefined after {@link close}. */
+  /** Resolves when this program is no longer a member: with the reason, or with undefined after {@link close}. */
   readonly closed: Promise<CoterieError | undefined>;
 
   private end: CoterieError | undefined;
@@ -40,7 +43,10 @@ export class Member implements AsyncDisposable {
   private readonly handlers: HttpHandler[] = [];
   private becomingReady: Promise<void> | undefined;
 
-  /** Programs get a member from `join`. @param lacks true for the name of an engine that it surely does not have */
+  /**
+   * Use `join` instead.
+   * @param lacks returns true for the name of an engine that the member certainly does not have
+   */
   constructor(
     private readonly node: NodeHandle,
     private readonly lacks: (engine: string) => boolean = () => false,
@@ -60,7 +66,7 @@ export class Member implements AsyncDisposable {
   }
 
   /**
-   * Resolves when this replica first has quorum and all replicated state. {@link health} tells how it is later.
+   * Resolves when this replica first has quorum and all replicated state. Use {@link health} for its later status.
    * @throws CoterieError COTERIE_E_MEMBER_ENDED
    */
   get ready(): Promise<void> {
@@ -73,8 +79,8 @@ export class Member implements AsyncDisposable {
   }
 
   /**
-   * The typed client of an engine that is among the `engines` of `join`. It is the same one each time, and so one caller, until
-   * it is closed. It ends with the member.
+   * Returns the typed client of an engine that is among the `engines` of `join`. Each call returns the same client,
+   * which counts as one caller, until it is closed. It ends with the member.
    *
    * @example await member.use(limiter).take('client-7', 100, 60_000);
    * @throws CoterieError COTERIE_E_MEMBER_OPTIONS
@@ -107,16 +113,18 @@ export class Member implements AsyncDisposable {
   }
 
   /**
-   * Goes on with the best state that the present members have, after others are lost for good. Their last writes are lost too. If
-   * the history of this replica conflicts with that of others, it sets its own state aside instead. {@link health} says which.
+   * Forces the cluster to continue with the best state that the present members have, after others are lost for good.
+   * Their last writes are lost too. If this replica's history conflicts with that of others, it sets its own state
+   * aside instead. {@link health} says which applies.
    */
   force(): Promise<void> {
     return force({ open: this.open });
   }
 
   /**
-   * Calls `listener` when this replica's state has given way to that of a cluster that was founded earlier, also if that was
-   * before this call. Returns the function that removes it. It does not keep the program running.
+   * Calls `listener` when this replica's state was replaced by that of a cluster that was founded earlier, even if that
+   * happened before this call. Returns a function that removes the listener. The listener does not keep the program
+   * running.
    */
   onDiscarded(listener: (reason: string) => void): () => void {
     const removed = new AbortController();
@@ -132,7 +140,10 @@ export class Member implements AsyncDisposable {
     return () => removed.abort();
   }
 
-  /** What `/readyz?quorate` of a daemon says, and which members are starved. It does not reject, and takes a second at most. */
+  /**
+   * Returns the readiness that a daemon reports at `/readyz?quorate`, and which members lack CPU time. Never rejects,
+   * and takes at most a second.
+   */
   async health(): Promise<Readiness> {
     try {
       return readinessOf(await askMonitor(this.open, HEALTH_URL, PROBE_TIMEOUT_MS));
@@ -146,7 +157,7 @@ export class Member implements AsyncDisposable {
     return (await askMonitor(this.open, '/metrics', SCRAPE_TIMEOUT_MS)).body;
   }
 
-  /** Leaves the ring gracefully, and disconnects the clients. Nothing of the member is left then. */
+  /** Leaves the ring gracefully, disconnects the clients, and releases all of the member's resources. */
   async close(): Promise<void> {
     this.node.leave('the program has closed its member');
     await this.closed;

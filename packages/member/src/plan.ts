@@ -54,7 +54,8 @@ export async function planOf({ engines, localEngines, from }: MemberConfiguratio
     name: 'member',
     service: { number: 85 },
   });
-  // Definitions get the checks of packages in the guise of this one, and then their own entries and schemas.
+  // Local definitions are validated as if they were packages in this folder. `unmask` then restores their own entries
+  // and schemas.
   const definitions = (await definitionsOf(localEngines)).map(
     (each) => [`engine ${each.name}`, each] as const,
   );

@@ -16,34 +16,34 @@ import { CHECKPOINTS, type Session } from './session.js';
 import { Table } from './table.js';
 
 export interface TableOptions<T> {
-  /** Turns values into bytes and back, such as `json()` or `json(schema)` of '@coterie/sdk/json'. Default: values are bytes. */
+  /** The codec of the values, such as `json()` or `json(schema)` of '@coterie/sdk/json'. Default: values are bytes. */
   readonly value?: Codec<T>;
   /**
-   * Milliseconds that the table stays after the last program has closed it or ended. Default: a new table stays until it is
-   * unlinked, and an old one as long as before.
+   * How long the table stays after the last program has closed it or ended, in milliseconds. Default: a new table stays
+   * until it is unlinked, and an existing one keeps its setting.
    */
   readonly keepFor?: number;
   /**
-   * True: the table survives a stop of all nodes, and a write resolves when it is on the disks of a majority. A table that exists
-   * becomes durable, and stays so. Throws NOT_SUPPORTED if this node has no state folder or no store. Default: a new table lives
-   * in memory only.
+   * If true, the table survives a stop of all nodes, and a write resolves when it is on the disks of a majority. An
+   * existing table becomes durable, and stays so. `open` throws NOT_SUPPORTED if this node has no state folder or no
+   * store. Default: a new table lives in memory only.
    */
   readonly durable?: boolean;
-  /** False: throws NOT_EXIST if there is no such table. Default: creates it. */
+  /** Whether to create a missing table. If false, `open` throws NOT_EXIST instead. Default true. */
   readonly create?: boolean;
   /**
-   * Gets each entry that a loop or a watch skips because the codec cannot decode it. Default: a process warning about the first
-   * one.
+   * Called for each entry that a loop or a watch skips because the codec cannot decode it. Default: a process warning
+   * about the first one.
    */
   readonly onUnreadable?: (error: UnreadableEntry) => void;
   readonly signal?: AbortSignal;
 }
 
 /**
- * Named tables in the memory of all nodes. Methods throw a ServiceError (of '@coterie/sdk/client') with the answer of the service:
- * TRY_AGAIN (nothing has changed: this partition has not been quorate for ten seconds), TIMEOUT (the change can still be
- * lost), NO_SPACE, NAME_TOO_LONG, TOO_BIG. They also throw the errors of `Connection.call`. After a lost connection the client connects
- * again, and opens its tables again.
+ * Named tables in the memory of all nodes. Methods throw a ServiceError (of '@coterie/sdk/client') with the answer of
+ * the service: TRY_AGAIN (nothing has changed: this partition has not been quorate for ten seconds), TIMEOUT (the
+ * change can still be lost), NO_SPACE, NAME_TOO_LONG, TOO_BIG. They also throw the errors of `Connection.call`. After a
+ * lost connection the client reconnects and reopens its tables.
  */
 export class CheckpointsClient implements AsyncDisposable {
   /**
@@ -98,8 +98,8 @@ export class CheckpointsClient implements AsyncDisposable {
   }
 
   /**
-   * Frees the name of a table. Programs that have it open can go on, and it ends when the last of them closes it. Returns false if
-   * there was no such table.
+   * Frees the name of a table. Programs that have it open can keep using it, and it is deleted when the last of them
+   * closes it. Returns false if there was no such table.
    */
   async unlink(name: string): Promise<boolean> {
     const request = { name: Buffer.from(name) };

@@ -4,17 +4,17 @@ import type { Found } from './reading.js';
 
 export interface Entry<T> {
   readonly value: T;
-  /** Another number after each change of the entry, higher than all before. */
+  /** The entry's version. Each change gives it a higher one than all before. */
   readonly version: number;
-  /** When it was written, by the clock of the node that has written it. */
+  /** When the entry was written, by the clock of the writing node. */
   readonly updated: Date;
-  /** When it expires. Undefined: never. */
+  /** When the entry expires. Undefined if it never does. */
   readonly expires: Date | undefined;
   /** Present if the entry was read without quorum: another partition may have changed it. */
   readonly stale?: true;
 }
 
-/** The codec of this program cannot decode an entry. `set` and `delete` still work on it. */
+/** The error for an entry that this program's codec cannot decode. `set` and `delete` still work on that entry. */
 export class UnreadableEntry extends CoterieError {
   /** @param bytes the value as it is stored */
   constructor(

@@ -23,8 +23,8 @@ const CONFLICT = [CsError.EXIST, CsError.FAILED_OPERATION];
 
 export interface ReadOptions {
   /**
-   * A linearizable read: it has all writes that were acknowledged before, on whatever node, and none that can still be lost. It
-   * needs quorum. Default: what this node has, which may be a little older.
+   * Makes the read linearizable: it sees all writes that were acknowledged before on any node, and none that can still
+   * be lost. Requires quorum. By default the read returns this node's copy, which may lag a little.
    */
   readonly fresh?: boolean;
   readonly signal?: AbortSignal;
@@ -33,7 +33,10 @@ export interface ReadOptions {
 export interface ChangeOptions {
   /** Makes the change only if the entry has this version, or, with 0, if it is missing. */
   readonly ifVersion?: number;
-  /** Does not wait until the change is safe on all nodes. It gets lost if this node fails at once. */
+  /**
+   * Resolves without waiting until the change is safe on all nodes. The change is lost if this node fails right
+   * afterwards. Default false.
+   */
   readonly soon?: boolean;
   readonly signal?: AbortSignal;
 }
@@ -44,8 +47,8 @@ export interface WriteOptions extends ChangeOptions {
 }
 
 /**
- * A table of the cluster. Keys have up to 1,024 bytes in UTF-8, values up to 64 MiB. The table outlives lost connections. For each
- * error of a write, `mayHaveTakenEffect` tells whether it is safe to repeat the write.
+ * A table of the cluster. Keys have up to 1,024 bytes in UTF-8, values up to 64 MiB. The table outlives lost
+ * connections. For each error of a write, `mayHaveTakenEffect` tells whether it is safe to retry.
  */
 export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, AsyncDisposable {
   readonly name: string;
@@ -59,7 +62,10 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
     this.name = handle.terms.name;
   }
 
-  /** True: this node has no quorum, or the client no connection. What is read now may be out of date, a missing key included. */
+  /**
+   * Whether this node has no quorum, or the client no connection. If so, reads may be out of date, including those that
+   * find no key.
+   */
   get stale(): boolean {
     return this.handle.channel.state?.stale ?? true;
   }
@@ -95,7 +101,7 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
     );
   }
 
-  /** Deletes an entry. Returns false if there was none, or if it has another version than it should. */
+  /** Deletes an entry. Returns false if there was none, or if {@link ChangeOptions.ifVersion} does not hold. */
   async delete(key: string, options: ChangeOptions = {}): Promise<boolean> {
     const { ifVersion = ANY_VERSION, soon = false, signal } = options;
     const request = { ifVersion, flags: soon ? WriteFlag.soon : 0, key: this.keyOf(key) };
@@ -118,7 +124,10 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
     return { entries, size };
   }
 
-  /** All entries that are there when the loop begins, each once, except those that are deleted meanwhile or are unreadable. */
+  /**
+   * Yields each entry that exists when the loop begins, once. Skips entries that are deleted meanwhile or are
+   * unreadable.
+   */
   async *[Symbol.asyncIterator](): AsyncGenerator<readonly [string, Entry<T>], void> {
     const seen = new Set<string>();
     for (;;) {
@@ -146,10 +155,10 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
   }
 
   /**
-   * First all entries that are there, then each change from that moment on. Of several changes of a long value, the older ones may
-   * be left out. After a lost connection the watch resumes with the difference between the table and what it has yielded. The loop
-   * ends when it is left or the client is closed, and throws COTERIE_E_CLIENT_LOST if the daemon stays away for ten seconds. Each
-   * watch has a connection of its own.
+   * Yields all existing entries, and then each later change. If a long value changes several times, the older changes
+   * may be skipped. After a lost connection the watch resumes with the difference between the table and what it has
+   * yielded. The loop ends when it is left or the client is closed, and throws COTERIE_E_CLIENT_LOST if the daemon
+   * stays away for ten seconds. Each watch has its own connection.
    */
   watch(options?: WatchOptions & { readonly notices?: false }): AsyncGenerator<Change<T>, void>;
   watch(options: WatchOptions & { readonly notices: true }): AsyncGenerator<Change<T> | Notice, void>;
@@ -163,7 +172,7 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
     return this.handle.close();
   }
 
-  /** As {@link close}, also after the end of the client. */
+  /** Like {@link close}, but also works after the client has ended. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close().catch(() => undefined);
   }

@@ -23,7 +23,7 @@ export type Change<T> =
 export type Notice = { readonly kind: 'current' } | { readonly kind: 'stale' } | { readonly kind: 'reset' };
 
 export interface WatchOptions {
-  /** Only keys that start with this. */
+  /** Watches only the keys that start with this prefix. */
   readonly prefix?: string;
   /** Also yields {@link Notice}s. */
   readonly notices?: boolean;

@@ -16,13 +16,13 @@ import { decodeName, encodeName } from './names.js';
 
 const CPG = { service: 2, requests: ClientRequest };
 
-/** The address of the daemon: `path` or `runDir`, by default the usual place. */
+/** The address of the daemon: `path` or `runDir`. See `DaemonOptions` for the defaults. */
 export type CpgConnectOptions = DaemonOptions;
 
 /**
  * A client for closed process groups. Each membership has its own connection, because the service requires that. The
- * connection of this object is for questions, and is opened again after a loss. A membership ends with its connection, because the other
- * members have seen the process leave.
+ * connection of this object is for queries, and is reopened after a loss. A membership ends with its connection,
+ * because the other members have seen the process leave.
  */
 export class CpgClient implements AsyncDisposable {
   private readonly joined = new Set<Group>();
@@ -50,11 +50,12 @@ export class CpgClient implements AsyncDisposable {
   }
 
   /**
-   * Joins a group, or creates it by that. Resolves when this process is a member. A group ends with its last member.
+   * Joins a group, which is created if it does not exist. Resolves when this process is a member. A group ends with its
+   * last member.
    *
    * @param name up to 128 bytes; a string is encoded as UTF-8
-   * @throws ServiceError EXIST (this process is a member already; it can join again with another `pid`),
-   * NAME_TOO_LONG, NO_RESOURCES (the group has 128 members), TRY_AGAIN.
+   * @throws ServiceError EXIST (this process is a member already; it can join again with another `pid`), NAME_TOO_LONG,
+   * NO_RESOURCES (the group has 128 members), TRY_AGAIN.
    */
   async join(name: string | Uint8Array, options: JoinOptions = {}): Promise<Group> {
     const key = encodeName(name);

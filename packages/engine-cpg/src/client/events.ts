@@ -4,7 +4,7 @@ import { Reason } from '../ring-messages.js';
 /** A member of a group. */
 export interface Process {
   readonly nodeId: NodeId;
-  /** The process id, or the number that the process has joined with instead. */
+  /** The process id, or the `pid` that the process passed to `join`. */
   readonly pid: number;
 }
 
@@ -24,9 +24,9 @@ export interface DeliverEvent {
   readonly from: Process;
   readonly data: Uint8Array;
   /**
-   * Of a message that was sent with `safe`. True: every node that was in the ring when the message was sent has it, and its members
-   * get it unless they fail. False: the ring changed before that was certain, so nodes that have left may lack the message. It
-   * then comes behind the configuration without their members. Undefined for other messages.
+   * Set only for a message that was sent with `safe`. If true, every node that was in the ring when the message was
+   * sent has it, and its members get it unless they fail. If false, the ring changed before that was certain, so nodes
+   * that have left may lack the message. It is then delivered after the configuration without their members.
    */
   readonly stable?: boolean;
 }
@@ -34,7 +34,7 @@ export interface DeliverEvent {
 /** The members of the group from now on. All members that stay together get this event between the same messages. */
 export interface ConfigurationEvent {
   readonly type: 'configuration';
-  /** In order of node id and pid. Each list has at most 128 processes. */
+  /** The members, in order of node id and pid. Each list has at most 128 processes. */
   readonly members: readonly Process[];
   readonly joined: readonly Change[];
   readonly left: readonly Change[];

@@ -26,16 +26,21 @@ import { decodeName } from './names.js';
 
 /** Callbacks for events. Each runs when its event arrives, before the next one is read. */
 export interface GroupHandlers {
-  /** The callback may keep `data` and `from`. `stable` is that of {@link DeliverEvent}. */
+  /**
+   * Called for each message. The callback may keep `data` and `from`. For `stable`, see {@link DeliverEvent.stable}.
+   */
   readonly onDeliver?: (data: Uint8Array, from: Process, stable?: boolean) => void;
   readonly onConfiguration?: (event: ConfigurationEvent) => void;
   readonly onRing?: (event: RingEvent) => void;
 }
 
 export interface JoinOptions extends GroupHandlers {
-  /** The number of this process among those of its node, u32; its process id by default. */
+  /** The u32 that identifies this process among those of its node. Default: its process id. */
   readonly pid?: number;
-  /** The most events that wait for the iteration, 8,192 by default. If half as many wait, further ones stay in the daemon. */
+  /**
+   * The maximum number of events buffered for the iteration. At half of it, further events queue in the daemon. Default
+   * 8,192.
+   */
   readonly limit?: number;
   /** Aborts the join. */
   readonly signal?: AbortSignal;
@@ -43,8 +48,9 @@ export interface JoinOptions extends GroupHandlers {
 
 export interface SendOptions {
   /**
-   * The members get the message when every node of the ring has it, and it says whether that is certain: see
-   * {@link DeliverEvent.stable}. This takes about two rotations of the token, in which later messages of the group wait.
+   * Requests safe delivery: the members get the message once every node of the ring has it, and {@link
+   * DeliverEvent.stable} says whether that is certain. This takes about two rotations of the token, during which later
+   * messages of the group wait. Default false.
    */
   readonly safe?: boolean;
 }

@@ -1,11 +1,11 @@
 import { isBusy, isLost, retry } from '@coterie/sdk/client';
 import type { Lock } from './lock.js';
 
-/** What a leader does. It has to stop when `signal` aborts. */
+/** The work of a leader. It must stop when `signal` aborts. */
 export type Leadership = (signal: AbortSignal, lock: Lock) => unknown;
 
 export interface LeadOptions {
-  /** Ends the candidacy, or the leadership. */
+  /** Aborts the candidacy, or the leadership. */
   readonly signal?: AbortSignal;
 }
 

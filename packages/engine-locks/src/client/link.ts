@@ -6,14 +6,14 @@ import { Feed } from './feed.js';
 import { HeartbeatWatch } from './heartbeat-watch.js';
 import { Lock, type LockMode } from './lock.js';
 
-/** The program that has a lock. */
+/** The program that holds a lock. */
 export interface Leader {
   readonly nodeId: NodeId;
-  /** Its process on that node. Undefined: the daemon does not know it. */
+  /** The holder's process id on its node. Undefined if the daemon does not know it. */
   readonly pid: number | undefined;
   /** The fencing token: each later leader has a higher one. */
   readonly fence: bigint;
-  /** This client has the lock. */
+  /** Whether this client holds the lock. */
   readonly mine: boolean;
 }
 

@@ -21,7 +21,7 @@ export interface WebLock {
 export interface WebLockInfo {
   readonly name: string;
   readonly mode: LockMode;
-  /** The same for all locks of a process: its node id and its pid. */
+  /** The holder's node id and pid, so the same for all locks of a process. */
   readonly clientId: string;
 }
 
@@ -32,7 +32,10 @@ export interface LockManagerSnapshot {
 
 /** What a {@link LockManager} needs of its client. */
 export interface LockSource {
-  /** Undefined: with `ifAvailable`, the lock is taken or there is no quorum. `stolen`: it was stolen before the grant arrived. */
+  /**
+   * Acquires a lock. Resolves with undefined if `ifAvailable` is set and the lock is taken or there is no quorum, and
+   * with `stolen` if it was stolen before the grant arrived.
+   */
   claim(name: string, options: LockOptions): Promise<Lock | 'stolen' | undefined>;
   query(): Promise<LockReport>;
 }

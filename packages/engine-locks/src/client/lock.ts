@@ -2,10 +2,10 @@ import { CoterieError } from '@coterie/sdk';
 import '../errors.js';
 import { Feed } from './feed.js';
 
-/** Several programs can have a lock as `shared`, or one as `exclusive`. */
+/** Several programs can hold a lock as `shared`, or one as `exclusive`. */
 export type LockMode = 'shared' | 'exclusive';
 
-/** Another program that waits for a lock. */
+/** The request of another program that waits for a lock. */
 export interface Wish {
   readonly mode: LockMode;
 }
@@ -15,13 +15,14 @@ const MOST_WISHES = 100;
 
 /** What a lock needs of its connection. */
 export interface LockOwner {
-  /** Releases the lock. Resolves when the daemon knows. */
+  /** Releases the lock. Resolves when the daemon has confirmed that. */
   release(): Promise<void>;
 }
 
 /**
- * A lock that this program has, until it releases the lock or loses it. It loses a lock when its node is cut off from the
- * majority of the cluster, when the connection to the daemon ends, when the daemon stops sending heartbeats, and when another program steals the lock.
+ * A lock that this program holds, until it releases or loses it. The lock is lost when the node is cut off from the
+ * majority of the cluster, when the connection to the daemon ends, when the daemon stops sending heartbeats, or when
+ * another program steals it.
  */
 export class Lock implements AsyncDisposable {
   private readonly losing = new AbortController();
@@ -30,7 +31,9 @@ export class Lock implements AsyncDisposable {
   private released: Promise<void> | undefined;
 
   private number: bigint;
-  /** @internal Milliseconds from the loss until another program may get the lock. Undefined: it may have it already. */
+  /**
+   * @internal Milliseconds from the loss until another program may get the lock. Undefined if one may already hold it.
+   */
   grace: number | undefined;
 
   /** Use `LocksClient.acquire` or `request`. */
@@ -58,8 +61,8 @@ export class Lock implements AsyncDisposable {
   }
 
   /**
-   * Yields once for each program that waits for this lock, also for those that wait already. The loop ends when this program
-   * no longer has the lock.
+   * Yields once for each program that waits for this lock, including those already waiting. Up to 100 are buffered. The
+   * loop ends when this program no longer holds the lock.
    */
   wanted(): AsyncIterableIterator<Wish, undefined> {
     const feed = new Feed<Wish>(MOST_WISHES);
@@ -69,7 +72,7 @@ export class Lock implements AsyncDisposable {
     return feed;
   }
 
-  /** Releases the lock. Resolves when the daemon knows, or when the lock was lost anyway. */
+  /** Releases the lock. Resolves when the daemon has confirmed that, or when the lock was lost anyway. */
   release(): Promise<void> {
     this.endFeeds();
     this.released ??= this.signal.aborted ? Promise.resolve() : this.owner.release();

@@ -36,18 +36,18 @@ const LOCKS = {
 export type LocksConnectOptions = DaemonOptions;
 
 export interface LockOptions {
-  /** Default: `exclusive`. */
+  /** The mode in which to hold the lock. Default: `exclusive`. */
   readonly mode?: LockMode;
-  /** True: get the lock at once, or not at all. */
+  /** If true, the request gets the lock at once or not at all. Default false. */
   readonly ifAvailable?: boolean;
-  /** True: take the lock from the programs that have it. They are told. */
+  /** If true, the request takes the lock from its holders, whose signals abort. Default false. */
   readonly steal?: boolean;
   /**
-   * True: if this program dies with the lock or loses it, nobody else gets the lock until somebody calls
-   * {@link LocksClient.purge}. For resources that an unfinished change leaves damaged.
+   * If true, and this program dies with the lock or loses it, nobody else gets the lock until somebody calls {@link
+   * LocksClient.purge}. Use it for resources that an unfinished change leaves damaged. Default false.
    */
   readonly keep?: boolean;
-  /** Ends the waiting for the lock. It has no effect on a lock that the program has. */
+  /** Aborts the wait for the lock. It has no effect once the program holds the lock. */
   readonly signal?: AbortSignal;
 }
 
@@ -56,34 +56,34 @@ export type IfAvailable = LockOptions & { readonly ifAvailable: true };
 /** Options with which a request waits until the program has the lock. */
 export type Waits = LockOptions & { readonly ifAvailable?: false };
 
-/** A program that has a lock or waits for it. */
+/** A program that holds a lock or waits for it. */
 export interface LockInfo {
   readonly name: string;
   readonly mode: LockMode;
   readonly nodeId: NodeId;
-  /** The process on that node. Undefined: the daemon does not know it. */
+  /** The program's process id on its node. Undefined if the daemon does not know it. */
   readonly pid: number | undefined;
 }
 
 export interface HeldLock extends LockInfo {
   /** The fencing token. */
   readonly fence: bigint;
-  /** The program has died or has lost the lock, and had asked to keep it. */
+  /** Whether the holder asked for `keep`, and has died or lost the lock. */
   readonly orphan: boolean;
 }
 
 export interface LockReport {
   readonly held: readonly HeldLock[];
-  /** Those of each lock in the order in which they get it. */
+  /** The waiting requests, for each lock in the order in which they will get it. */
   readonly pending: readonly LockInfo[];
 }
 
 /**
- * Locks that programs on all nodes share. All locks of a client use one connection, which is opened again when it is needed. If
- * the connection ends, the client loses its locks, and requests that wait ask again.
+ * A client for cluster-wide locks. All its locks use one connection, which is reopened on demand. If the connection
+ * ends, the client loses its locks, and waiting requests are retried.
  */
 export class LocksClient implements AsyncDisposable {
-  /** The same locks with the standard Web Locks API, in place of `navigator.locks`. */
+  /** The same locks through the standard Web Locks API, as a replacement for `navigator.locks`. */
   readonly manager: LockManager = new LockManager({
     claim: (name, options) =>
       this.claim(name, options).catch((error: unknown) => {
@@ -141,12 +141,12 @@ export class LocksClient implements AsyncDisposable {
   }
 
   /**
-   * Waits for a lock. Programs get it in the order in which they have asked. Undefined: with `ifAvailable`, another program
-   * has the lock or waits for it.
+   * Waits for a lock. Programs get it in the order in which they have asked. With `ifAvailable`, resolves with
+   * undefined if another program holds the lock or waits for it.
    *
    * @param name 1 to 255 bytes of UTF-8
-   * @throws ServiceError NO_RESOURCES (too many claims), NAME_TOO_LONG, INVALID_PARAM (no name), TRY_AGAIN (`ifAvailable`, and
-   * this partition has no quorum).
+   * @throws ServiceError NO_RESOURCES (too many claims), NAME_TOO_LONG, INVALID_PARAM (no name), TRY_AGAIN
+   * (`ifAvailable`, and this partition has no quorum).
    * @throws CoterieError COTERIE_E_LOCK_ORPHAN: with `keep`, an earlier program has died with the lock.
    */
   async acquire(name: string, options: IfAvailable): Promise<Lock | undefined>;
@@ -161,7 +161,7 @@ export class LocksClient implements AsyncDisposable {
     }
   }
 
-  /** The programs that have a lock or wait for it, as this node knows them: those of one lock, or of all. */
+  /** Returns the holders and waiters of one lock, or by default of all locks, as this node knows them. */
   async query(name = '', { signal }: { readonly signal?: AbortSignal } = {}): Promise<LockReport> {
     const found = await this.use((link) => link.list(name, signal), signal);
     return {
@@ -172,7 +172,7 @@ export class LocksClient implements AsyncDisposable {
     };
   }
 
-  /** Removes what programs with `keep` have left of a lock. False: there was nothing. */
+  /** Removes the orphans of a lock, which programs with `keep` have left behind. Returns false if there were none. */
   async purge(name: string): Promise<boolean> {
     checkName(name);
     const purged = this.use(({ connection }) => connection.call(LockRequest.purge, Purge, { name }, empty));
@@ -184,8 +184,9 @@ export class LocksClient implements AsyncDisposable {
   }
 
   /**
-   * Yields the program that has a lock, and then each new one. Undefined: nobody has it, or this partition has no
-   * quorum. A slow reader gets only the latest one. The loop ends when the client is closed, and throws if the daemon is gone.
+   * Yields the lock's current holder, and then each new one. Yields undefined while nobody holds it, or this partition
+   * has no quorum. A slow reader gets only the latest holder. The loop ends when the client is closed, and throws if
+   * the daemon is gone.
    */
   leader(
     name: string,
@@ -199,11 +200,11 @@ export class LocksClient implements AsyncDisposable {
   }
 
   /**
-   * Takes part in an election: waits for the lock, calls `work` with it, and if the lock was lost, takes part again. Resolves
-   * when `work` has finished without having lost the lock, when `signal` of the options aborts, and when the client is closed.
-   * While the daemon is gone, it tries to reach it again.
+   * Takes part in a leader election: waits for the lock, calls `work` with it, and stands again if the lock is lost.
+   * Resolves when `work` finishes without having lost the lock, when the options' `signal` aborts, or when the client
+   * is closed. While the daemon is gone, it keeps trying to reconnect.
    *
-   * @param work has to stop when its signal aborts: because the lock was lost, or by the signal of the options
+   * @param work must stop when its signal aborts, which happens when the lock is lost or the options' `signal` aborts
    */
   async lead(name: string, work: Leadership): Promise<void>;
   async lead(name: string, options: LeadOptions, work: Leadership): Promise<void>;

@@ -8,13 +8,13 @@ import { supervise, type ProgramTerms, type SuperviseOptions } from './superviso
 export type RegisterTerms = Partial<Omit<ProgramTerms, 'command' | 'health' | 'environment'>>;
 
 /**
- * Makes this process the supervisor of its own program, as sam_register does. This process goes no further. The program is
- * started again as a supervised process, and the promise resolves there. So call this early in a program: both processes run the code
- * before the call.
+ * Makes this process the supervisor of its own program, as sam_register does. In this process the call never resolves.
+ * The program is started again as a supervised process, and the promise resolves there. So call this early in a
+ * program: both processes run the code before the call.
  *
- * Terms and options apply to the supervisor. If the daemon or another supervisor has started the program, its terms apply instead. The
- * supervisor exits with the program's exit code when it does not restart the program. SIGTERM, SIGINT and SIGHUP to the
- * supervisor end both processes.
+ * Terms and options apply to the supervisor. If the daemon or another supervisor has started the program, its terms
+ * apply instead. The supervisor exits with the program's exit code when it does not restart the program. SIGTERM,
+ * SIGINT and SIGHUP to the supervisor end both processes.
  *
  * @throws CoterieError COTERIE_E_CLIENT_* if there is no daemon, which is needed for the record and for quorum
  */

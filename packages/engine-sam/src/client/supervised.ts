@@ -49,7 +49,7 @@ export class Supervised {
     if (this.check !== undefined) await this.checkHealth();
   }
 
-  /** Ends supervision: the program may now be silent, and end. */
+  /** Ends supervision: the program may now stop its heartbeats, or exit. */
   async stop(): Promise<void> {
     this.started = false;
     this.rhythm.stop();

@@ -20,9 +20,9 @@ export interface SuperviseOptions extends Omit<SamClientOptions, 'signal'> {
   readonly name?: string;
   /** Whether the program appears in the record of its node (`coterie sam list`). The default is true. */
   readonly recorded?: boolean;
-  /** Called after each change. */
+  /** Called after each change of the status. */
   readonly onChange?: (status: Status) => void;
-  /** Gets lines about events of the program. By default they are dropped. */
+  /** Receives log lines about the program. By default they are dropped. */
   readonly log?: (line: string) => void;
   /** Signals to this process that end the program, even if they are repeated. The default is none. */
   readonly stopOn?: readonly NodeJS.Signals[];
@@ -38,10 +38,10 @@ export interface Status {
 }
 
 export interface Outcome {
-  /** False if the program has ended with success or was asked to end. */
+  /** Whether the program failed. False if it exited successfully or was asked to end. */
   readonly failed: boolean;
   readonly reason: string;
-  /** How its last process has ended; undefined if it never ran. */
+  /** How the program's last process ended. Undefined if it never ran. */
   readonly end: ProcessEnd | undefined;
 }
 

@@ -17,17 +17,17 @@ export interface Terms {
   /** Whether the program may only run while this partition is quorate. */
   readonly requiresQuorum: boolean;
   readonly health: Health;
-  /** The longest silence on the channel; 0 for no limit. */
+  /** The heartbeat timeout: the longest silence on the channel. 0 for no limit. */
   readonly interval: number;
   /** The signal that asks the program to end, for example `SIGTERM`. */
   readonly warnSignal: string;
-  /** The time from that signal to SIGKILL. */
+  /** The time from the warning signal to SIGKILL. */
   readonly killTimeout: number;
-  /** The pause before the first restart. It doubles with each failure in a row. */
+  /** The delay before the first restart. It doubles with each consecutive failure. */
   readonly backoff: number;
-  /** The longest pause. After a run that was longer than this, the count of failures starts again. */
+  /** The maximum backoff. A run that lasts longer than this resets the count of failures. */
   readonly backoffMax: number;
-  /** The most restarts in a row; Infinity for no limit. */
+  /** The maximum number of consecutive restarts; Infinity for no limit. */
   readonly maxRestarts: number;
 }
 

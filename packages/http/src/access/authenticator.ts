@@ -8,15 +8,15 @@ import type { Tokens } from './tokens.js';
 
 /** The identity of a user. Handlers get all its fields but `expires`. */
 export interface Authenticated extends Identity {
-  /** When the credential ends, in milliseconds since 1970. Its streams end then. */
+  /** When the credential expires, in milliseconds since 1970. The user's streams end then. */
   readonly expires?: number | undefined;
 }
 
 type Verdict = Authenticated | undefined | null;
 
 /**
- * Tells which end user has sent a request, or returns undefined to refuse it. If it throws, the client tries again, unless the error
- * has the `statusCode` 401. While a stream is open, it is asked again every 10 s.
+ * Returns the end user who sent a request, or undefined to refuse it. If it throws, the client retries, unless the
+ * error has the `statusCode` 401. While a stream is open, it is called again every 10 s.
  */
 export type Authenticate = (request: IncomingMessage) => Verdict | Promise<Verdict>;
 

@@ -1,13 +1,13 @@
 import { hash } from 'node:crypto';
 import type { Principal } from './principal.js';
 
-/** A token, or one that may use only some names: `shop.order`, `shop.events.settled`. */
+/** A bearer token, optionally restricted to the names in `only`, such as `shop.order` or `shop.events.settled`. */
 export type Token = string | { readonly token: string; readonly only: readonly string[] };
 
 export interface TokenLists {
-  /** They may call commands and queries. */
+  /** Tokens that may call commands and queries. */
   readonly full?: Token | readonly Token[] | undefined;
-  /** They may only call queries and listen. */
+  /** Tokens that may only call queries and listen to events. */
   readonly read?: Token | readonly Token[] | undefined;
 }
 

@@ -5,15 +5,15 @@ import { sleep, unlessAborted } from './signals.js';
 export interface RemoteOptions {
   /** The name of the engine. */
   readonly engine: string;
-  /** Where nodes serve HTTP, each with its prefix: `https://node-1:8406`, `https://shop.example/api`. */
+  /** The base URLs of the nodes, each with its prefix: `https://node-1:8406`, `https://shop.example/api`. */
   readonly urls: readonly string[];
-  /** A bearer token, or a function that returns a current one. It is asked for each request. */
+  /** A bearer token, or a function that returns a current one and is called for each request. */
   readonly token?: string | (() => string | Promise<string>);
-  /** In place of a token, a page sends its cookies: to its own site, or with `include` also to others. */
+  /** Makes a page send its cookies instead of a token: to its own site, or with `include` also to others. */
   readonly credentials?: 'same-origin' | 'include';
-  /** Milliseconds for which a call tries the nodes. Default 30,000. */
+  /** How long a call keeps trying the nodes, in milliseconds. Default 30,000; capped at 12 hours. */
   readonly timeout?: number;
-  /** In place of the global one, for example with a private certificate authority. */
+  /** Replaces the global `fetch`, for example to use a private certificate authority. */
   readonly fetch?: typeof fetch;
 }
 

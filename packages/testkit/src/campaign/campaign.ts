@@ -15,15 +15,15 @@ const REPEAT = 100;
 const SHRINK_AT_MOST = 5;
 
 export interface CampaignOptions {
-  /** Random schedules: first and last seed, 0 to 2^32 - 1. */
+  /** The first and last seed of the random schedules, from 0 to 2^32 - 1. */
   readonly seeds?: Range | undefined;
   /** Transport of the random schedules. Default: packets without sockets. */
   readonly transport?: SocketTransportName | undefined;
-  /** Names of systematic schedules: all of them, in their order. */
+  /** The names of all systematic schedules, in order. */
   readonly exhaustive?: readonly string[] | undefined;
   /** Number of processes. Default: one for each core. */
   readonly workers?: number | undefined;
-  /** Earlier results to continue. */
+  /** Earlier results from which to resume. */
   readonly results?: Results | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Called after each schedule. */
@@ -43,8 +43,8 @@ export async function allExhaustive(transport?: SocketTransportName): Promise<re
 }
 
 /**
- * Runs schedules on several cores, except those that the results already contain. The signal stops it; schedules that are running
- * then do not count, and run again when the results are continued.
+ * Runs schedules on several cores, skipping those that the results already contain. The signal aborts the campaign.
+ * Schedules that are running then do not count, and run again when it is resumed.
  */
 export async function runCampaign(options: CampaignOptions): Promise<Results> {
   const campaign = new Campaign(options);

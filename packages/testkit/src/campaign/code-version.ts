@@ -9,7 +9,7 @@ import { attempt } from '@coterie/sdk/internal';
 export interface CodeVersion {
   /** `git describe` where the packages stand in a clone, else the version of this package. */
   readonly version: string;
-  /** Of the built files: equal for equal code. */
+  /** A hash of the built files, which is equal for equal code. */
   readonly hash: string;
 }
 

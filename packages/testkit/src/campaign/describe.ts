@@ -4,7 +4,10 @@ import type { Run } from './run.js';
 /** Default number of trace lines to show. */
 const LINES = 80;
 
-/** The trace up to the first violation, one line an event, then all violations. With `lines` Infinity the whole trace. */
+/**
+ * Formats the trace up to the first violation, one line per event, followed by all violations. Pass `Infinity` as
+ * `lines` for the whole trace.
+ */
 export function describeRun({ violations, trace: { events } }: Run, lines = LINES): string {
   const first = violations[0]?.at ?? Infinity;
   const after = lines < events.length ? events.findIndex(({ at }) => at > first) : -1;

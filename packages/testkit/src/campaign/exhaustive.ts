@@ -19,8 +19,8 @@ export interface ExhaustiveOutcome extends Run {
 }
 
 /**
- * The beginnings of the names of systematic schedules. Each has a scenario and the number of nodes: `merge-1/3`, or `knet-merge-1/3`
- * for a transport with sockets.
+ * Returns the name prefixes of the systematic schedules. Each has a scenario and the number of nodes: `merge-1/3`, or
+ * `knet-merge-1/3` for a transport with sockets.
  */
 export function exhaustiveScenarios(transport?: SocketTransportName): readonly string[] {
   return SIZES.flatMap((nodes) =>

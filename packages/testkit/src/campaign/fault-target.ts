@@ -6,14 +6,14 @@ import type { Workload } from './workload.js';
 export interface FaultTarget {
   readonly world: SimulatedCluster;
   readonly workload: Workload;
-  /** Encryption keys; undefined: the transport has none. */
+  /** The encryption keys. Undefined if the transport has none. */
   readonly keys?: KeyChanges | undefined;
-  /** Token timeout at the start, milliseconds. */
+  /** The initial token timeout in milliseconds. */
   readonly token: number;
   /** Milliseconds over which nodes spread their joins; default 0. */
   readonly sendJoin?: number;
   /** Packets that all nodes together may send in one rotation of the token; default 50. */
   readonly windowSize?: number;
-  /** Number of links of each node; undefined: the transport has no sockets. */
+  /** The number of links of each node. Undefined if the transport has no sockets. */
   readonly links?: number | undefined;
 }

@@ -69,7 +69,7 @@ export type LinkFault =
   /** The node restarts with a key that no other node has. */
   | { readonly kind: 'wrongKey'; readonly node: NodeId };
 
-/** One line for people. */
+/** Describes a fault in one human-readable line. */
 export function describeFault(fault: Fault): string {
   switch (fault.kind) {
     case 'partition':

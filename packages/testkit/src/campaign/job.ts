@@ -24,7 +24,7 @@ export type Job =
       readonly name: string;
       readonly script: Script;
       readonly property: string;
-      /** Of the schedule itself. */
+      /** The description of the original schedule's failure. */
       readonly account: string | undefined;
     };
 
@@ -37,9 +37,9 @@ export interface JobReport {
   readonly duration: number;
   /** See `Coverage.met`. */
   readonly met: Uint8Array;
-  /** Only with violations: a description for people, with the end of the trace. */
+  /** A human-readable description with the end of the trace. Present only if there are violations. */
   readonly account?: string;
-  /** Only for random schedules with violations: the schedule, or the shortest one found. */
+  /** The schedule, or the shortest one found. Present only for random schedules with violations. */
   readonly script?: Script;
 }
 

@@ -31,7 +31,7 @@ export class KeyChanges {
     step(2, (node) => this.finish(node));
   }
 
-  /** The node gets a key that no other node has, from its next start on. */
+  /** Gives the node a key that no other node has, from its next start on. */
   misplace(node: NodeId): void {
     this.write(-1 - node, node);
   }

@@ -11,7 +11,7 @@ export interface Plan extends Setting {
   /** The kinds of faults in this schedule. A few kinds at a time find more than all together (swarm testing). */
   readonly faults: readonly FaultName[];
   readonly steps: number;
-  /** Longest time between two faults, milliseconds. */
+  /** The maximum time between two faults, in milliseconds. */
   readonly gap: number;
 }
 

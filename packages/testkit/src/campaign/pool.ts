@@ -17,7 +17,7 @@ export interface PoolOptions<Job, Report> {
   /** The module that each process runs. It sends `ready`, then takes one job after the other. */
   readonly program: URL;
   readonly size: number;
-  /** A job counts as hanging after so many milliseconds without a heartbeat. */
+  /** The milliseconds without a heartbeat after which a job counts as hung. */
   readonly patience: number;
   /** Called with each answer; the same process then does the job that is returned. */
   readonly onAnswer: (job: Job, answer: Answer<Report>) => Job | undefined;
@@ -29,8 +29,8 @@ const NODE_OPTIONS = ['--max-semi-space-size=64', '--single-threaded-gc'];
 const LAST_WORDS = 4000;
 
 /**
- * Does jobs in processes of their own, one at a time in each. Processes, not threads: an engine that runs out of
- * memory, aborts or never returns takes only its own job with it, and this tells which.
+ * Runs jobs in child processes, one at a time in each. Processes are used instead of threads so that an engine that
+ * runs out of memory, aborts or never returns takes down only its own job, which the pool can identify.
  */
 export class Pool<Job, Report> {
   private readonly running = new Set<Worker<Job, Report>>();
@@ -38,7 +38,7 @@ export class Pool<Job, Report> {
   constructor(private readonly options: PoolOptions<Job, Report>) {}
 
   /**
-   * Until there are no more jobs, or the signal: then the jobs in hand are dropped without an answer.
+   * Runs until there are no more jobs, or until `signal` aborts, which drops the running jobs without an answer.
    * @throws Error if a process ends before it could take a job
    */
   async run(jobs: Iterator<Job>, signal: AbortSignal): Promise<void> {

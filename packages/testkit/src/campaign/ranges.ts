@@ -1,4 +1,4 @@
-/** First and last of consecutive numbers. */
+/** An inclusive range: the first and the last number. */
 export type Range = readonly [number, number];
 
 /** A set of numbers, stored as ascending ranges. */

@@ -16,13 +16,13 @@ export interface Failure {
   readonly kind: 'violation' | 'crash' | 'hang';
   /** The first violation, or how the process was lost. */
   readonly what: string;
-  /** For random schedules: the schedule, or the shortest one found. */
+  /** The schedule, or the shortest one found. Present only for random schedules. */
   readonly script?: Script;
 }
 
 /** Sums over all schedules. */
 export interface Figures {
-  /** Random and systematic schedules. */
+  /** The numbers of random and of systematic schedules. */
   random: number;
   exhaustive: number;
   /** Events in all traces. */
@@ -56,12 +56,15 @@ export interface ResultsData {
   /** Completed seeds, and indices of completed systematic schedules. */
   readonly seeds: readonly Range[];
   readonly exhaustive: readonly Range[];
-  /** By state and event: the number of schedules in which that event occurred in that state, if any. */
+  /**
+   * The number of schedules in which each event occurred in each state, keyed by state and then by event. Zeros are
+   * omitted.
+   */
   readonly coverage: Readonly<Record<string, Readonly<Record<string, number>>>>;
   readonly failures: readonly Failure[];
 }
 
-/** The results of a campaign, which can be interrupted and continued. */
+/** The results of a campaign, which can be interrupted and resumed. */
 export class Results {
   readonly seeds: Ranges;
   readonly exhaustive: Ranges;
@@ -86,8 +89,9 @@ export class Results {
   }
 
   /**
-   * Reads results to continue; starts new ones if the file does not exist.
-   * @throws CoterieError COTERIE_E_SIM_RESULTS if the file holds no results, or those of other code or another transport
+   * Reads results from which to resume, or starts new ones if the file does not exist.
+   * @throws CoterieError COTERIE_E_SIM_RESULTS if the file holds no results, or those of other code or another
+   * transport
    */
   static open(file: string, transport?: SocketTransportName): Results {
     const code = codeVersion();

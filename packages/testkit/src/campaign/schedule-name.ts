@@ -1,11 +1,14 @@
 import { socketTransports, type SocketTransportName } from '../simulation/socket-transports.js';
 
-/** What replays a schedule: a seed or the name of a systematic one, over a transport with sockets `knet-42`. */
+/**
+ * Returns the name that replays a schedule: its seed or systematic name, prefixed with any socket transport, as in
+ * `knet-42`.
+ */
 export function scheduleName(what: string | number, transport: SocketTransportName | undefined): string {
   return transport === undefined ? `${what}` : `${transport}-${what}`;
 }
 
-/** The transport that the name of a schedule begins with, if it does, and what follows. */
+/** Splits a schedule's name into its transport prefix, if any, and the rest. */
 export function parseScheduleName(name: string): {
   readonly transport: SocketTransportName | undefined;
   readonly rest: string;

@@ -4,20 +4,20 @@ import { describeFault, type Fault } from './fault.js';
 
 /** The cluster of a schedule, and the traffic on it. */
 export interface Setting {
-  /** In a form that fits into JSON, so without plugins and transports of your own. */
+  /** The cluster's options in a form that fits into JSON, so without your own plugins and transports. */
   readonly cluster: Omit<ClusterOptions, 'plugins' | 'transport'> & {
     readonly transport?: SocketTransportName;
   };
-  /** Effective token timeout, milliseconds. */
+  /** The effective token timeout in milliseconds. */
   readonly token: number;
-  /** Files with ring ids get lost, so ring ids may repeat: only liveness can be checked. */
+  /** Whether ring id files get lost. Ring ids may then repeat, so only liveness can be checked. */
   readonly forgetful: boolean;
   /** Milliseconds from sender to receiver. */
   readonly latency: number;
   readonly talk: Traffic;
   /** `totem.accelerated_window` of single nodes, by their ids; the others have its default. */
   readonly windows?: Readonly<Record<string, number>>;
-  /** Share of the messages in group blue that are for safe delivery. Undefined: none. */
+  /** The share of the messages in group blue that use safe delivery. Default: none. */
   readonly safe?: number;
 }
 
@@ -45,12 +45,12 @@ export interface Step {
 
 /** A schedule written down step by step. Nothing in it depends on chance, so it can be shortened and run again. */
 export interface Script extends Setting {
-  /** The first fault waits for a ring of all nodes, at most ten token timeouts. */
+  /** Whether the first fault waits for a ring of all nodes, for at most ten token timeouts. */
   readonly ring: boolean;
   readonly steps: readonly Step[];
 }
 
-/** For people: the setting, then one line a step. */
+/** Formats a script for people: the setting, then one line per step. */
 export function describeScript(script: Script): string {
   const { cluster, token, latency, talk, windows, safe, ring, forgetful, steps } = script;
   const { nodes, config, uptime = 0, transport, links = 1 } = cluster;

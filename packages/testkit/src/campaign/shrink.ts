@@ -9,7 +9,7 @@ const TRIES = 500;
 export interface ShrinkOptions {
   /** The property that a smaller schedule must violate as well. */
   readonly property: string;
-  /** The most runs to try. */
+  /** The maximum number of runs. */
   readonly tries?: number;
   /** Called before each run. */
   readonly onTry?: () => void;
@@ -24,8 +24,9 @@ export interface Shrunk {
 }
 
 /**
- * Looks for the shortest schedule that violates the same property. It removes nodes, then faults (delta debugging), then messages and
- * special settings, until nothing more can be removed. Undefined if the schedule itself does not violate the property.
+ * Looks for the shortest schedule that violates the same property. It removes nodes, then faults (delta debugging),
+ * then messages and special settings, until nothing more can be removed. Returns undefined if the schedule itself does
+ * not violate the property.
  */
 export async function shrink(script: Script, options: ShrinkOptions): Promise<Shrunk | undefined> {
   const search = new Search(options);

@@ -1,7 +1,10 @@
 import { CutOffChecker } from '../check/cut-off-checker.js';
 import type { SimulatedCluster } from '../simulation/cluster.js';
 
-/** Attaches the checker of Q8, which has to know the network and the processes. It judges what a `QuorumProgram` hears. */
+/**
+ * Attaches the checker of Q8, which needs access to the network and the processes. It checks the notifications that
+ * each `QuorumProgram` receives.
+ */
 export function watchCutOff(world: SimulatedCluster): void {
   const checker = new CutOffChecker({
     cut: (from, to) => !world.network.passes(from, to, world.links),

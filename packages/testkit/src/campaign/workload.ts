@@ -33,20 +33,20 @@ export class Workload {
     return [...this.programs.values()].filter(({ state }) => state === 'joined');
   }
 
-  /** All programs stop sending and read without delay; those that end still restart. */
+  /** Makes all programs stop sending and read without delay. Those that end still restart. */
   rest(): void {
     this.sending = false;
     for (const { client } of this.programs.values()) client.read(0);
   }
 
-  /** Has every program joined its group, and is a program that watches quorum connected on every node? */
+  /** Whether every program has joined its group, and a quorum watcher is connected on every node. */
   get complete(): boolean {
     return this.cluster.nodes.every(
       ({ id }) => groups.every((group) => this.member(id, group)) && this.watchers.get(id)?.client.connected,
     );
   }
 
-  /** Has every member received the last message of every member of its group? */
+  /** Whether every member has received the last message of every member of its group. */
   get heardAll(): boolean {
     const { members } = this;
     return members.every(({ group, heardLast }) =>

@@ -2,7 +2,7 @@ import type { TraceEvent } from '../trace/event.js';
 
 /** A property that does not hold. */
 export interface Violation {
-  /** Its name, explained in properties.ts. */
+  /** The property's name, which properties.ts explains. */
   readonly property: string;
   readonly message: string;
   /** Virtual milliseconds. */
@@ -14,7 +14,7 @@ export type Report = (property: string, message: string, event?: TraceEvent) => 
 /** Watches a run for violations of some properties. */
 export interface Checker {
   observe(event: TraceEvent, report: Report): void;
-  /** The run is over. */
+  /** Called when the run is over. */
   finish(report: Report): void;
 }
 

@@ -4,11 +4,11 @@ import type { Checker, Report } from './checker.js';
 
 type Quorum = Extract<TraceEvent, { kind: 'quorum' }>;
 
-/** What the trace does not tell. */
+/** Facts about the simulation that the trace does not contain. */
 export interface Circumstances {
-  /** Does no packet of `from` reach `to`? */
+  /** Whether no packet of `from` reaches `to`. */
   cut(from: NodeId, to: NodeId): boolean;
-  /** Has the process of the node stalled at any time since then? */
+  /** Whether the node's process has stalled at any time since `at`. */
   pausedSince(node: NodeId, at: number): boolean;
 }
 
@@ -25,13 +25,13 @@ interface Life {
 }
 
 /**
- * Checks the order on which watchdog fencing and locks depend (Q8): when programs are told that a ring is quorate, no running node
- * that is cut off from this ring still lets its programs believe in the quorum of an older one. A node is cut off if none of its
- * packets reaches the ring, whatever it receives.
+ * Checks the order on which watchdog fencing and locks depend (Q8): when programs are told that a ring is quorate, no
+ * running node that is cut off from this ring still lets its programs believe in the quorum of an older one. A node is
+ * cut off if none of its packets reaches the ring, whatever it receives.
  *
- * Three cases are beyond any timeout, and left to fencing. The node was paused after it worked last. No member of the new ring
- * remembers it, because all that shared its ring have restarted. Or it could not send but heard all of them gather, like a sound
- * member, and a second fault has then kept their decision from it.
+ * Three cases are beyond any timeout, and left to fencing. The node was paused after it worked last. No member of the
+ * new ring remembers it, because all that shared its ring have restarted. Or it could not send but received all their
+ * joins, like a healthy member, and a second fault has then kept their decision from it.
  */
 export class CutOffChecker implements Checker {
   private readonly lives = new Map<NodeId, Life>();

@@ -13,7 +13,7 @@ export class DaemonChecker implements Checker {
   /** Number of messages that each node sent at its last token visit; a visit takes no virtual time. */
   private readonly visits = new Map<NodeId, { at: number; messages: number }>();
 
-  /** @param maxMessages the setting of this name */
+  /** @param maxMessages the value of `totem.max_messages` */
   constructor(private readonly maxMessages: number) {}
 
   observe(event: TraceEvent, report: Report): void {

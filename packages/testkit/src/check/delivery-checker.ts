@@ -96,7 +96,7 @@ export class DeliveryChecker implements Checker {
   private readonly rings = new OpenRings<Ring>(newRing, (ring) => this.over(ring));
   private report!: Report;
 
-  /** @param traced does this node have a trace? Packets of other nodes are known only from their deliveries. */
+  /** @param traced returns whether a node has a trace. Packets of other nodes are known only from their deliveries. */
   constructor(traced: (node: NodeId) => boolean = () => true) {
     this.uncertainty = new Uncertainty(traced);
   }

@@ -59,13 +59,18 @@ interface Fate {
 }
 
 /**
- * What programs see of process groups (reliability of cpg: C1 one order, C2 lists and changes fit, C3 senders are
- * members and their messages come without gaps, C4 the same between the same two rings, C5 reasons, C6 whole messages, C8 one change a
- * group and ring).
+ * Checks what programs see of process groups:
+ * - C1: there is one order.
+ * - C2: member lists and changes are consistent.
+ * - C3: senders are members, and their messages arrive without gaps.
+ * - C4: programs receive the same between the same two rings.
+ * - C5: the reasons of changes are right.
+ * - C6: messages are whole.
+ * - C8: there is one change per group and ring.
  *
- * A message of several packets that a change of the ring cuts is completed among those who came along from
- * where it began, as totempg does it; who joins misses it. So C4 asks for a message only of those whose nodes were
- * with its sender's all the time since it was submitted, and C3 counts from the first message heard of a sender.
+ * As in totempg, a message of several packets that a ring change interrupts is completed only among the nodes that come
+ * from the ring on which it began; a node that joins misses it. So C4 requires a message only on the nodes that have
+ * stayed with its sender since it was submitted, and C3 counts from the first message received from a sender.
  */
 export class GroupChecker implements Checker {
   private readonly programs = new Map<number, Program>();

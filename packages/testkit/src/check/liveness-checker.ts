@@ -43,7 +43,7 @@ export class LivenessChecker implements Checker {
   private arrived = false;
   private readonly reported = new Set<'L1' | 'L3'>();
 
-  /** @param traced does this node have a trace? Members without one count as up. */
+  /** @param traced returns whether a node has a trace. Members without one count as up. */
   constructor(private readonly traced: (node: NodeId) => boolean = () => true) {}
 
   observe(event: TraceEvent, report: Report): void {

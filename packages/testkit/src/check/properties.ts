@@ -1,4 +1,4 @@
-/** What the checkers ask for, by the name that violations carry. */
+/** The properties that the checkers verify, keyed by the name that violations carry. */
 export const properties = {
   M1: 'members of a ring agree on who they are, and a node is in its ring',
   M2: 'ring ids of a node only grow, also across restarts',

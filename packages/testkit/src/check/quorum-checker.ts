@@ -30,7 +30,7 @@ export class QuorumChecker implements Checker {
     else if (event.kind === 'quorum') this.verdict(event, report);
   }
 
-  /** Verdicts about rings that lasted to the end. */
+  /** Checks the verdicts about the rings that lasted to the end. */
   finish(report: Report): void {
     for (const [name, { members, verdicts, present }] of this.rings) {
       if (present.size < members.length) continue;

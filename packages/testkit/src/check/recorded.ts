@@ -10,15 +10,18 @@ import { MembershipChecker } from './membership-checker.js';
 import { StabilityChecker } from './stability-checker.js';
 
 export interface RecordedOptions {
-  /** The traces end at rest, while their last lives go on: liveness is asked for too. Default false. */
+  /**
+   * Whether the traces end with the cluster idle and its nodes still running. If so, liveness is checked too. Default
+   * false.
+   */
   readonly atRest?: boolean;
-  /** Events that are shown with a violation, up to where it was found; 20 unless told. */
+  /** The number of events shown with a violation, up to where it was found. Default 20. */
   readonly window?: number;
 }
 
 /** A violation in a recorded trace. */
 export interface RecordedViolation extends Violation {
-  /** Lines of the merged trace, the last one being where it was found; times are counted from the first event. */
+  /** The lines of the merged trace, ending where the violation was found. Times are relative to the first event. */
   readonly window: readonly string[];
 }
 
@@ -27,7 +30,7 @@ export interface RecordedOutcome {
   readonly events: number;
   /** Nodes that have a trace, ascending. */
   readonly nodes: readonly NodeId[];
-  /** Milliseconds since the Unix epoch of the first event. */
+  /** The time of the first event, in milliseconds since the Unix epoch. */
   readonly began: number;
   /** Milliseconds from the first event to the last one. */
   readonly duration: number;
@@ -37,8 +40,8 @@ export interface RecordedOutcome {
 const MOST = 100;
 
 /**
- * Checks what `coteried --trace` wrote on the nodes of one cluster: that rings agree, and that packets are
- * delivered as extended virtual synchrony wants it. Members without a trace are taken at the word of the others.
+ * Checks what `coteried --trace` wrote on the nodes of one cluster: that rings agree, and that packets are delivered as
+ * extended virtual synchrony requires. For members without a trace, the traces of the others are trusted.
  *
  * @throws CoterieError COTERIE_E_TRACE_FILE, COTERIE_E_TRACE_FORMAT
  */

@@ -14,10 +14,11 @@ interface Program {
 }
 
 /**
- * Checks, at the end of a run without faults after `quiet`, that what programs have heard is true.
- * C7: groups have exactly the members that are there; C9: cpg has told all of the ring that their node is on; Q4:
- * quorum speaks about that ring too, and is there when all nodes are; Q5: no ghosts: the nodes of groups are among those
- * that quorum counts, and those are members of the ring.
+ * Checks the programs' final view, at the end of a run without faults after `quiet`:
+ * - C7: groups have exactly the members that are present.
+ * - C9: cpg has notified all programs of the ring that their node is on.
+ * - Q4: quorum refers to that ring too, and holds when all nodes are present.
+ * - Q5: the nodes of groups are among those that quorum counts, and those are members of the ring.
  */
 export class RestChecker implements Checker {
   private readonly programs = new Map<number, Program>();

@@ -33,7 +33,7 @@ export class StabilityChecker implements Checker {
   private readonly rings = new OpenRings<Ring>(newRing, (ring) => this.over(ring));
   private report!: Report;
 
-  /** @param traced does this node have a trace? */
+  /** @param traced returns whether a node has a trace */
   constructor(traced: (node: NodeId) => boolean = () => true) {
     this.uncertainty = new Uncertainty(traced);
   }

@@ -8,8 +8,8 @@ type Quorum = Extract<TraceEvent, { kind: 'quorum' }>;
 const GOODBYE = 10_000;
 
 /**
- * With wait_for_all (Q7): a ring is quorate only if all nodes were there at once since one of its members started, or
- * this one has met such a member. A goodbye makes the others expect fewer votes, and wait for fewer nodes.
+ * Checks wait_for_all (Q7): a ring is quorate only if all nodes were present at once since one of its members started,
+ * or that member has met such a member. A graceful leave makes the others expect fewer votes, and wait for fewer nodes.
  */
 export class WaitForAllChecker implements Checker {
   private readonly up = new Set<NodeId>();
@@ -17,7 +17,7 @@ export class WaitForAllChecker implements Checker {
   private readonly released = new Set<NodeId>();
   private early: Quorum | undefined;
 
-  /** @param nodes how many the cluster has */
+  /** @param nodes the number of nodes in the cluster */
   constructor(private readonly nodes: number) {}
 
   observe(event: TraceEvent): void {

@@ -20,7 +20,7 @@ export function mostMessages(maxMessages?: number, window = WINDOW): number {
   return maxMessages ?? Math.max(SHARE, window - SHARE);
 }
 
-/** Attaches the checkers of safety: what holds at any moment, whatever happens to the nodes. */
+/** Attaches the checkers of the safety properties, which must hold at any moment, whatever happens to the nodes. */
 export function watch(trace: Trace, maxMessages = mostMessages()): void {
   for (const checker of [
     new MembershipChecker(),

@@ -14,11 +14,17 @@ export interface DefinitionSubject<
   Earlier extends EngineDefinition = EngineDefinition,
 > {
   readonly definition: D;
-  /** Makes calls that change the state for good; `n` is another number each time, from 1. */
+  /** Makes calls that change the state permanently. `n` differs with each call, from 1. */
   change(client: EngineClient<D>, n: number): unknown;
-  /** Of its package, if it has one. The suite then loads that as a daemon would: import the definition from the built package. */
+  /**
+   * The folder of the engine's package, if it has one. The suite then loads it as a daemon would, so import the
+   * definition from the built package.
+   */
   readonly folder?: string | URL;
-  /** For an engine with tables: the release in production. The suite rolls out from it, and back to it. Default: this one. */
+  /**
+   * The release in production, for an engine with tables. The suite upgrades from it, and rolls back to it. Default:
+   * this release.
+   */
   readonly earlier?: {
     readonly definition: Earlier;
     change(client: EngineClient<Earlier>, n: number): unknown;

@@ -1,6 +1,6 @@
-/** One thing that every plugin of a kind has to do, as a test for whatever runs an author's tests. */
+/** A conformance test that every plugin of a kind must pass. It works with any test runner. */
 export interface Demand {
   readonly title: string;
-  /** Rejects if the plugin does not do it. */
+  /** Runs the test, and rejects if the plugin fails it. */
   run(): Promise<void>;
 }

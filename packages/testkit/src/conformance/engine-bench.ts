@@ -7,11 +7,11 @@ import type { Settings } from '../simulation/configuration.js';
 import type { SimulatedPlugin } from '../simulation/plugins.js';
 import { pluginIn } from './package-under-test.js';
 
-/** An engine whose members keep a state that they agree on. */
+/** The subject of the conformance suite: an engine with a replicated state. */
 export interface EngineSubject<E extends object> {
-  /** Of the plugin's package; what is tried is what its manifest names, so it has to be built. */
+  /** The folder of the plugin's package. The suite tests what its manifest names, so the package must be built. */
   readonly folder?: string | URL;
-  /** In place of `folder`, for an engine without a package. */
+  /** Replaces `folder`, for an engine without a package. */
   readonly plugin?: SimulatedPlugin;
   /** The class that the built package exports, not a copy compiled for the tests. */
   readonly engine: Injectable<E>;
@@ -22,13 +22,13 @@ export interface EngineSubject<E extends object> {
   readonly earlier?: string | URL;
   /** Settings of the plugin's section that have no default. */
   readonly settings?: Settings;
-  /** What all members agree on, as something that deepStrictEqual compares. */
+  /** Returns the state on which all members must agree, in a form that `deepStrictEqual` can compare. */
   state(engine: E): unknown;
-  /** Asks for a change of the state; `n` is another number each time, from 1. */
+  /** Requests a change of the state. `n` differs with each call, from 1. */
   change(program: SimulatedClient, n: number): void;
-  /** True: its state is merged after a partition, so a later change may replace all earlier ones. */
+  /** Whether the state is merged after a partition, so that a later change may replace all earlier ones. */
   readonly merges?: boolean;
-  /** As `change`, with a message of many packets, if the engine has such messages. */
+  /** Like `change`, but with a message of many packets, if the engine has such messages. */
   longChange?(program: SimulatedClient, n: number): void;
 }
 

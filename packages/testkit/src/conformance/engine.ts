@@ -34,7 +34,8 @@ const UNREST = 5;
 const DETERMINISTIC = 'is deterministic: the same seed gives the same run';
 
 /**
- * What an engine has to do whose members keep a common state, on simulated clusters of three nodes and more:
+ * Returns the conformance tests for an engine with a replicated state. They run on simulated clusters of three or more
+ * nodes.
  *
  * @example for (const { title, run } of engineConformance(subject)) it(title, run);
  */

@@ -49,7 +49,10 @@ export async function packageUnderTest(folder: string | URL): Promise<PackageUnd
   return { found, loaded };
 }
 
-/** The plugin in `folder` for the nodes of a simulated cluster. @throws AssertionError with all that a daemon would refuse */
+/**
+ * Loads the plugin in `folder` for the nodes of a simulated cluster.
+ * @throws AssertionError with every problem for which a daemon would refuse it
+ */
 export async function pluginIn(folder: string | URL): Promise<SimulatedPlugin> {
   const { found, loaded } = await packageUnderTest(folder);
   const { name, services } = found.manifest;

@@ -158,7 +158,9 @@ export class TransportNode {
   }
 }
 
-/** A packet of this size, four bytes at least, that tells its number and of which every byte follows from it. */
+/**
+ * Returns a packet of `size` bytes, at least four, that contains its number. All other bytes derive from that number.
+ */
 export function packet(number: number, size: number): Buffer {
   const bytes = Buffer.alloc(size, number % 251);
   bytes.writeUInt32LE(number, 0);

@@ -7,11 +7,11 @@ import { LARGEST, TransportNode, packet } from './transport-node.js';
 
 /** A transport, and where its nodes can be. */
 export interface TransportSubject {
-  /** Of the plugin's package; what is tried is what its manifest names, so it has to be built. */
+  /** The folder of the plugin's package. The suite tests what its manifest names, so the package must be built. */
   readonly folder: string | URL;
-  /** What `totem.transport` says to choose it. */
+  /** The value of `totem.transport` that selects the transport. */
   readonly name: string;
-  /** The plugin's section of corosync.conf, as its schema leaves it; empty unless told. */
+  /** The plugin's section of corosync.conf, as it is after schema validation. Default: empty. */
   readonly section?: Readonly<Record<string, unknown>>;
   /** Nodes 1 to `count`, at addresses where their transports can be opened on this machine now. */
   members(count: number): readonly Member[] | Promise<readonly Member[]>;
@@ -24,8 +24,8 @@ const PAUSE = 25;
 const SILENCE = 150;
 
 /**
- * What the contract of a transport asks for, on real time. It is best effort, so whatever is to arrive is sent again
- * until it does: a transport that loses some of it passes, one that changes a packet does not.
+ * Returns the conformance tests for a transport, which run in real time. Delivery is best effort, so the tests resend
+ * each packet until it arrives: a transport that loses some packets passes, and one that changes a packet fails.
  *
  * @example for (const { title, run } of transportConformance(subject)) it(title, run);
  */

@@ -17,7 +17,10 @@ export interface ActionRun {
   readonly at: number;
 }
 
-/** A simulated cluster never runs an engine's own actions, which do I/O. One without a fake succeeds at once. */
+/**
+ * The fakes for engines' actions. A simulated cluster never runs the real actions, which do I/O. An action without a
+ * fake succeeds at once.
+ */
 export class SimulatedActions {
   /** Each attempt that has begun. */
   readonly runs: ActionRun[] = [];

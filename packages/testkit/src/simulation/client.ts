@@ -33,11 +33,11 @@ interface Bytes {
   readonly length: number;
 }
 
-/** A program connected to one service of a simulated node: it speaks with frames, as any front-end does. */
+/** A program connected to one service of a simulated node. It exchanges frames, as any front-end does. */
 export class SimulatedClient {
   /** CS_ERR number and reason, if the daemon refused the connection. */
   readonly refused: { error: number; reason: string } | undefined;
-  /** Why the daemon's side ended it, or `lost` when the daemon is gone. */
+  /** Why the daemon closed the connection, or `lost` if the daemon is gone. Undefined while it is open. */
   closed: string | undefined;
   /** Called for each frame, in order. */
   onFrame: (frame: Frame) => void = () => undefined;
@@ -82,7 +82,10 @@ export class SimulatedClient {
     this.post({ view, offset, length });
   }
 
-  /** The typed calls of a defined engine on this one connection, while the test lets time pass. Most tests want `cluster.use`. */
+  /**
+   * Returns the typed client of a defined engine on this one connection. The test must advance virtual time itself, so
+   * most tests want `cluster.use`.
+   */
   use<D extends EngineDescription>(engine: D, options?: UseOptions): EngineClient<D> {
     const { schedule } = this.process;
     const ports = { schedule, connect: () => this, waiting: () => undefined };
@@ -101,7 +104,7 @@ export class SimulatedClient {
     return this.requests.length;
   }
 
-  /** Sets how many milliseconds the program takes to read a frame; Infinity: it stops reading. */
+  /** Sets how many milliseconds the program takes to read a frame. With `Infinity` it stops reading. */
   read(pace: number): void {
     this.pace = pace;
     this.readOn();

@@ -24,11 +24,11 @@ import { Socket } from './transport.js';
 export interface ClusterOptions {
   /** The number of nodes, with ids from 1, or the ids. */
   readonly nodes: number | readonly NodeId[];
-  /** The same seed gives the same run. Default 1. */
+  /** The seed of all randomness. The same seed gives the same run. Default 1. */
   readonly seed?: number;
   /**
-   * Plugins besides cpg, confdb, quorum and votequorum. A function is asked at each start of a node, so that nodes can run
-   * different plugins or versions.
+   * Plugins besides cpg, confdb, quorum and votequorum. A function is called at each start of a node, so that nodes can
+   * run different plugins or versions.
    */
   readonly plugins?: readonly SimulatedPlugin[] | ((node: NodeId) => readonly SimulatedPlugin[]);
   /**
@@ -42,15 +42,18 @@ export interface ClusterOptions {
   readonly config?: SectionSettings;
   /** Settings of single nodes in the nodelist, such as `{ 1: { quorum_votes: 2 } }`. */
   readonly nodelist?: Readonly<Record<NodeId, Settings>>;
-  /** False: the nodes have no state folder, as members in containers. They keep only the number of their ring. Default true. */
+  /**
+   * Whether the nodes have state folders. Without them, like members in containers, they keep only their ring sequence
+   * number. Default true.
+   */
   readonly folders?: boolean;
-  /** The limits of a node's heap and container, which is asked at each start. Default: none. */
+  /** Returns the memory limits of a node's heap and container. Called at each start. Default: no limits. */
   readonly memory?: (
     node: NodeId,
   ) => { readonly heapBytes: number; readonly processBytes: number } | undefined;
   /**
-   * True: as on real nodes, a query that is not linearizable can miss a command that another node has just answered. Default: it
-   * waits for all that its node has received.
+   * If true, a query that is not linearizable can miss a command that another node has just answered, as on real nodes.
+   * By default it waits for all messages that its node has received.
    */
   readonly staleReads?: boolean;
   /** Milliseconds that the monotonic clocks show at the start. Default 0. */
@@ -187,18 +190,21 @@ export class SimulatedCluster {
     for (const id of ids.length > 0 ? ids : this.ids) this.startOne(id);
   }
 
-  /** Sets a node's wall clock to so many milliseconds ahead of {@link wall}. The node may be down, and keeps it over restarts. */
+  /**
+   * Sets a node's wall clock to `errorMs` ahead of {@link wall}. The node may be down, and keeps the offset across
+   * restarts.
+   */
   setClock(id: NodeId, errorMs: number): void {
     this.note(`clock of ${id} is off by ${errorMs} ms`);
     this.clockErrors.set(id, errorMs);
   }
 
-  /** As {@link setClock}, but relative to what the clock shows. */
+  /** Like {@link setClock}, but relative to the clock's current value. */
   stepClock(id: NodeId, milliseconds: number): void {
     this.setClock(id, (this.clockErrors.get(id) ?? 0) + milliseconds);
   }
 
-  /** Splits the network: only nodes in the same group hear each other. See {@link network} for finer cuts. */
+  /** Splits the network: only nodes in the same group can reach each other. See {@link network} for finer cuts. */
   partition(...groups: readonly (readonly NodeId[])[]): void {
     this.note(`partition ${groups.map((group) => `[${group.join(' ')}]`).join(' ')}`);
     this.network.partition(...groups);
@@ -210,17 +216,20 @@ export class SimulatedCluster {
     this.network.heal();
   }
 
-  /** The node's daemon is killed, and its companion says goodbye for it: the others go on within milliseconds. */
+  /**
+   * Kills the node's daemon. Its companion process sends the leave message, so the others form a new ring within
+   * milliseconds.
+   */
   kill(id: NodeId): void {
     this.node(id).kill();
   }
 
-  /** The node dies silently, as with its machine: the others wait for their timeouts. */
+  /** Crashes the node silently, like a machine failure. The others wait for their timeouts. */
   crash(id: NodeId): void {
     this.node(id).crash();
   }
 
-  /** The node leaves the ring and ends. */
+  /** Makes the node leave the ring gracefully and exit. */
   leave(id: NodeId): void {
     this.node(id).leave();
     this.unsettled = true;
@@ -274,7 +283,7 @@ export class SimulatedCluster {
     this.trace.record(0, 0, { kind: 'fault', what });
   }
 
-  /** Lets virtual time pass. */
+  /** Advances virtual time. */
   async run(milliseconds: number): Promise<void> {
     const end = this.now + milliseconds;
     await this.runUntil(() => false, milliseconds, Infinity);
@@ -282,8 +291,8 @@ export class SimulatedCluster {
   }
 
   /**
-   * Lets time pass until the condition holds; false if it does not within `limit` virtual milliseconds. The condition is
-   * evaluated after each event, but at most once in `every` milliseconds.
+   * Advances virtual time until the condition holds. Returns false if it does not within `limit` virtual milliseconds,
+   * by default 60,000. The condition is evaluated after each event, but at most once in `every` milliseconds.
    */
   async runUntil(condition: () => boolean, limit = 60_000, every = 0): Promise<boolean> {
     this.runs++;
@@ -309,7 +318,10 @@ export class SimulatedCluster {
     }
   }
 
-  /** Is each live node on a ring with exactly the live nodes that it can hear, and are their engines synchronised? */
+  /**
+   * Whether each live node is on a ring with exactly the live nodes that it can reach, and their engines are
+   * synchronised.
+   */
   get stable(): boolean {
     // This runs after every event; mostly one node is enough to answer.
     for (const { alive, synchronised, state } of this.running.values())
@@ -324,7 +336,10 @@ export class SimulatedCluster {
     });
   }
 
-  /** {@link runUntil} {@link stable}. @throws Error with the end of the trace if that does not come */
+  /**
+   * Advances virtual time until the cluster is {@link stable}.
+   * @throws Error with the end of the trace if that takes more than `limit` virtual milliseconds, by default 60,000
+   */
   async settled(limit = 60_000): Promise<void> {
     if (await this.runUntil(() => this.stable, limit)) return;
     const last = this.trace.text().split('\n').slice(-40).join('\n');

@@ -39,7 +39,7 @@ export class CpgProgram {
   /** Of the next message, if it is for safe delivery. */
   private stable: boolean | undefined;
 
-  /** @param pid unique in the whole run */
+  /** @param pid a process id that is unique in the whole run */
   constructor(
     private readonly cluster: SimulatedCluster,
     readonly node: SimulatedNode,
@@ -53,7 +53,10 @@ export class CpgProgram {
     else this.gone();
   }
 
-  /** Sends a message of `size` bytes, at least 4; false unless it is a member. `safe`: with safe delivery. */
+  /**
+   * Sends a message of `size` bytes, at least 4, with safe delivery if `safe` is set. Returns false if the program is
+   * not a member.
+   */
   say(size: number, safe = false): boolean {
     if (this.state !== 'joined') return false;
     const number = ++this.sent;

@@ -12,23 +12,23 @@ const NOTED = 10_000;
 
 /** A node's state folder, which survives its processes. */
 export class SimulatedDisk implements Storage {
-  /** Every write fails, as on a read-only disk, and no store can be opened. */
+  /** If true, every write fails, as on a read-only disk, and no store can be opened. */
   full = false;
-  /** As {@link full}, but the small files that exist can be replaced, because a daemon reserves room for them. */
+  /** Like {@link full}, but existing small files can be replaced, because a daemon reserves room for them. */
   noSpace = false;
   /** The number of files and commits that have reached the disk. */
   writes = 0;
-  /** Every sync fails: the bytes may have been written or not. */
+  /** If true, every fsync fails. The bytes may or may not have been written. */
   syncFails = false;
   /** Milliseconds that the ring waits until the disk has its next id, and that a commit of durable state takes. */
   latency = 0;
-  /** Whether a commit survives a power loss before its sync. Undefined: by chance. */
+  /** Whether a commit survives a power loss before its fsync. If undefined, that is random. */
   keepsUnsynced: boolean | undefined;
   /** The lines of the node's history, oldest first. */
   readonly history: string[] = [];
-  /** Damages the file with the ring sequence. Ring ids may repeat afterwards. */
+  /** Whether the file with the ring sequence was damaged, so that ring ids may repeat. */
   damaged = false;
-  /** What the folder has now. A test may change it, also under a running node. */
+  /** The folder's current contents. A test may change them, even under a running node. */
   contents: SimulatedFolder = emptyFolder();
   private readonly stores = new Map<string, SimulatedStore>();
   /** What waits for a disk that hangs. Undefined: it does not hang. */
@@ -80,7 +80,7 @@ export class SimulatedDisk implements Storage {
     return this.stalled !== undefined;
   }
 
-  /** No {@link save} and no commit of a store ends until {@link resume}. */
+  /** Blocks every {@link save} and every commit of a store until {@link resume}. */
   hang(): void {
     this.stalled ??= [];
   }

@@ -14,7 +14,7 @@ export class EventQueue {
     this.at(this.now + delay, run);
   }
 
-  /** Runs at this time; an event in the past runs next. */
+  /** Schedules `run` for this time. An event in the past runs next. */
   at(time: number, run: () => void): void {
     const event = { at: Math.max(this.now, time), order: this.order++, run };
     const { heap } = this;
@@ -33,7 +33,7 @@ export class EventQueue {
     return this.heap[0]?.at ?? Infinity;
   }
 
-  /** Runs the next event. False if there is none. */
+  /** Runs the next event. Returns false if there is none. */
   step(): boolean {
     const first = this.heap[0];
     if (first === undefined) return false;
@@ -51,7 +51,7 @@ export class EventQueue {
     return true;
   }
 
-  /** Runs the events of so many milliseconds. */
+  /** Runs the events of the next `milliseconds`. */
   runFor(milliseconds: number): void {
     const end = this.now + milliseconds;
     while (this.next <= end) this.step();

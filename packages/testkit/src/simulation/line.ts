@@ -2,16 +2,16 @@ import type { Endpoint } from '@coterie/udp-sockets';
 
 /** Faults of one direction of a link, in addition to those of the whole network. */
 export interface LineConditions {
-  /** All datagrams get lost. */
+  /** Whether all datagrams are lost. */
   cut: boolean;
-  /** The line is down for so many milliseconds, then up for as many, and so on; 0: always up. */
+  /** The line is alternately down and up for this many milliseconds each. With 0 it is always up. */
   flapping: number;
   /** Probabilities that a datagram gets lost, and that one of its bits changes. */
   loss: number;
   damage: number;
   /** Extra latency in milliseconds. */
   delay: number;
-  /** Larger IP packets that must not be fragmented get lost silently. */
+  /** The path MTU in bytes. Larger IP packets that must not be fragmented are lost silently. */
   mtu: number;
 }
 
@@ -37,7 +37,7 @@ export class Line implements LineConditions {
   /** @internal When the last datagram arrives, of those that keep their order. */
   arrival = 0;
 
-  /** Is the line down at this time? */
+  /** Whether the line is down at this time. */
   isDead(now: number): boolean {
     return this.cut || (this.flapping > 0 && Math.floor(now / this.flapping) % 2 === 0);
   }
@@ -53,6 +53,6 @@ export interface Route {
   readonly source: Endpoint;
   readonly destination: Endpoint;
   readonly line: Line;
-  /** Its IP packets must not be fragmented. */
+  /** Whether the route's IP packets must not be fragmented. */
   readonly whole: boolean;
 }

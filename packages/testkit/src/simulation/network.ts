@@ -24,7 +24,7 @@ export interface Loss {
   readonly from?: NodeId;
   readonly to?: NodeId;
   readonly kinds?: readonly PacketKind[];
-  /** Only packets larger than this, in bytes. */
+  /** Selects only packets larger than this, in bytes. */
   readonly largerThan?: number;
 }
 
@@ -43,8 +43,8 @@ export class SimulatedNetwork {
   largestBuffer = Infinity;
   readonly losses: Loss[] = [];
   /**
-   * Asked last about each packet; false drops it. With a transport that has sockets the packet is a datagram, and `route` is what
-   * {@link carry} needs to send it again.
+   * Called last for each packet; return false to drop it. With a transport that has sockets the packet is a datagram,
+   * and `route` is what {@link carry} needs to resend it.
    */
   filter: (from: NodeId, to: NodeId, bytes: Uint8Array, route?: Route) => boolean = () => true;
   /** Number of packets that were not lost. */
@@ -73,7 +73,7 @@ export class SimulatedNetwork {
     this.arrivals = new Float64Array(nodes.length ** 2);
   }
 
-  /** Only nodes in the same group hear each other. Replaces all earlier cuts. */
+  /** Splits the network: only nodes in the same group can reach each other. Replaces all earlier cuts. */
   partition(...groups: readonly (readonly NodeId[])[]): void {
     this.heal();
     for (const from of this.nodes) {
@@ -134,19 +134,19 @@ export class SimulatedNetwork {
     for (const each of this.interfaces.values()) each.calm();
   }
 
-  /** Can packets pass in this direction, unless single links are cut? */
+  /** Whether packets can pass in this direction, ignoring cuts of single links. */
   connected(from: NodeId, to: NodeId): boolean {
     return this.cuts[this.pair(from, to)] !== 1;
   }
 
-  /** Can packets pass in this direction on at least one of so many links? */
+  /** Whether packets can pass in this direction on at least one of the first `links` links. */
   passes(from: NodeId, to: NodeId, links: number): boolean {
     if (!this.connected(from, to)) return false;
     for (let link = 0; link < links; link++) if (!this.isCut(from, to, link)) return true;
     return false;
   }
 
-  /** Do the two nodes hear each other on at least one of so many links? */
+  /** Whether the two nodes reach each other on at least one of the first `links` links. */
   joined(a: NodeId, b: NodeId, links: number): boolean {
     if (!this.connected(a, b) || !this.connected(b, a)) return false;
     if (this.lines.size === 0 || a === b) return true;
@@ -184,7 +184,7 @@ export class SimulatedNetwork {
     this.carry(STRANGER, to, bytes ?? last.bytes, 0, { ...route, source, line: new Line() });
   }
 
-  /** Does this packet of the ring get lost after the transport of `to` has received it? */
+  /** Decides whether this packet of the ring is lost after the transport of `to` has received it. */
   loses(from: NodeId, to: NodeId, bytes: Uint8Array): boolean {
     this.measure(bytes);
     return from !== to && this.losses.some((loss) => loss.kinds && this.strikes(loss, from, to, bytes));

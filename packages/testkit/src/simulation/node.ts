@@ -42,14 +42,14 @@ import { simulatedPlugin, type Socket } from './transport.js';
 /** The parts of a node. */
 export interface NodeParts {
   readonly id: NodeId;
-  /** Number of this life of the node, from 1. */
+  /** The node's incarnation: the number of this start, from 1. */
   readonly life: number;
-  /** Reads its corosync.conf. */
+  /** Reads the node's corosync.conf. */
   readonly configuration: () => Configuration;
   readonly plugins: readonly SimulatedPlugin[];
   readonly process: SimulatedProcess;
   readonly disk: SimulatedDisk;
-  /** False: what engines store ends with this life. */
+  /** Whether the node has a state folder. Without one, what engines store is lost when this incarnation ends. */
   readonly folder: boolean;
   readonly programs: SimulatedPrograms;
   readonly actions: ActionFakes;
@@ -67,18 +67,18 @@ export interface NodeParts {
 /** How many lines of the log are kept. */
 const LOGGED = 200;
 
-/** One life of a node, from its start to its end: an unmodified executive with its engines. */
+/** One incarnation of a node, from its start to its end: an unmodified executive with its engines. */
 export class SimulatedNode {
   readonly id: NodeId;
   readonly life: number;
   readonly executive: Executive;
   readonly clients = new Set<SimulatedClient>();
-  /** Asks the HTTP servers of its plugins. */
+  /** The HTTP servers of the node's plugins. */
   readonly http: SimulatedHttp;
   /** The regular configuration installed last. */
   view: View | undefined;
   synchronised = false;
-  /** Empty before the start. */
+  /** The ring's state. Empty before the start. */
   state: RingState | '' = '';
   /** Why the executive ended. */
   ending: Ending | undefined;
@@ -167,14 +167,14 @@ export class SimulatedNode {
     this.over('crash');
   }
 
-  /** As {@link crash}, but the companion of the daemon says goodbye. */
+  /** Like {@link crash}, but the daemon's companion process sends the leave message. */
   kill(): void {
     if (!this.alive) return;
     this.crash();
     for (const sayGoodbye of this.parts.socket.companions.values()) sayGoodbye();
   }
 
-  /** Crashes when it has sent a token and not yet the messages that follow it. False: not any more. */
+  /** Makes the node crash between sending a token and the messages that follow it. Pass false to cancel that. */
   crashBehindToken(due = true): void {
     this.parts.socket.suddenEnd.due = due ? () => this.crash() : undefined;
   }
@@ -195,7 +195,7 @@ export class SimulatedNode {
     return engine;
   }
 
-  /** What `coterie backup` would write. Undefined: this node cannot know that it has the latest state. */
+  /** Returns what `coterie backup` would write, or undefined if this node cannot know that it has the latest state. */
   backup(): SimulatedBackup | undefined {
     const backup = new Map<string, StoreRecord[]>();
     for (const [engine, current] of this.sources) {

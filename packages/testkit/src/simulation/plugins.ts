@@ -11,10 +11,10 @@ import type { Manifest } from '@coterie/sdk/manifest';
 
 /** A plugin that the nodes of a simulated cluster run. */
 export interface SimulatedPlugin {
-  /** Names its section of the configuration, and its counters. */
+  /** The plugin's name, which also names its configuration section and its counters. */
   readonly name: string;
   readonly plugin: Plugin;
-  /** JSON Schema of its section; left out if it has none. */
+  /** The JSON Schema of the plugin's section. Omit it if there is none. */
   readonly schema?: SectionSchema;
   /** The range of wire versions of its engines, as in a manifest. Default 1. */
   readonly wire?: { readonly min: number; readonly max: number };

@@ -44,7 +44,7 @@ export class SimulatedProcess implements Clock, Timers {
     return this.pausedUntil > this.schedule.now;
   }
 
-  /** Packets sent now leave the process so many milliseconds later. */
+  /** The delay in milliseconds before a packet that is sent now leaves the process. */
   get lag(): number {
     return this.ahead;
   }
@@ -57,7 +57,7 @@ export class SimulatedProcess implements Clock, Timers {
     this.schedule.after(milliseconds, () => this.resume());
   }
 
-  /** The next callback takes so long: the clock moves during it, and its packets leave late. */
+  /** Makes the next callback take `milliseconds`: the clock advances during it, and its packets leave late. */
   stall(milliseconds: number): void {
     this.stalling = milliseconds;
   }
@@ -72,7 +72,7 @@ export class SimulatedProcess implements Clock, Timers {
     this.enter('input', run);
   }
 
-  /** Like {@link input}, for a packet of so many bytes; it gets lost if the socket buffer is full. */
+  /** Like {@link input}, for a packet of size `bytes`. The packet is lost if the socket buffer is full. */
   packet(bytes: number, run: () => void): void {
     if (this.paused) {
       if (this.heldBytes + bytes > SOCKET_BUFFER) return;

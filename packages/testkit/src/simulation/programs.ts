@@ -39,7 +39,7 @@ export class SimulatedPrograms {
     this.installed.delete(command);
   }
 
-  /** The port `Processes` for one life of the daemon. */
+  /** Returns the port `Processes` for one incarnation of the daemon. */
   of(daemon: SimulatedProcess): Processes {
     const hear = (delay: number, run: () => void) => this.schedule.after(delay, () => daemon.input(run));
     return {
@@ -93,14 +93,14 @@ type Hear = (delay: number, run: () => void) => void;
 /** A running program with its process group. Its behaviour sets the reactions to signals and to lines from the daemon. */
 export class SimulatedProgram implements ProcessGroup {
   alive = true;
-  /** Do its child processes survive its end, until SIGKILL? */
+  /** Whether the program's child processes survive its end, until SIGKILL. */
   leavesOthers = false;
   /** Lines that the daemon has sent through the channel. */
   readonly heard: string[] = [];
   /** Signals received, except SIGKILL. */
   readonly signals: string[] = [];
   onHeard: (line: string) => void = () => undefined;
-  /** By default any signal ends the program. */
+  /** Called for each signal. By default any signal ends the program. */
   onSignal: (name: string) => void = (name) => this.finish({ kind: 'signal', signal: name });
   /** @internal */
   onEnd: (end: ProcessEnd) => void = () => undefined;

@@ -31,9 +31,9 @@ export interface TransportPorts {
 export interface SocketTransport {
   /** `totem.transport`. */
   readonly name: string;
-  /** What it needs in the section `totem`. */
+  /** The settings that the transport needs in the section `totem`. */
   readonly totem?: Settings;
-  /** Creates the transport for one life of a node. */
+  /** Creates the transport for one incarnation of a node. */
   make(machine: Machine, ports: TransportPorts): Transport;
 }
 

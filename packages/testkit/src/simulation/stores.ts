@@ -42,12 +42,12 @@ export class SimulatedStore {
     private readonly name: string,
   ) {}
 
-  /** Nothing can be read any more. The node notices it at its next start. */
+  /** Makes the store unreadable. The node notices at its next start. */
   damage(): void {
     if (this.files !== undefined) this.files.damaged = true;
   }
 
-  /** The store as one life of a node uses it. @internal */
+  /** Opens the store for one incarnation of a node. @internal */
   open(timers: Timers): DurableStore {
     return {
       load: async () => this.load(),

@@ -8,7 +8,7 @@ export const GOODBYE_TIME = 1;
 
 /** The end of a process between a token and the messages that follow it at once. */
 export class SuddenEnd {
-  /** Ends the process when it comes to that; undefined: the process goes on. */
+  /** The callback that ends the process at that point. If undefined, the process continues. */
   due: (() => void) | undefined;
 
   /** Watches what the ring gives to its transport. */

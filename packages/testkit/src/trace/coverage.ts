@@ -11,7 +11,7 @@ const timers = [
 ] satisfies RingTimer[];
 const changes = [...Object.values(gatherReasons), ...Object.values(stateReasons)];
 
-/** What can happen to a ring: a packet comes, a timer runs out, the state changes for a reason. */
+/** The events of a ring: a packet arrives, a timer expires, or the state changes for a reason. */
 export const ringEvents: readonly string[] = [
   ...packets.map((packet) => `packet: ${packet}`),
   ...timers.map((timer) => `timer: ${timer.replace(/[A-Z]/, (letter) => ` ${letter.toLowerCase()}`)}`),
@@ -24,9 +24,9 @@ const changeColumn = Object.fromEntries(
   changes.map((cause, i) => [cause, packets.length + timers.length + i]),
 );
 
-/** Which events the rings of a run met, in which states. */
+/** Which events occurred in which ring states during a run. */
 export class Coverage {
-  /** 1 for each pair that was met; by state, then by event. */
+  /** 1 for each pair that occurred, indexed by state and then by event. */
   readonly met = new Uint8Array(ringStates.length * ringEvents.length);
 
   packet(state: RingState, type: number): void {
@@ -37,7 +37,7 @@ export class Coverage {
     this.met[rowOf[state]! + timerColumn[timer]!] = 1;
   }
 
-  /** A change for a cause that no ring gives is not counted. */
+  /** Records a change of state. A cause that no ring reports is not counted. */
   change(from: RingState, cause: string): void {
     const column = changeColumn[cause];
     if (column !== undefined) this.met[rowOf[from]! + column] = 1;
@@ -104,7 +104,7 @@ const confined: readonly Confined[] = [
   { event: `change: ${stateReasons.operational}`, states: ['recovery'], why: 'the way into operational' },
 ];
 
-/** Why no ring meets the event in the state, whatever happens; undefined if one may. */
+/** Returns why the event can never occur in the state, or undefined if it can. */
 export function impossible(state: RingState, event: string): string | undefined {
   const rule = confined.find((each) => each.event === event);
   return rule?.states.includes(state) === false ? rule.why : undefined;

@@ -26,7 +26,7 @@ export type ClientHappening =
       readonly pid: number;
       readonly from: Address;
       readonly number: number;
-      /** Of messages for safe delivery: does every member of the ring have it? */
+      /** Whether every member of the ring has the message. Set only with safe delivery. */
       readonly stable?: boolean;
     }
   | {
@@ -57,7 +57,7 @@ export type OutsideHappening =
   | { readonly kind: 'fault'; readonly what: string }
   | { readonly kind: 'quiet'; readonly patience: number };
 
-/** The trace of this life ends here, but the node may have done more: it was killed, or still runs. */
+/** The trace of this incarnation ends here, but the node may have done more: it was killed, or is still running. */
 export type CutHappening = { readonly kind: 'cut' };
 
 export type Happening = RingHappening | CutHappening | ClientHappening | OutsideHappening;

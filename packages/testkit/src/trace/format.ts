@@ -2,7 +2,9 @@ import { ringDetails, traceLine } from '@coterie/observe';
 import { formatRing } from '@coterie/sdk';
 import type { Address, Change, Happening, TraceEvent } from './event.js';
 
-/** One line: time in ms, node.life, kind, details; all but the last of fixed width. */
+/**
+ * Formats an event as one line: time in ms, node.incarnation, kind and details. All but the last have a fixed width.
+ */
 export function formatEvent(event: TraceEvent): string {
   return traceLine(event, event.kind, details(event));
 }

@@ -15,8 +15,8 @@ interface Progress {
 }
 
 /**
- * Merges several traces by time. Because clocks differ, and may be set while a node is down, a delivery never comes before the sending
- * of its message. The lives of each node are numbered from 1.
+ * Merges several traces by time. Because clocks differ, and may be set while a node is down, a delivery never comes
+ * before the sending of its message. The incarnations of each node are numbered from 1.
  */
 export function* mergeTraces(traces: readonly Iterable<TraceEvent>[]): Generator<TraceEvent> {
   const sources = traces.map((trace): Source => {

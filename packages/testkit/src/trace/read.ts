@@ -30,9 +30,9 @@ function* linesOf(path: string): Generator<string> {
 }
 
 /**
- * The ring events of a file that a `coteried --trace` has written, one life of a node after the other. Times are
- * those of the wall clock when the life began and the monotonic one since. A life without an end was killed, or
- * goes on: unless `open`, `cut` ends it.
+ * Reads the ring events from a file written by `coteried --trace`, one incarnation of the node after the other. Times
+ * are the wall clock at the incarnation's start plus the monotonic time since. An incarnation without an end was killed
+ * or is still running: unless `open` is set, a `cut` event ends it.
  *
  * @throws CoterieError COTERIE_E_TRACE_FILE, COTERIE_E_TRACE_FORMAT
  */

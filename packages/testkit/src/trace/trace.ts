@@ -13,12 +13,14 @@ export class Trace {
   /** @param now virtual milliseconds */
   constructor(private readonly now: () => number) {}
 
-  /** The checker sees all later events. */
+  /** Attaches a checker, which sees all later events. */
   attach(checker: Checker): void {
     this.checkers.push(checker);
   }
 
-  /** Turns the given object into the event: to copy so many would take a twentieth of a run's time. */
+  /**
+   * Records an event. It mutates `happening` into the event, because copying would take a twentieth of a run's time.
+   */
   record(node: NodeId, life: number, happening: Happening): void {
     const event = happening as Happening & { -readonly [key in keyof Origin]: Origin[key] };
     event.at = this.now();
@@ -41,7 +43,7 @@ export class Trace {
     return hash >>> 0;
   }
 
-  /** One line an event. */
+  /** Formats the trace with one line per event. */
   text(): string {
     return this.events.map(formatEvent).join('\n');
   }
