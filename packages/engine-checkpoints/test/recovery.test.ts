@@ -50,7 +50,10 @@ describe('durable state in doubt', function () {
   this.timeout(60_000);
 
   /** Node 3 comes back with the folder of a cluster of its own. */
-  async function withTrialFolder(name?: string): Promise<[real: Deployment, trial: Deployment]> {
+  async function withTrialFolder(
+    name?: string,
+    prepare?: (d: Deployment) => void,
+  ): Promise<[real: Deployment, trial: Deployment]> {
     const trial = new Deployment({
       nodes: [3],
       seed: 2,
@@ -61,6 +64,7 @@ describe('durable state in doubt', function () {
     await trial.intact();
     const d = await withStaleNode(await started());
     d.c.disk(3).replace(trial.c.disk(3).copy());
+    prepare?.(d);
     d.c.start(3);
     await d.ready([1, 2]);
     return [d, trial];
@@ -89,6 +93,23 @@ describe('durable state in doubt', function () {
     d.force(3);
     await d.intact();
     await assertSetAside(d, 3, /^checkpoints_3\.discarded-\d+\.backup$/, trial.acknowledged);
+  });
+
+  it('records its exclusion when its disk works again', async () => {
+    let isFailing = true;
+    const saved: string[] = [];
+    const [d] = await withTrialFolder(undefined, ({ c }) => {
+      const write = c.disk(3).write.bind(c.disk(3));
+      c.disk(3).write = (name, bytes) => {
+        if (isFailing && name.endsWith('.standing')) throw new Error('an I/O error');
+        saved.push(name);
+        write(name, bytes);
+      };
+    });
+    await d.c.run(LONG_MS);
+    isFailing = false;
+    await d.c.run(LONG_MS);
+    assert.deepEqual(saved.filter((name) => name === 'checkpoints_3.standing').length, 1);
   });
 
   it('chooses neither of two histories without a majority', async () => {

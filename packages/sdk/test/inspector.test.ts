@@ -21,7 +21,7 @@ describe('the inspector', () => {
     ]);
     const call = async (id: number, _: unknown, request: ScanRequest): Promise<unknown> => {
       if (id === RequestId.scan) return scan(store, request);
-      throw Object.assign(Object.create(ServiceError.prototype) as Error, { csError: CsError.INVALID_PARAM });
+      throw new ServiceError('COTERIE_E_CLIENT_REQUEST', CsError.INVALID_PARAM, 'an unknown request');
     };
     const inspector = Reflect.construct(EngineInspector, [{ call }]) as EngineInspector;
     assert.deepEqual((await inspector.rows('users')).items, [{ key: 'new', row: 2 }]);

@@ -1,5 +1,5 @@
 /**
- * Prints the table of docs/verification.md about broken connections: who goes on working, how many rings a minute takes, and after
+ * Prints a table about broken connections: who goes on working, how many rings a minute takes, and after
  * how many seconds as many nodes work if all start with the broken connection.
  */
 import { TOKEN, TalkingCluster, type Cut } from './talking-cluster.js';

@@ -16,6 +16,7 @@ import { cluster, type SimulatedCluster } from '@coterie/testkit';
 
 const SERVICE = 1501;
 const DELETE_KEY_0 = 0xffffffff;
+const SET_MARKED_KEY = 0xfffffffe;
 const Number32 = struct({ value: u32 });
 /** Nodes that only their own nodelist has, as replicas without a vote. */
 let unlisted: readonly NodeId[] = [];
@@ -41,6 +42,7 @@ class PassingEngine {
   @Delivery(0, Number32)
   passed({ value }: Infer<typeof Number32>): void {
     if (value === DELETE_KEY_0) return this.map.delete('key 0');
+    if (value === SET_MARKED_KEY) return this.map.set('\ufeffkey 0', { value });
     this.map.set(`key ${value}`, { value });
     if (value > 0) this.map.delete(`key ${value}`);
   }
@@ -94,6 +96,14 @@ describe('deleted keys of a map in which the last write counts', () => {
     );
     await pass(1500);
     for (const id of c.ids) assert.ok(remembered(id) <= 1000, `${remembered(id)} on node ${id}`);
+  });
+
+  it('include none that only begins with a byte order mark', async () => {
+    c.node(1).connect(SERVICE).request(0, Number32, { value: SET_MARKED_KEY });
+    await c.run(100);
+    c.restart(3);
+    await c.settled();
+    for (const id of c.ids) assert.deepEqual(engine(id).map.keys(), ['key 0', '\ufeffkey 0']);
   });
 
   it('are forgotten when all nodes have heard of them', async () => {

@@ -14,6 +14,8 @@ import { Prng, cluster, type SimulatedCluster } from '@coterie/testkit';
 
 const SERVICE = 2006;
 const KEYS = 40;
+/** Deletes many keys that were never stored, as a queue or a redo log does over time. */
+const CHURN = 0xffffffff;
 
 /** `loans` counts how often replication has got the entry and not released it. It is undefined until the state has the entry. */
 interface Entry {
@@ -40,7 +42,8 @@ function lend(entry: Entry): Entry {
 @ServiceEngine({ name: 'loans', service: SERVICE })
 class Loans {
   readonly entries = new Map<string, Entry>();
-  private changed!: (key: string, entry: Entry) => void;
+  private changed!: (key: string, entry: Entry | undefined) => void;
+  private temporaryKeys = 0;
 
   readonly sync = replicateEntries(
     Entry,
@@ -64,6 +67,11 @@ class Loans {
 
   @Delivery(0, u32)
   written(number: number): void {
+    if (number === CHURN) {
+      for (let count = 0; count < 50_000; count++)
+        this.changed(`temporary ${this.temporaryKeys++}`, undefined);
+      return;
+    }
     const entry = lend({ number });
     this.entries.set(`${number % KEYS}`, entry);
     this.changed(`${number % KEYS}`, entry);
@@ -108,6 +116,32 @@ describe('the release of entries', () => {
       );
     assert.deepEqual(misuses, []);
   });
+
+  for (const fault of ['hangs', 'fails'])
+    it(`needs no list of all changes while a disk ${fault}, and stores the state afterwards`, async () => {
+      const c = await started(1);
+      await write(c, 1, 0, KEYS);
+      const disk = c.disk(3);
+      if (fault === 'hangs') disk.hang();
+      else disk.full = true;
+      await write(c, 1, KEYS, KEYS + 1);
+      for (let round = 0; round < 6; round++) {
+        await write(c, 1, CHURN, CHURN + 1);
+        await c.run(1000);
+      }
+      await write(c, 1, KEYS + 1, KEYS + 2);
+      const records = (node: number): Map<string, Uint8Array> =>
+        [...c.disk(node).contents.stores.values()][0]!.records;
+      let deletions = 0;
+      records(3).delete = () => ++deletions > 0;
+      disk.resume();
+      disk.full = false;
+      await c.run(3000);
+      assert.ok(deletions < 200_000, `${deletions}`);
+      const entries = (node: number): unknown => [...records(node)].filter(([key]) => key !== 'head').sort();
+      assert.deepEqual(entries(3), entries(1));
+      assert.deepEqual(misuses, []);
+    });
 
   it('never comes early or twice when crashes interrupt transfers', async () => {
     for (let seed = 1; seed <= 5; seed++) {

@@ -6,8 +6,8 @@ import type { NodePlace } from './node-process.js';
 /** A line of the daemon's log: its level, its subsystem and its message. */
 const LINE = /^(?:\w{3} \d\d [\d:.]+ )?(debug|info|notice|warning|error|crit|alert|emerg) +\[(.+?) *\] (.*)$/;
 const ROUTINE = ['debug', 'info', 'notice'];
-/** The SDK logs this in the plugin's name whenever a cluster starts. */
-const START_UP = /^voters: |COTERIE_W_STATE_WAITS/;
+/** The fields of what the executive logs in the plugin's name whenever a cluster starts. */
+const START_UP = /\bevent=voters$|COTERIE_W_STATE_WAITS/;
 
 /** Shows what concerns an author in the log of a node: all warnings and errors, and what the plugin logs or prints. */
 export class LogTail {

@@ -13,10 +13,10 @@ export function followLogging(database: Database, logging: Logging): void {
     if (keys.has(RELOAD)) return;
     const changed = [...keys].join(', ');
     const { configuration, problems } = interpret(sectionOf(database));
-    const names = [...keys].map((key) => key.slice(key.lastIndexOf('.') + 1));
+    const ofOtherKeys = new Set(interpret(sectionOf(database, keys)).problems.map(({ message }) => message));
     for (const { severity, message } of problems) {
       if (severity === 'error') log.error(`the change of ${changed} has no effect: ${message}`);
-      else if (names.some((name) => message.includes(name))) log.warn(message);
+      else if (!ofOtherKeys.has(message)) log.warn(message);
     }
     try {
       if (configuration !== undefined) logging.open(configuration.logging);
@@ -27,13 +27,13 @@ export function followLogging(database: Database, logging: Logging): void {
 }
 
 /** The keys as the section of a file. */
-function sectionOf(database: Database): Settings {
+function sectionOf(database: Database, omitted?: ReadonlySet<string>): Settings {
   const general = new Map<string, string>();
   const subsystems = new Map<string, Settings>();
   for (const key of database.keys('logging.')) {
     const [, subsys, name] = KEY.exec(key) ?? [];
     const held = database.get(key)?.value;
-    if (name === undefined || typeof held !== 'string') continue;
+    if (name === undefined || typeof held !== 'string' || omitted?.has(key) === true) continue;
     if (subsys === undefined) general.set(name, held);
     else subsystems.set(subsys, { ...subsystems.get(subsys), [name]: held, subsys });
   }

@@ -9,6 +9,7 @@ const AT_ONCE = 5000;
 const BYTES_AT_ONCE = 1024 * 1024;
 const SIZED_BYTES_AT_ONCE = 4 * BYTES_AT_ONCE;
 const BLOCK = 32 * 1024;
+const MAX_EXCESS_KEYS = 100_000;
 
 /** Computes the changes that bring a store up to date. Entries are immutable, so they are compared by identity. */
 export class DurableDiff<T> {
@@ -22,6 +23,11 @@ export class DurableDiff<T> {
   /** Records an entry that was read from the store. `entry` is undefined if it must be rewritten. */
   loaded(key: string, entry: T | undefined): void {
     this.stored.set(key, entry);
+  }
+
+  /** Whether failed commits have left many more keys to write or delete than the state has. */
+  get isOvergrown(): boolean {
+    return this.unwritten.size > this.stored.size + MAX_EXCESS_KEYS;
   }
 
   take(changes: ReadonlyMap<string, T | undefined>): void {

@@ -23,6 +23,8 @@ const STORE_TIME_MS = 10_000;
 /** The bytes loaded between two yields to the event loop, and the overhead counted per entry. */
 const LOAD_SLICE_BYTES = 256 * 1024;
 const ENTRY_COST_BYTES = 16;
+/** With more changed keys, the next commit compares all entries. */
+const MAX_TRACKED_KEYS = 100_000;
 
 /** `missing`: this node has no folder or no store. `failing`: too many members cannot write to their disks. */
 export type DiskHealth = 'ok' | 'failing' | 'missing';
@@ -156,7 +158,9 @@ export class DurableState<T> implements Keeper, Disk {
     cluster.onQuorum((quorate) => quorate || this.acks.fail());
     this.data.track?.(
       (key, entry) => {
-        this.changes.set(key, entry);
+        // While a commit hangs, every key that comes and goes would stay here.
+        if (this.changes.size >= MAX_TRACKED_KEYS) this.replaced = true;
+        else this.changes.set(key, entry);
         this.changed();
       },
       () => {

@@ -74,7 +74,7 @@ export class EpochTracker implements Custodian, Ballots {
   /** The hard state that is saved or being saved. `saved` is the last step of this ring's epoch that is on disk. */
   private filed: HardState | undefined;
   private saved = 0;
-  private timers!: Readonly<Record<'founding' | 'disks' | 'retry' | 'writes', Timer>>;
+  private timers!: Readonly<Record<'founding' | 'disks' | 'retry' | 'writes' | 'exclusion', Timer>>;
   private disksAreLate = false;
 
   constructor(
@@ -138,6 +138,7 @@ export class EpochTracker implements Custodian, Ballots {
       disks: after(() => (this.disksAreLate = true)),
       retry: after(() => undefined),
       writes: after(() => this.countWrites()),
+      exclusion: after(() => this.exclusion === 'excluded' && this.saveExclusion()),
     };
     const file = custody.load() ?? new Uint8Array();
     const state = hardStateOf(file);
@@ -362,11 +363,18 @@ export class EpochTracker implements Custodian, Ballots {
     const isNew = !node.excluded;
     node.setExcluded(true);
     if (this.exclusion !== 'givingUp') this.exclusion = verdict.code ? 'excluded' : 'none';
-    if (isNew && node.hardState) custody.save(fileOf(node.hardState), () => undefined);
+    if (isNew) this.saveExclusion();
     custody.recovery!.exclude(`it ${verdict.reason}`);
     custody.tell({ ...verdict, voters });
     // A transfer has begun to overwrite the state in memory, so only the store has a complete copy.
     if (this.disk?.canSetAside === false) custody.recovery!.restart('it loads its own state again');
+  }
+
+  /** An excluded node has no decision, so {@link save} does nothing. */
+  private saveExclusion(): void {
+    const { hardState } = this.node;
+    if (hardState === undefined) return;
+    this.custody!.save(fileOf(hardState), (saved) => saved || this.timers.exclusion.start(SAVE_RETRY_MS));
   }
 
   private reported(report: Report, from: NodeId): void {

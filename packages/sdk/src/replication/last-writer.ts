@@ -26,7 +26,7 @@ const Entries = struct({ entries: list(Entry) });
 const MANY_DELETED = 1000;
 
 const NOTHING = new Uint8Array(0);
-const utf8 = new TextDecoder();
+const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /**
  * A replicated last-writer-wins map. Change it only in delivery handlers. After a partition the members keep the last

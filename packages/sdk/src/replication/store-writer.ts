@@ -13,7 +13,7 @@ type Done = (error?: Error) => void;
 /** Writes to one store, one job at a time. So no commit replaces a state before its backup is on the disk. */
 export class StoreWriter<T> {
   diff = new DurableDiff<T>();
-  /** Whether the files were lost, and no commit has replaced them yet. */
+  /** Whether the files were lost or have fallen too far behind, and no commit has replaced them yet. */
   private lost = false;
   private readonly jobs: (() => void)[] = [];
 
@@ -39,7 +39,7 @@ export class StoreWriter<T> {
         if (error === undefined) {
           this.diff.committed(this.release);
           this.lost &&= !whole;
-        }
+        } else this.lost ||= this.diff.isOvergrown;
         this.next();
         done(error);
       });

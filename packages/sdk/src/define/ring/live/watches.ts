@@ -250,8 +250,7 @@ export class Watches {
 
 function hasMissed(intervals: readonly KeyInterval[], before: Change): boolean {
   for (let change = before.next; change !== undefined; change = change.next)
-    for (const write of change.writes)
-      if (isCovered(intervals, keyOf(write))) return true;
+    for (const write of change.writes) if (isCovered(intervals, keyOf(write))) return true;
   return false;
 }
 

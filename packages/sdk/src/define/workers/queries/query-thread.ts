@@ -140,7 +140,9 @@ export class QueryThread implements Lane {
 
   /** The queries are not at fault, so their callers retry them, here or on another node. */
   private refuse(): void {
-    const error = new Error(`${MAX_THREADS} threads are stuck in native code, so no query runs until one of them ends`);
+    const error = new Error(
+      `${MAX_THREADS} threads are stuck in native code, so no query runs until one of them ends`,
+    );
     this.owner.report({ kind: 'threw', where: 'a query', error, answered: false });
     for (const job of this.queue.splice(0)) job.done(UNAVAILABLE);
   }
