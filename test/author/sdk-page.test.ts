@@ -19,9 +19,11 @@ const compilerOptions = {
   noEmit: true,
 };
 
-describe('docs/sdk.md', function () {
+describe('The reference of the SDK', function () {
   this.timeout(60_000);
-  const page = readFileSync(join(project, 'docs/sdk.md'), 'utf8');
+  const page = ['docs/sdk.md', 'docs/sdk-state.md', 'docs/sdk-low-level.md']
+    .map((path) => readFileSync(join(project, path), 'utf8'))
+    .join('\n');
 
   it('has a valid manifest, and explains every key of a manifest', () => {
     const [, manifest] = /^```json\n"coterie": (\{[^]*?\n\})\n```/m.exec(page)!;

@@ -286,7 +286,7 @@ describe('a change of a definition', function () {
 
   it('has a line in the reference for each key, and a test for each line', () => {
     const page = readFileSync(new URL('../../../../docs/sdk.md', import.meta.url), 'utf8');
-    const section = page.slice(page.indexOf('### Deployments'), page.indexOf('### Migrations'));
+    const section = page.slice(page.indexOf('## Deployments'), page.indexOf('## Migrations'));
     const lines = Array.from(section.matchAll(/^\| (.+?) +\|/gm), ([, cell]) => cell!).slice(2);
     assert.deepEqual(lines, Object.keys(LINES));
     assert.throws(
