@@ -53,7 +53,7 @@ const codes = await allErrors();
 function explainedCodes() {
   return Object.entries(codes)
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([code, { meaning, remedy }]) => `### ${code}\n\n${meaning}\n\n_What to do:_ ${remedy}\n`)
+    .map(([code, { meaning, remedy }]) => `### ${code}\n\n${meaning}\n\n${remedy}\n`)
     .join('\n');
 }
 
@@ -83,8 +83,25 @@ function section({ path, description, settings }) {
   return [
     `${'#'.repeat(path.length + 1)} ${path.join('.')}\n`,
     ...(description === undefined ? [] : [`${description}\n`]),
-    ...(settings.length === 0 ? [] : [settings.map(setting).join('')]),
+    ...(settings.length === 0 ? [] : [list(settings)]),
   ];
+}
+
+/** Endings of descriptions that make the rest unimportant, and the text that lists all keys of a section with such an ending. */
+const SHARED = [
+  ['This setting has no effect.', 'Accepted for compatibility with corosync, without effect'],
+  ['This setting has no effect on a single subsystem.', 'Without effect on a single subsystem'],
+  ['As in section logging, for this subsystem.', 'As in section logging, for this subsystem'],
+  ['As in section logging.', 'As in section logging'],
+];
+
+function list(settings) {
+  const shared = ({ description }) => SHARED.find(([ending]) => description?.endsWith(ending));
+  const groups = SHARED.flatMap((group) => {
+    const keys = settings.filter((each) => shared(each) === group).map(({ key }) => `\`${key}\``);
+    return keys.length === 0 ? [] : wrapped(`- ${group[1]}: ${keys.join(', ')}.`);
+  });
+  return [...settings.filter((each) => !shared(each)).map(setting), ...groups].join('');
 }
 
 function setting({ key, facts, description }) {

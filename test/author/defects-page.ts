@@ -42,15 +42,17 @@ export async function tryAll(): Promise<readonly Seen[]> {
   return seen;
 }
 
-/** Returns the page with these messages. */
+/** Returns the page with the codes of these messages. */
 export async function page(seen: readonly Seen[]): Promise<string> {
   const script = pathToFileURL(join(ROOT, 'scripts/fill-in.mjs')).href;
   const { fillIn } = (await import(script)) as FillScript;
   return fillIn(readFileSync(PAGE, 'utf8'), 'refused plugins', seen.map(entry).join(''));
 }
 
+/** Names the codes only: the daemon's message says the rest. */
 function entry({ defect, lines }: Seen): string {
-  return `- ${defect.title}:\n${lines.map((line) => `  \`${line.replaceAll('`', "'")}\`\n`).join('')}`;
+  const codes = new Set(lines.join().match(/(?<=\[)COTERIE_[EW]_[A-Z_]+(?=\])/g));
+  return `- ${defect.title}: ${[...codes].map((code) => `\`${code}\``).join(', ')}\n`;
 }
 
 async function tryOne(defect: Defect): Promise<Seen> {
@@ -67,7 +69,7 @@ async function tryOne(defect: Defect): Promise<Seen> {
     writeFileSync(join(project, 'package.json'), JSON.stringify({ private: true, dependencies }));
     writeFileSync(join(project, 'corosync.conf'), corosyncConf(defect.section));
     const { output, exit } = await coteried(project, defect.running ? '-f' : '-t');
-    return { defect, lines: told(output, project), exit };
+    return { defect, lines: told(output), exit };
   } finally {
     rmSync(project, { recursive: true });
   }
@@ -96,20 +98,7 @@ function corosyncConf(section: string | undefined): string {
   );
 }
 
-/** Returns the lines with a code, without the paths and versions of this machine. */
-function told(output: string, project: string): string[] {
-  return (
-    output
-      .replaceAll(project, '/srv/node')
-      .replaceAll(ROOT, '/srv/coterie')
-      // The page stays the same from release to release.
-      .replace(/(?<=daemon (has SDK|uses) )0\.1\.\d+/g, '0.1.0')
-      .replace(/\s*\n(?=\s*(\(|loaded|\[))/g, ' ')
-      // The platform depends on this machine, and the path of node-gyp-build on npm.
-      .replace(/platform=.* loaded from/, 'platform=... loaded from')
-      .replace(/ +\(\S*node-gyp-build\.js\S*\)/, '')
-      .split('\n')
-      .filter((line) => /\[COTERIE_[EW]_[A-Z_]+\]/.test(line))
-      .map((line) => line.trim())
-  );
+/** Returns the lines with a code. */
+function told(output: string): string[] {
+  return output.split('\n').filter((line) => /\[COTERIE_[EW]_[A-Z_]+\]/.test(line));
 }

@@ -19,7 +19,7 @@ describe('A daemon refuses a plugin that', function () {
     });
   }
 
-  it('and docs/errors.md shows its messages', async () => {
+  it('and docs/errors.md shows its codes', async () => {
     assert.equal(readFileSync(PAGE, 'utf8'), await page(seen), 'npm run docs writes the page');
   });
 });
