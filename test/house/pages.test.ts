@@ -54,6 +54,11 @@ describe('The manual', function () {
     assert.ok(words <= 16_000, `${words} words`);
   });
 
+  it('has at most 70,600 words without the API reports, with listings and markup', () => {
+    const words = files(/^docs\/[^/]+\.md$/).flatMap((page) => text(page).match(/\S+/g) ?? []).length;
+    assert.ok(words <= 70_600, `${words} words`);
+  });
+
   it('begins with a README of at most 900 words, with listings and markup', () => {
     const words = text('README.md').match(/\S+/g)!.length;
     assert.ok(words <= 900, `${words} words`);

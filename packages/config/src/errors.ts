@@ -19,7 +19,7 @@ export const errors = declareErrors({
   COTERIE_E_CONFIG_REMOVED: {
     meaning: 'This machine was removed from its cluster, which a comment in its corosync.conf records.',
     remedy:
-      'Disable the service. Or add the machine again: run "coterie cluster invite" on a member, and the command that it prints here.',
+      'Disable the service. Or add the machine again: run "coterie cluster invite" on a node of the cluster, and the command that it prints here.',
   },
   COTERIE_E_CONFIG_UNSUPPORTED: {
     meaning: 'The configuration uses a feature of corosync that Coterie does not have.',

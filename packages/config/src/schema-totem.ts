@@ -95,15 +95,15 @@ const counts: Record<string, SectionSchema> = {
   ),
   failure_timeout: whole(
     'uint32',
-    'Milliseconds after which a silent node is given up, at any size of the cluster. It takes effect with the next ring, if all members have it; the largest value counts. Default 0: `token` plus `consensus`. corosync ignores it.',
+    'Milliseconds after which a silent node is evicted, at any size of the cluster. It takes effect with the next ring, if all its nodes have it; the largest value counts. Default 0: `token` plus `consensus`. corosync ignores it.',
   ),
   token_max: whole(
     'uint16',
-    'While nodes are paused repeatedly, they lengthen `token` together up to this many milliseconds, and `consensus` in proportion. It takes effect with the next ring, if all members have it and none has `failure_timeout`. Default 0: the timeouts are fixed. Programs that join without timeouts of their own have 6400. corosync ignores it.',
+    'While nodes are paused repeatedly, they lengthen `token` together up to this many milliseconds, and `consensus` in proportion. It takes effect with the next ring, if all its nodes have it and none has `failure_timeout`. Default 0: the timeouts are fixed. Programs that join without timeouts of their own have 6400. corosync ignores it.',
   ),
   goodbye_delay: whole(
     'uint16',
-    'Milliseconds from the death of the daemon until its companion tells the other members. Programs that hold locks or resources on this node have that long to stop; the ring stalls and a new daemon waits meanwhile. Default 0. corosync ignores it.',
+    'Milliseconds from the death of the daemon until its companion tells the other nodes. Programs that hold locks or resources on this node have that long to stop; the ring stalls and a new daemon waits meanwhile. Default 0. corosync ignores it.',
   ),
   accelerated_window: whole(
     'uint32',

@@ -3,19 +3,19 @@ import { declareErrors } from '@coterie/sdk';
 export const errors = declareErrors({
   COTERIE_E_STATE_DIVERGED: {
     meaning:
-      'Members have different digests of the replicated state of an engine after the same messages: a handler is not deterministic.',
+      'Nodes have different digests of the replicated state of an engine after the same messages: a handler is not deterministic.',
     remedy:
       'Remove Math.random, Date.now and local data from the handlers; the lint and the testkit name the line. A node that you restart takes the state of the others.',
   },
   COTERIE_E_STATE_CONFLICT: {
     meaning:
-      'Members have acknowledged durable writes in different histories: a folder is foreign or was rolled back, or two partitions had quorum. This node keeps its files, and the engine is suspended here.',
+      'Nodes have acknowledged durable writes in different histories: a folder is foreign or was rolled back, or two partitions had quorum. This node keeps its files, and the engine is suspended here.',
     remedy:
       'Start any absent nodes. Then run `coterie force` on each node whose state you give up: it becomes a backup, and the node takes the state of the others.',
   },
   COTERIE_E_ENGINE_MISSING: {
     meaning:
-      'This node lacks an engine whose data is in its state folder, or that the other members expect of it. It is not ready, and has no vote for that engine.',
+      'This node lacks an engine whose data is in its state folder, or that the other nodes expect of it. It is not ready, and has no vote for that engine.',
     remedy: 'Install the engine. If you remove it on purpose, name it in `quorum.retired_engines`.',
   },
   COTERIE_W_STATE_WAITS: {
@@ -26,7 +26,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_STATE_LOST: {
     meaning:
-      'An engine goes on without its latest state: all nodes that had it in memory have restarted, or the ring was forced on.',
+      'An engine continues without its latest state: all nodes that had it in memory have restarted, or an operator has run `coterie force`.',
     remedy:
       'Restart one node at a time, and wait until it is ready. Make state durable that must survive a full stop.',
   },
@@ -38,7 +38,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_STATE_HANDOVER: {
     meaning:
-      'The node has stopped while another member was still getting the replicated state from it, or with what may have been the last copy.',
+      'The node has stopped while another node was still getting the replicated state from it, or with what may have been the last copy.',
     remedy: 'Wait until a node is ready before you stop the next one, or raise `quorum.handover_timeout`.',
   },
 });

@@ -11,7 +11,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_INVITATION: {
     meaning: 'The invitation is wrong, expired or used, or the inviting node cannot be reached.',
-    remedy: 'Run "coterie cluster invite" on a member, and open TCP 5405 to it.',
+    remedy: 'Run "coterie cluster invite" on a node of the cluster, and open TCP 5405 to it.',
   },
 });
 

@@ -75,7 +75,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_ring_info',
     ['representative', 'sequence'],
-    'Always 1; the labels name the ring, and members of the same ring have the same',
+    'Always 1; the labels name the ring, and are equal on all its nodes',
     ({ observations }, give) => {
       const { representative, sequence } = observations.view.ring;
       give(1, `${representative}`, `${sequence}`);
@@ -114,7 +114,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_synchronised',
     [],
-    '0: the members are synchronising, so clients have to wait',
+    '0: the nodes are synchronising, so clients have to wait',
     ({ observations }, give) => give(observations.synchronised ? 1 : 0),
   ),
   gauge(
@@ -279,7 +279,7 @@ export const catalogue: readonly Metric[] = [
   counter(
     'coterie_engine_divergences_total',
     ['engine'],
-    'How often members found that their replicated states differ',
+    'How often nodes found that their replicated states differ',
     ofEachPlugin('divergences'),
   ),
   counter('coterie_engine_restarts_total', ['engine'], 'Restarts after a failure', ofEachPlugin('restarts')),

@@ -22,7 +22,7 @@ export const compatible: readonly Metric[] = [
   gauge(
     'ha_cluster_corosync_member_votes',
     ['node_id', 'node', 'local'],
-    'Votes of each member; those of a quorum device have node id 0',
+    'Votes of each node; those of a quorum device have node id 0',
     (node, give) => {
       const { votes, nodelist } = node;
       for (const [nodeId, count] of votes?.members ?? [])
@@ -33,7 +33,7 @@ export const compatible: readonly Metric[] = [
   gauge(
     'ha_cluster_corosync_rings',
     ['ring_id', 'node_id', 'number', 'address'],
-    '1: the link works. 0: it is down, or does not reach a member',
+    '1: the link works. 0: it is down, or does not reach a ring member',
     (node, give) => {
       const ring = formatRing(node.observations.view.ring);
       for (const link of node.links) {

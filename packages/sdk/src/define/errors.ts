@@ -35,7 +35,7 @@ export const errors = declareErrors({
   COTERIE_E_CALL_INVALID: {
     meaning: 'The engine has no such command or query, or it refuses the arguments. Nothing has changed.',
     remedy:
-      'Correct the call. During a rollout, new commands and fields work on the nodes that have the new code; with "state", once every member has it.',
+      'Correct the call. During a rollout, new commands and fields work on the nodes that have the new code; with "state", once every node has it.',
   },
   COTERIE_E_CALL_KEYS_FULL: {
     meaning:
@@ -65,7 +65,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_CALL_UNANSWERED: {
     meaning:
-      'A command has taken effect once or not at all, and its answer is lost: the cluster has forgotten the caller, or had no room for the answer, or the members have different answers.',
+      'A command has taken effect once or not at all, and its answer is lost: the cluster has forgotten the caller, or had no room for the answer, or the nodes have different answers.',
     remedy: 'Read the state before you repeat the command.',
   },
   COTERIE_E_CLOCK_SKEW: {

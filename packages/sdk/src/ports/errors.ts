@@ -21,7 +21,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_STATE_TOO_LARGE: {
     meaning:
-      'The data of an engine, on the disk or from the other members, does not fit into the memory of this node. The engine stays suspended here and does not vote, and the files stay as they are.',
+      'The data of an engine, on the disk or from the other nodes, does not fit into the memory of this node. The engine stays suspended here and does not vote, and the files stay as they are.',
     remedy: 'Start the node with a larger heap (--max-old-space-size) and container.',
   },
 });
