@@ -16,6 +16,8 @@ import { defects, install, type Defect } from './defects.js';
 const ROOT = resolve(import.meta.dirname, '../../..');
 /** The page whose generated part shows how daemons refuse plugins. */
 export const PAGE = join(ROOT, 'docs/errors.md');
+/** Pins the messages themselves, so that a change of their wording shows in a review. */
+export const MESSAGES = join(ROOT, 'test/author/defect-messages.txt');
 
 interface FillScript {
   fillIn(page: string, name: string, content: string): string;
@@ -49,6 +51,10 @@ export async function page(seen: readonly Seen[]): Promise<string> {
   return fillIn(readFileSync(PAGE, 'utf8'), 'refused plugins', seen.map(entry).join(''));
 }
 
+export function messages(seen: readonly Seen[]): string {
+  return seen.map(({ defect, lines }) => `${[`${defect.title}:`, ...lines].join('\n  ')}\n`).join('');
+}
+
 /** Names the codes only: the daemon's message says the rest. */
 function entry({ defect, lines }: Seen): string {
   const codes = new Set(lines.join().match(/(?<=\[)COTERIE_[EW]_[A-Z_]+(?=\])/g));
@@ -69,7 +75,7 @@ async function tryOne(defect: Defect): Promise<Seen> {
     writeFileSync(join(project, 'package.json'), JSON.stringify({ private: true, dependencies }));
     writeFileSync(join(project, 'corosync.conf'), corosyncConf(defect.section));
     const { output, exit } = await coteried(project, defect.running ? '-f' : '-t');
-    return { defect, lines: told(output), exit };
+    return { defect, lines: told(output, project), exit };
   } finally {
     rmSync(project, { recursive: true });
   }
@@ -98,7 +104,20 @@ function corosyncConf(section: string | undefined): string {
   );
 }
 
-/** Returns the lines with a code. */
-function told(output: string): string[] {
-  return output.split('\n').filter((line) => /\[COTERIE_[EW]_[A-Z_]+\]/.test(line));
+/** Returns the lines with a code, without the paths and versions of this machine. */
+function told(output: string, project: string): string[] {
+  return (
+    output
+      .replaceAll(project, '/srv/node')
+      .replaceAll(ROOT, '/srv/coterie')
+      // The page stays the same from release to release.
+      .replace(/(?<=daemon (has SDK|uses) )0\.1\.\d+/g, '0.1.0')
+      .replace(/\s*\n(?=\s*(\(|loaded|\[))/g, ' ')
+      // The platform depends on this machine, and the path of node-gyp-build on npm.
+      .replace(/platform=.* loaded from/, 'platform=... loaded from')
+      .replace(/ +\(\S*node-gyp-build\.js\S*\)/, '')
+      .split('\n')
+      .filter((line) => /\[COTERIE_[EW]_[A-Z_]+\]/.test(line))
+      .map((line) => line.trim())
+  );
 }

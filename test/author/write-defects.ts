@@ -1,4 +1,6 @@
 import { writeFileSync } from 'node:fs';
-import { PAGE, page, tryAll } from './defects-page.js';
+import { MESSAGES, PAGE, messages, page, tryAll } from './defects-page.js';
 
-writeFileSync(PAGE, await page(await tryAll()));
+const seen = await tryAll();
+writeFileSync(PAGE, await page(seen));
+writeFileSync(MESSAGES, messages(seen));
