@@ -139,7 +139,8 @@ export class EngineCustody implements Custody, RingFollower {
     const matters = participation.custodian?.dormant !== true;
     if (matters && kind === 'waiting' && participation.excluded === undefined)
       guard.log.warn(`accepts no writes: it ${reason}`, { code: 'COTERIE_W_STATE_WAITS' });
-    if (matters && !sameVoters && voters.length > 0) guard.log.info(`voters: ${voters.join(' ')}`, { event: 'voters' });
+    if (matters && !sameVoters && voters.length > 0)
+      guard.log.info(`voters: ${voters.join(' ')}`, { event: 'voters' });
     this.judged();
   }
 

@@ -1,11 +1,4 @@
-import {
-  GRANULE_BITS,
-  GRANULE_BYTES,
-  HEADER_BYTES,
-  MAX_CHUNK_BYTES,
-  promptCollection,
-  type Arena,
-} from './arena.js';
+import { GRANULE_BITS, GRANULE_BYTES, HEADER_BYTES, MAX_CHUNK_BYTES, type Arena } from './arena.js';
 
 /* The first word of a block has its size in granules and two flags. A free block also has its links, and its size in its last word. */
 const FREE = 1;
@@ -16,8 +9,6 @@ const PREVIOUS = 2;
 
 const FIRST_CHUNK_BYTES = 32 * 1024;
 const MAX_CHUNKS = 2 ** (31 - GRANULE_BITS);
-/** The store grows by at least this factor between two collections, so that their total time is linear in its size. */
-const COLLECTION_GROWTH = 1.125;
 /** Each power of two is divided into 2 ** this many size classes. */
 const CLASS_BITS = 4;
 const CLASSES = (GRANULE_BITS + 1) << CLASS_BITS;
@@ -26,7 +17,6 @@ const CLASSES = (GRANULE_BITS + 1) << CLASS_BITS;
 export class Allocator {
   /** The bytes of all blocks in use, with their headers. */
   usedBytes = 0;
-  private collectAtBytes = 0;
   /** The first free block of each size class, and a bit for each class that has one. */
   private readonly lists = new Int32Array(CLASSES);
   private readonly filled = new Int32Array(Math.ceil(CLASSES / 32));
@@ -88,11 +78,6 @@ export class Allocator {
       throw new RangeError(`the store has no room for an entry of ${size * GRANULE_BYTES} bytes`);
     const bytes = Math.max(needed, Math.min(MAX_CHUNK_BYTES, FIRST_CHUNK_BYTES * 2 ** number));
     arena.add(new SharedArrayBuffer(bytes));
-    // A store grows by loads, joins and backfills, which leave as much garbage as they store.
-    if (bytes === MAX_CHUNK_BYTES && this.usedBytes >= this.collectAtBytes) {
-      this.collectAtBytes = COLLECTION_GROWTH * this.usedBytes;
-      promptCollection();
-    }
     const address = (number << GRANULE_BITS) + 1;
     this.link(address, bytes / GRANULE_BYTES - 2);
     return address;

@@ -1,3 +1,5 @@
+import { promptCollection } from './gc-pacer.js';
+
 /*
  * Shared memory in chunks that never move, so that any thread can read what the ring's thread has written. An address is the number
  * of a chunk and the number of a granule in it, and 0 is no address. A block begins with a header of four words, whose first belongs
@@ -56,14 +58,6 @@ export class Arena {
     const bytes = this.chunks.reduce((sum, chunk) => sum + chunk.bytes.length, 0);
     if (bytes > MAX_CHUNK_BYTES) promptCollection();
   }
-}
-
-/**
- * Starts an incremental garbage collection of this thread's heap. V8 does not count shared memory, but it counts this buffer, which
- * is never touched and so takes no memory.
- */
-export function promptCollection(): void {
-  void new ArrayBuffer(3 * MAX_CHUNK_BYTES);
 }
 
 /** Where a block begins in the `words` of its chunk. */

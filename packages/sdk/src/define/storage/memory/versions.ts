@@ -1,5 +1,6 @@
 import { Allocator } from './allocator.js';
 import { Arena } from './arena.js';
+import { GcPacer } from './gc-pacer.js';
 
 /** Keeps the blocks of one version of a store as they are, until it is released. */
 export interface Hold {
@@ -25,6 +26,7 @@ export class Versions {
   /** The version that is being written. */
   current = 1;
   private readonly allocator = new Allocator(this.arena);
+  private readonly pacer = new GcPacer();
   private newest: Held | undefined;
 
   get usedBytes(): number {
@@ -32,6 +34,7 @@ export class Versions {
   }
 
   allocate(contentBytes: number): number {
+    this.pacer.allocated(contentBytes, this.usedBytes);
     return this.allocator.allocate(contentBytes);
   }
 
