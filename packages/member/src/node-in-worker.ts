@@ -15,7 +15,7 @@ export function startInWorker(options: MemberConfiguration, log: Log, joined: ()
   const worker = new Worker(new URL('./worker-main.js', import.meta.url), {
     workerData: { isCoterieMember: true, options, running } satisfies ThreadData,
     name: 'coterie member',
-    // As in Node.js 20. From 24 on it would grow to 192 MB, and take longer to collect.
+    // From Node.js 24 on it would grow to 192 MB, and take longer to collect.
     resourceLimits: { maxYoungGenerationSizeMb: 24 },
     // A thread refuses some flags of its process, such as --input-type.
     execArgv: process.execArgv.some((flag) => flag.startsWith('--input-type')) ? [] : undefined,

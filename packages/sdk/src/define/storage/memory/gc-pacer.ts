@@ -7,7 +7,7 @@ const LARGE_STORE_BYTES = 32 * 1024 * 1024;
 /** How much the store allocates between two checks. */
 const CHECK_BYTES = 4 * 1024 * 1024;
 /** Collections follow growth by a factor, so that their total time is linear in the work. */
-const HEAP_GROWTH = 1.75;
+const HEAP_GROWTH = 1.5;
 const STORE_GROWTH = 1.25;
 
 /** Starts an incremental garbage collection in this thread, with a buffer that is never touched and so takes no memory. */
