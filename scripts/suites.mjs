@@ -89,6 +89,7 @@ export const GROUPS = [
   { suite: 'e2e', files: /^test\/author\// },
   { suite: 'e2e', files: /^test\/packaging\// },
   { suite: 'e2e', files: /^test\/containment\// },
+  { suite: 'e2e', files: /^test\/soak\/processes\// },
   { suite: 'e2e', files: /\/test\/processes\// },
   { suite: 'e2e', files: /^test\/e2e\/tutorial\./ },
   { suite: 'simulation', files: /^test\/survival\/simulation\// },

@@ -45,6 +45,8 @@ export interface StartOptions {
   readonly withEngine?: boolean;
   /** Further options of `join`. */
   readonly join?: object;
+  /** Further code for a member's program, which has `member` and `plugin`. */
+  readonly program?: string;
 }
 
 /** Three members or daemons with default settings on this machine, which run one engine and serve it over HTTP. */
@@ -61,20 +63,23 @@ export class Deployment {
     private readonly source: string,
     private readonly ringPorts: readonly number[],
     readonly httpPorts: readonly number[],
+    private readonly patience: number,
   ) {}
 
   /**
    * Runs a test on nodes that are ready. The logs stay if it fails.
    * @param source a module that exports the definition as `plugin`
+   * @param options `patience` has the milliseconds that a node may take to start or to stop
    */
   static async of(
     host: Host,
     source: string,
     test: (deployment: Deployment) => Promise<void>,
-    options: StartOptions = {},
+    options: StartOptions & { readonly patience?: number } = {},
   ): Promise<void> {
     const httpPorts = [await freeTcpPort(), await freeTcpPort(), await freeTcpPort()];
-    const deployment = new Deployment(host, source, await freeUdpPorts(NODES.length), httpPorts);
+    const ringPorts = await freeUdpPorts(NODES.length);
+    const deployment = new Deployment(host, source, ringPorts, httpPorts, options.patience ?? PATIENCE_MS);
     const { folder, clients } = deployment;
     try {
       const module = join(deployment.install(source, project), 'node_modules', NAME, 'plugin.js');
@@ -109,6 +114,10 @@ export class Deployment {
     return join(this.folder, `run${node}`);
   }
 
+  stateDir(node: number): string {
+    return join(this.folder, `state${node}`);
+  }
+
   url(node: number): string {
     return `http://127.0.0.1:${this.httpPorts[node - 1]}`;
   }
@@ -119,13 +128,14 @@ export class Deployment {
 
   start(
     node: number,
-    { source = this.source, flags = [], withEngine = true, join: more }: StartOptions = {},
+    { source = this.source, flags = [], withEngine = true, join: more, program = '' }: StartOptions = {},
   ): void {
     const cwd = this.install(source, CHECKOUT);
     if (!withEngine) copyFileSync(join(CHECKOUT, 'package.json'), join(cwd, 'package.json'));
-    const state = join(this.folder, `state${node}`);
+    const state = this.stateDir(node);
     mkdirSync(state, { recursive: true, mode: 0o700 });
-    const args = this.host === 'member' ? this.member(node, cwd, state, more) : this.daemon(node, cwd, state);
+    const args =
+      this.host === 'member' ? this.member(node, cwd, program, more) : this.daemon(node, cwd, state);
     const log = join(this.folder, `node${node}.log`);
     this.children.set(node, launch([process.execPath, ...flags, ...args], { cwd, log }));
   }
@@ -136,7 +146,7 @@ export class Deployment {
 
   async stop(node: number): Promise<void> {
     this.process(node).kill('SIGTERM');
-    await until(() => !this.running.includes(node), `the end of node ${node}`, PATIENCE_MS);
+    await until(() => !this.running.includes(node), `the end of node ${node}`, this.patience);
   }
 
   /** Waits until the node answers for the engine over HTTP. */
@@ -148,7 +158,7 @@ export class Deployment {
         () => new Promise((resolve) => setTimeout(resolve, 100, false)),
       );
     const log = (): string => `node ${node}: ${this.log(node).slice(-2000)}`;
-    await until(async () => !this.running.includes(node) || (await migrates()), log, PATIENCE_MS);
+    await until(async () => !this.running.includes(node) || (await migrates()), log, this.patience);
     assert.ok(this.running.includes(node), log());
   }
 
@@ -194,12 +204,12 @@ export class Deployment {
     return place;
   }
 
-  private member(node: number, cwd: string, folder: string, more: object | undefined): string[] {
+  private member(node: number, cwd: string, program: string, more: object | undefined): string[] {
     const members = Object.fromEntries(
       NODES.map((id) => [id, { ring0_addr: '127.0.0.1', ring0_port: this.ringPorts[id - 1] }]),
     );
-    const places = { folder, runDir: this.runDir(node), port: this.httpPorts[node - 1] };
-    writeFileSync(join(cwd, 'member.mjs'), MEMBER_PROGRAM);
+    const places = { folder: this.stateDir(node), runDir: this.runDir(node), port: this.httpPorts[node - 1] };
+    writeFileSync(join(cwd, 'member.mjs'), `${MEMBER_PROGRAM}\n${program}`);
     const key = 'a secret that only this test knows';
     return ['member.mjs', JSON.stringify({ cluster: NAME, key, node, members, ...places, ...more })];
   }

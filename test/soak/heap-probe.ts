@@ -1,0 +1,47 @@
+/**
+ * Measures the heap from inside. The engine's module starts it, so it runs in each thread and child process that runs the engine.
+ * A preloaded module would not do: `--import` turns the product's bundles off.
+ */
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setFlagsFromString, writeHeapSnapshot } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { threadId } from 'node:worker_threads';
+
+export interface Heap {
+  readonly heap: number;
+  /** Buffers, and the shared memory that the thread has allocated. */
+  readonly external: number;
+}
+
+interface Report extends Heap {
+  /** The thread's folder in /proc, which disappears with it. */
+  readonly task: string;
+}
+
+export function startHeapProbe(folder: string, periodMs: number): void {
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as () => void;
+  const task = `/proc/${process.pid}/task/${parseInt(readFileSync('/proc/thread-self/stat', 'utf8'))}`;
+  const file = join(folder, `${process.pid}-${threadId}`);
+  const report = (): void => {
+    collect();
+    const { heapUsed, external, arrayBuffers } = process.memoryUsage();
+    // Only `arrayBuffers` has the SharedArrayBuffers, and only `external` has the strings outside the heap.
+    const values: Report = { task, heap: heapUsed, external: Math.max(external, arrayBuffers) };
+    writeFileSync(`${file}.new`, JSON.stringify(values));
+    renameSync(`${file}.new`, `${file}.json`);
+    if (!existsSync(`${file}.snapshot`)) return;
+    rmSync(`${file}.snapshot`);
+    writeHeapSnapshot(`${file}-${Math.round(process.uptime())}.heapsnapshot`);
+  };
+  setInterval(report, periodMs).unref();
+}
+
+/** The last reports of the threads of a process that still run. */
+export function heapsOf(pid: number, folder: string): Heap[] {
+  return readdirSync(folder)
+    .filter((name) => name.startsWith(`${pid}-`) && name.endsWith('.json'))
+    .map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')) as Report)
+    .filter(({ task }) => existsSync(task));
+}

@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { MEASURES } from '../measures.js';
+import { soak } from '../soak.js';
+
+describe('A minute of the soak', function () {
+  this.timeout(600_000);
+
+  it('does every kind of work across restarts, keeps the invariants, and takes every measure', async () => {
+    const { clusters, samples } = await soak({ seconds: 60, rate: 1, restartSeconds: 12, periods: 1 });
+    assert.equal(clusters.length, 2);
+    for (const { host, violations, restarts, rings } of clusters) {
+      assert.deepEqual(violations, [], host);
+      assert.ok(restarts > 0 && rings >= restarts, `${host}s: ${restarts} restarts, ${rings} ring changes`);
+      const last = samples.findLast(({ subject }) => subject === `${host} 1`)!;
+      assert.deepEqual(
+        Object.keys(MEASURES).filter((measure) => !(measure in last)),
+        [],
+        host,
+      );
+    }
+  });
+});

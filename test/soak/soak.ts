@@ -1,0 +1,80 @@
+import { temporaryFolder } from '@coterie/test-support';
+import type { Host } from '../containment/deployment.js';
+import { Clock } from './clock.js';
+import { Cluster } from './cluster.js';
+import type { Sample } from './measures.js';
+import { processUsage } from './resources.js';
+import type { Results } from './tally.js';
+
+export interface SoakOptions {
+  readonly seconds: number;
+  /** Multiplies the frequency of all work. */
+  readonly rate: number;
+  /** The pause between two restarts in a cluster. */
+  readonly restartSeconds: number;
+  /** The number of equal periods in each of which every kind of work has to make progress. */
+  readonly periods: number;
+  readonly onSample?: (sample: Sample) => void;
+}
+
+export interface ClusterResults extends Results {
+  readonly host: Host;
+  readonly restarts: number;
+  readonly rings: number;
+}
+
+export interface Soak {
+  readonly samples: readonly Sample[];
+  readonly clusters: readonly ClusterResults[];
+}
+
+const SAMPLE_MS = 10_000;
+
+/** Runs a cluster of daemons and one of members side by side. It rejects if a node ends by itself, or does not come back. */
+export async function soak(options: SoakOptions): Promise<Soak> {
+  const shared = { folder: temporaryFolder('coterie-soak-'), rate: options.rate, sampleMs: SAMPLE_MS };
+  const samples: Sample[] = [];
+  let clusters: ClusterResults[] = [];
+  await Cluster.of('daemon', shared, (daemons) =>
+    Cluster.of('member', shared, async (members) => {
+      const both = [daemons, members];
+      const clock = new Clock(options.seconds);
+      const sample = (): void => {
+        const { seconds } = clock;
+        // Each `Deployment` imports the engine, so the generator has a heap probe too.
+        const generator = { subject: 'generator', seconds, ...processUsage(process.pid, shared.folder) };
+        for (const one of [...both.flatMap((cluster) => cluster.sample(seconds)), generator]) {
+          samples.push(one);
+          options.onSample?.(one);
+        }
+      };
+      const [idle] = await clock.run(
+        Promise.all(both.map((cluster) => findIdleWork(cluster, clock, options.periods))),
+        clock.every(SAMPLE_MS / 1000, sample),
+        ...both.map((cluster) => clock.every(options.restartSeconds, () => cluster.restartNext())),
+      );
+      await Promise.all(both.map((cluster) => cluster.drain()));
+      clusters = await Promise.all(both.map((cluster, n) => resultsOf(cluster, idle[n]!)));
+    }),
+  );
+  return { samples, clusters };
+}
+
+async function findIdleWork(cluster: Cluster, clock: Clock, periods: number): Promise<string[]> {
+  const idle: string[] = [];
+  let before = (await cluster.results()).done;
+  for (let period = 1; period <= periods; period++) {
+    await clock.reach((clock.duration * period) / periods);
+    const { done } = await cluster.results();
+    for (const [kind, count] of Object.entries(done))
+      if (count === (before[kind] ?? 0)) idle.push(`${kind}: no progress in period ${period} of ${periods}`);
+    before = done;
+  }
+  return idle;
+}
+
+async function resultsOf(cluster: Cluster, idle: readonly string[]): Promise<ClusterResults> {
+  const { restarts, rings, deployment } = cluster;
+  const results = await cluster.results();
+  return { ...results, violations: [...results.violations, ...idle], host: deployment.host, restarts, rings };
+}
