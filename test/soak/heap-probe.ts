@@ -4,11 +4,12 @@
  */
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setFlagsFromString, writeHeapSnapshot } from 'node:v8';
+import { getHeapCodeStatistics, setFlagsFromString, writeHeapSnapshot } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { threadId } from 'node:worker_threads';
 
 export interface Heap {
+  /** Without compiled code, which the JIT compiler keeps adding as rare paths become hot. */
   readonly heap: number;
   /** Buffers, and the shared memory that the thread has allocated. */
   readonly external: number;
@@ -27,8 +28,10 @@ export function startHeapProbe(folder: string, periodMs: number): void {
   const report = (): void => {
     collect();
     const { heapUsed, external, arrayBuffers } = process.memoryUsage();
+    const code = getHeapCodeStatistics();
+    const heap = heapUsed - code.code_and_metadata_size - code.bytecode_and_metadata_size;
     // Only `arrayBuffers` has the SharedArrayBuffers, and only `external` has the strings outside the heap.
-    const values: Report = { task, heap: heapUsed, external: Math.max(external, arrayBuffers) };
+    const values: Report = { task, heap, external: Math.max(external, arrayBuffers) };
     writeFileSync(`${file}.new`, JSON.stringify(values));
     renameSync(`${file}.new`, `${file}.json`);
     if (!existsSync(`${file}.snapshot`)) return;

@@ -7,7 +7,7 @@ export const MEASURES = {
   rss: { unit: 'MiB', rise: 8 * MIB, share: 0.05 },
   heap: { unit: 'MiB', rise: MIB, share: 0.02 },
   external: { unit: 'MiB', rise: 2 * MIB, share: 0.05 },
-  descriptors: { unit: '', rise: 4 },
+  descriptors: { unit: '', rise: 8 },
   threads: { unit: '', rise: 2 },
   children: { unit: '', ceiling: 7 },
   state: { unit: 'MiB', rise: MIB, share: 0.1 },

@@ -16,6 +16,7 @@ describe('The verdict of the soak', () => {
     ['a warm-up in the first third', (seconds) => Math.min(seconds, 1000), 'levels off'],
     ['a saw-tooth', sawTooth, 'levels off'],
     ['a single spike', (seconds) => (seconds === 3000 ? 900 : 100), 'levels off'],
+    ['a dip in the middle third', (seconds) => (seconds > 1500 && seconds < 2000 ? 50 : 100), 'levels off'],
     ['a slow leak', (seconds) => 100 + seconds / 200, 'grows'],
     ['a leak that begins late', (seconds) => Math.max(100, seconds - 3000), 'grows'],
     ['a leak under a saw-tooth', (seconds) => sawTooth(seconds) + seconds / 100, 'grows'],

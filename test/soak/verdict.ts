@@ -20,7 +20,7 @@ export interface Verdict {
 }
 
 const MIN_SAMPLES = 3;
-/** Peaks also depend on what is in flight at the moment of a sample, so they may rise further than troughs. */
+/** Peaks also depend on what is in flight at the moment of a sample, so on their own they may rise further. */
 const PEAK_FACTOR = 3;
 
 /** Compares the last third of a run with the middle one. The first third is the warm-up. */
@@ -39,7 +39,9 @@ export function judge(points: readonly Point[], duration: number, limit: Limit):
     };
   const [, middle, last] = thirds;
   const tolerance = limit.rise + (limit.share ?? 0) * middle.low;
-  const grows = last.low - middle.low > tolerance || last.high - middle.high > PEAK_FACTOR * tolerance;
+  const [troughs, peaks] = [last.low - middle.low, last.high - middle.high];
+  // A leak lifts both. Troughs alone also rise if a stall or a young process has lowered those of the middle third.
+  const grows = Math.min(troughs, peaks) > tolerance || peaks > PEAK_FACTOR * tolerance;
   return { outcome: grows ? 'grows' : 'levels off', thirds };
 }
 

@@ -44,7 +44,7 @@ export async function visit(line: Line, abruptly: boolean): Promise<void> {
   line.cut();
 }
 
-/** Opens a live query over HTTP, and resets the connection after the first bytes. */
+/** Opens a live query over HTTP, and drops the connection after the first bytes. */
 export async function dropStream(url: string): Promise<void> {
   const headers = { authorization: `Bearer ${TOKEN}`, accept: 'text/event-stream' };
   const signal = AbortSignal.timeout(TIMEOUT_MS);
@@ -59,7 +59,8 @@ export async function dropStream(url: string): Promise<void> {
     await once(response, 'data', { signal });
   } finally {
     response.on('error', () => undefined);
-    request.socket?.resetAndDestroy();
+    // `resetAndDestroy` leaks a socket that is already shutting down, and Node.js then spins at its exit.
+    request.destroy();
   }
 }
 
