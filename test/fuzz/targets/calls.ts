@@ -10,8 +10,8 @@ import { mutateJson } from '../mutate-json.js';
 import { privateModule } from '../private-module.js';
 import { decoder, type Target } from '../target.js';
 
-const { readValue, writeValue } = await privateModule<typeof values>('sdk', 'define/values');
-const { EventId, RequestId, isSuccess } = await privateModule<typeof wire>('sdk', 'define/wire');
+const { readValue, writeValue } = await privateModule<typeof values>('sdk', 'define/wire/values');
+const { EventId, RequestId, isSuccess } = await privateModule<typeof wire>('sdk', 'define/wire/index');
 const { Slots } = await privateModule<typeof layout>('sdk', 'define/wire/layout');
 
 const samples = [
