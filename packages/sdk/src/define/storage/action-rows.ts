@@ -11,18 +11,18 @@ import { deleteTimer, putTimer, timerWith } from './timer-queue.js';
 
 export type Lease = readonly [timer: number, node: NodeId, attempt: number, expires: number];
 
-/** Also of a command that a timer has run. */
+/** The failure of an action, or of a command that a timer has run. */
 export interface ActionFailure {
   readonly action: string;
-  /** So many attempts have failed. */
+  /** The number of failed attempts. */
   readonly attempts: number;
-  /** When the first one did. */
+  /** When the first attempt failed. */
   readonly since: number;
-  /** The message of the last one. */
+  /** The error message of the last attempt. */
   readonly error: string;
-  /** Where it has run. Absent in the rows of earlier releases. */
+  /** The node of the last attempt. Absent in the rows of earlier releases. */
   readonly node?: NodeId;
-  /** True: that node has not reported a result, and may have died of the attempt. */
+  /** Whether that node has left without reporting a result, so that the attempt may have crashed it. */
   readonly lost?: boolean | undefined;
 }
 
@@ -30,7 +30,7 @@ export function actionId(keyspace: Keyspace, timer: number): string | undefined 
   return keyspace.get(Prefix.action + timer);
 }
 
-/** Numbers of timers repeat after a restore, so the id is random. It is stored with the command that schedules the action. */
+/** Timer numbers repeat after a restore, so an action's id is random. The id is stored with the command that schedules the action. */
 export function setActionId(writes: WriteSet, timer: number, id: string): string {
   writes.set(Prefix.action + timer, id);
   return id;
@@ -71,7 +71,7 @@ export function moveTimer(writes: WriteSet, id: number, due: number): void {
   putTimer(writes, { ...timer, due });
 }
 
-/** False: no failed work has this number. */
+/** Returns false if no failed work has this number. */
 export function retryAction(writes: WriteSet, timer: number, now: number): boolean {
   const failure = failureOf(writes, timer);
   if (failure === undefined || timerWith(writes, timer) === undefined) return false;
@@ -82,7 +82,7 @@ export function retryAction(writes: WriteSet, timer: number, now: number): boole
   return true;
 }
 
-/** False: no failed work has this number. */
+/** Returns false if no failed work has this number. */
 export function dropAction(writes: WriteSet, timer: number): boolean {
   if (failureOf(writes, timer) === undefined) return false;
   // A node with an SDK from before actions cancels only the timer.

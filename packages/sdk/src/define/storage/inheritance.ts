@@ -5,7 +5,7 @@ const RETIRED_PER_WRITE = 256;
 
 /** The blocks of the stores that transfers have replaced. Most of them come again in the transfer, and then need no second copy. */
 export class Inheritance {
-  /** The bytes of the pages among them. */
+  /** The total bytes of the inherited pages. */
   pageBytes = 0;
   private readonly pages = new Map<StoredText, Block>();
   private readonly log = new Map<StoredText, Block>();
@@ -20,7 +20,7 @@ export class Inheritance {
     }
   }
 
-  /** Undefined: the entry has no block here. */
+  /** Removes the entry's block and returns it, or undefined if there is none. */
   take(entry: StoredText): Block | undefined {
     const block = this.pages.get(entry) ?? this.log.get(entry);
     if (this.pages.delete(entry)) this.pageBytes -= entry.bytes;
@@ -28,7 +28,7 @@ export class Inheritance {
     return block;
   }
 
-  /** The transfer is over, and writes need the memory. All at once would hold the ring. */
+  /** Frees some of the blocks that the transfer has not reused. Freeing all at once would stall the ring. */
   retireSome(): void {
     if (this.pages.size + this.log.size === 0) return;
     let left = RETIRED_PER_WRITE;

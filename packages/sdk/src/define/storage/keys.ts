@@ -29,7 +29,7 @@ export function encodePart(part: unknown): string {
   );
 }
 
-/** A part, or a tuple of parts. @throws as {@link encodePart} */
+/** Encodes a part, or a tuple of parts. @throws like {@link encodePart} */
 export function encodeKey(key: unknown): string {
   if (!Array.isArray(key)) return encodePart(key);
   if (key.length > MAX_PARTS) throw new RangeError(`a key has more than ${MAX_PARTS} parts`);
@@ -44,7 +44,7 @@ export function decodeParts(text: string): unknown[] {
   return text.split(END).slice(0, -1).map(decodePart);
 }
 
-/** The position behind `count` parts that begin at `from`. */
+/** Returns the position after `count` parts that begin at `from`. */
 export function skipParts(text: string, from: number, count: number): number {
   for (; count > 0; count--) from = text.indexOf(END, from) + 1;
   return from;

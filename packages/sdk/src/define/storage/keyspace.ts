@@ -5,12 +5,12 @@ export interface Keyspace {
   get(key: string): string | undefined;
   /** The first pair from `from` up to but not including `to`, or the last one. */
   seek(from: string, to: string, reverse?: boolean): Pair | undefined;
-  /** All pairs within these bounds. Only a keyspace that never changes has it. */
+  /** Iterates over all pairs within these bounds. Only an immutable keyspace has this method. */
   cursor?(from: string, to: string, reverse?: boolean): Cursor;
 }
 
 export interface Cursor {
-  /** Undefined: there are no more. */
+  /** Returns the next pair, or undefined at the end. */
   next(): Pair | undefined;
 }
 
@@ -32,7 +32,7 @@ export function seekingCursor(
   };
 }
 
-/** The first character of a key says what it holds. Stores on disks have these. */
+/** The first character of a key says what its value is. These prefixes belong to the stored format. */
 export const Prefix = {
   failureCount: 'F',
   answer: 'a',

@@ -3,12 +3,12 @@ import type { MemoryLimits } from '../../ports/node-memory.js';
 /* How much memory a node needs for a byte of its pages: docs/transactions.md. */
 
 const MIB_BYTES = 1024 * 1024;
-/** For code, connections, waiting calls, and the redo log of a small store. */
+/** The fixed need for code, connections, pending calls, and the redo log of a small store. */
 const HEAP_BASE_BYTES = 64 * MIB_BYTES;
 const PROCESS_BASE_BYTES = 128 * MIB_BYTES;
-/** A page, with its share of the redo log and of the deltas. */
+/** The heap for each byte of a page, including its share of the redo log and of the deltas. */
 const HEAP_FACTOR = 1.6;
-/** With the garbage that V8 tolerates, or the buffers of a load from the disk. */
+/** The same for the process, including V8's garbage or the buffers of a load from disk. */
 const PROCESS_FACTOR = 2.5;
 /** A received state is stored in one batch: as buffers, in LevelDB's batch, and in its memtable. */
 const COMMIT_FACTOR = 3;

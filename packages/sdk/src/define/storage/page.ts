@@ -10,21 +10,21 @@ const KIND = String.fromCharCode(EntryKind.page);
 
 /** A range of keys, as the ring's thread keeps it: an immutable text with a sorted line for each key, and the writes since then. */
 export class Page {
-  /** The least key of its range. */
+  /** The least key of the page's range. */
   readonly low: string;
   /** The text has all writes up to this log sequence number. */
   readonly lsn: number;
-  /** The length of the text as a string, by which the format decides. */
+  /** The length of the text in UTF-16 units. The stored format splits and merges pages by this, and not by bytes. */
   readonly chars: number;
   readonly address: number;
-  /** Undefined: it is retired. */
+  /** Where the text is stored. Undefined once the page is retired. */
   block: Block | undefined;
   /** Later writes: see `PageReader`. */
   delta: PairList | undefined;
   /** Characters of the text that the delta is known to have made obsolete. */
   garbage = 0;
 
-  /** @param text what `entry` has @param inherited its block, if it has one in this arena */
+  /** @param inherited the entry's block, if it already has one in this arena */
   constructor(
     private readonly versions: Versions,
     entry: StoredText,
@@ -60,7 +60,7 @@ export class Page {
     else delta.insert(index, logEntry >>> GRANULE_BITS, offset);
   }
 
-  /** Other pages have replaced it. The log may refer to it for a while, but must not keep its memory. */
+  /** Frees a page that others have replaced. The log may still refer to the page, but must not keep its memory. */
   retire(): void {
     StoredText.retire(this.versions, this.block!);
     this.delta?.retire();
@@ -71,7 +71,7 @@ export class Page {
 /** Puts a text into a block, with its slots behind it. */
 function store(versions: Versions, entry: StoredText, text: string, lowAt: number): Block {
   const { arena } = versions;
-  // With one character for each byte.
+  // In Latin-1, the index of a character is its byte offset.
   const bytes = entry.bytes === text.length ? text : Buffer.from(text).toString('latin1');
   const slots: number[] = [];
   for (let at = 0; (at = bytes.indexOf('\n', at) + 1) > 0;) slots.push(at);

@@ -38,7 +38,7 @@ interface LogEntry extends Block {
  * All of it is in shared memory, and each write set makes a new version, which other threads can read while it is held.
  */
 export class PagedStore implements Keyspace {
-  /** Hears of each entry that is set or deleted. */
+  /** Called for each entry that is set or deleted. */
   changed: ((key: string, entry: StoredText | undefined) => void) | undefined;
   readonly tally = new Tally();
   /** The bytes of the texts of the pages. */
@@ -49,9 +49,9 @@ export class PagedStore implements Keyspace {
   private readonly pages: Page[] = [];
   /** The least key of each page. */
   private readonly lows: string[] = [];
-  /** By log sequence number. */
+  /** The redo log, by log sequence number. */
   private readonly log = new Map<number, LogEntry>();
-  /** A new iterator would have to skip all deleted entries. */
+  /** Kept between checkpoints, because a new iterator would have to skip all deleted entries. */
   private logCursor: Iterator<[number, LogEntry], undefined> | undefined;
   private oldest: [number, LogEntry] | undefined;
   private lsn = 0;
@@ -118,7 +118,7 @@ export class PagedStore implements Keyspace {
     this.seal();
   }
 
-  /** In the order of their keys. */
+  /** Returns all pages and log entries, in the order of their keys. */
   entries(): StoredText[] {
     return this.pages.map(({ entry }) => entry.lend()).concat(this.logEntries());
   }
@@ -134,7 +134,7 @@ export class PagedStore implements Keyspace {
       .map(({ entry }) => entry.lend());
   }
 
-  /** For the comparison between members: the totals, and some pages, which change with each write. */
+  /** Returns what nodes compare to detect divergence: the totals, and a sample of pages that rotates with each write. */
   sample(): unknown[] {
     const { pages, lsn, pageChars, logChars } = this;
     const first = (lsn % Math.ceil(pages.length / SAMPLED_PAGES)) * SAMPLED_PAGES;
@@ -223,7 +223,7 @@ export class PagedStore implements Keyspace {
     return overfull;
   }
 
-  /** The oldest log entry can go when all pages have its writes. */
+  /** Truncates the log. Its oldest entry is deleted once all pages have that entry's writes. */
   private checkpoint(steps: number): void {
     while (steps > 0 && this.logChars > maxLogChars(this.pageChars)) {
       const [lsn, oldest] = (this.oldest ??= (this.logCursor ??= this.log.entries()).next().value!);
@@ -305,7 +305,7 @@ export class PagedStore implements Keyspace {
   }
 }
 
-/** The longer the log, the more writes share the rewrite of a page. Only a large store has to save the memory. */
+/** A longer log amortises the rewrite of a page over more writes. Only in a large store is its memory worth saving. */
 function maxLogChars(pageChars: number): number {
   return Math.max(256 * 1024, Math.min(2 * pageChars, 8 * 1024 * 1024), pageChars / 4);
 }

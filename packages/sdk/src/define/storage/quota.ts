@@ -7,7 +7,7 @@ import { inMib } from './memory-model.js';
 import { usageOf, type Usage } from './usage.js';
 
 export const DEFAULT_MAX_BYTES = 256 * 1024 * 1024;
-/** The keys of a day at 20 calls a second, with 310 bytes for each. */
+/** Room for a day of idempotency keys at 20 calls a second, with 310 bytes for each. */
 const MAX_KEY_BYTES = 512 * 1024 * 1024;
 /** One end user gets this share of the room for keys, up to a limit. */
 const USER_KEY_SHARE = 1 / 16;
@@ -20,7 +20,7 @@ const TIMER_RESERVE = 1 / 16;
 const KEY_RESERVES = { brief: 1 / 12, failed: 1 / 12, deleting: 1 / 4 } as const;
 /** Beyond this share of the limit for keys, failures keep only the beginning of their errors. */
 const FAILURE_SHARE = 1 / 8;
-/** Members keep an answer until its caller's next call. Longer ones than this have a budget, which suffices for two busy callers. */
+/** Nodes keep an answer until its caller's next call. Answers above this size share a budget, which suffices for two busy callers. */
 export const SHORT_ANSWER_CHARS = 1000;
 const MIN_CALLER_BYTES = 8 * 1024 * 1024;
 
@@ -32,7 +32,7 @@ export interface Capacity {
 
 export interface QuotaSource {
   readonly maxBytes: number;
-  /** That of the smallest member. Undefined: none has told one. */
+  /** The capacity of the smallest ring member. Undefined if none has announced one. */
   capacity(): Capacity | undefined;
   /** The other engines of this node. */
   neighbours(): readonly MemoryUser[];
@@ -53,7 +53,7 @@ export interface Limit {
 export class Quota {
   readonly usage: Usage;
   readonly data: Limit;
-  /** Undefined: no member has told its memory. */
+  /** Undefined if no ring member has announced its capacity. */
   readonly memory: (Limit & { readonly node: NodeId }) | undefined;
   readonly keys: Limit;
   private readonly callerBytes: number;
@@ -97,7 +97,7 @@ export class Quota {
 
   /**
    * @param earlier the writes of the batch so far
-   * @param hasBriefKey true: its idempotency key expires within minutes
+   * @param hasBriefKey whether the transaction's idempotency key expires within minutes
    * @throws LimitError unless there is room for the writes of a transaction
    */
   admit(earlier: WriteSet, writes: WriteSet, hasBriefKey: boolean): void {

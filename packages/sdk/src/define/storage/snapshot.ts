@@ -9,11 +9,11 @@ const toKey = new SearchKey();
 
 /** One version of a store. Any thread may read it for as long as the ring's thread holds that version. */
 export class Snapshot implements Keyspace {
-  /** False: its version may be gone. A handler can keep an iterator beyond its end. */
+  /** Whether the version is still readable. A handler can leak an iterator beyond its own end. */
   isHeld = true;
   private readonly page: PageReader;
 
-  /** @param root the address of its directory. 0: it is empty. */
+  /** @param root the address of the version's directory, or 0 for an empty store */
   constructor(
     readonly arena: Arena,
     readonly root: number,
@@ -36,7 +36,7 @@ export class Snapshot implements Keyspace {
     return undefined;
   }
 
-  /** It decodes a page at a time, which is several times faster than a seek for each pair. */
+  /** The cursor decodes a page at a time, which is several times faster than a seek for each pair. */
   cursor(from: string, to: string, reverse = false): Cursor {
     const isEmpty = this.root === 0 || from >= to;
     const first = isEmpty ? -1 : this.find(fromKey.set(from));

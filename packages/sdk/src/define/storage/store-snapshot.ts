@@ -3,16 +3,16 @@ import type { StoredText } from './memory/stored-text.js';
 
 const CHUNK_CHARS = 64 * 1024;
 
-/** The entries of a store at one moment, as far as they can have keys with a prefix. It copies nothing: entries are immutable. */
+/** A snapshot of the log and of the pages that can have keys with a prefix. Entries are immutable, so none is copied. */
 export class StoreSnapshot {
-  /** In reverse order, so that what has been read is released. */
+  /** The unread entries, in reverse order so that each is dropped when it has been read. */
   private readonly parts: Record<'log' | 'pages', (StoredText | string)[]>;
 
   constructor(store: PagedStore, prefix: string) {
     this.parts = { log: store.logEntries().reverse(), pages: store.pagesWith(prefix).reverse() };
   }
 
-  /** The next whole lines of a part. Empty: it has ended. */
+  /** Returns the next whole lines of a part, or an empty string at its end. */
   read(part: 'log' | 'pages'): string {
     const texts = this.parts[part];
     let lines = '';

@@ -22,7 +22,7 @@ export function lineBytes(key: string, value: string): number {
   return Buffer.byteLength(key) + Buffer.byteLength(value) + 2;
 }
 
-/** The sizes that a store derives from its contents. They are no part of the stored format. */
+/** The sizes that a store derives from its contents. They are not part of the stored format. */
 export class Tally {
   readonly bytes: Record<Bookkeeping, number> = { keys: 0, failures: 0, callers: 0 };
 

@@ -26,7 +26,7 @@ export function addTimer(writes: WriteSet, due: number, command: string, line: s
   return id;
 }
 
-/** No timer may have this id. */
+/** Adds a timer, whose id must be unused. */
 export function putTimer(writes: WriteSet, { id, due, command, line }: AgreedTimer): void {
   const key = Prefix.timer + encodePart(command) + encodePart(due) + encodePart(id);
   writes.set(key, line, null);

@@ -8,7 +8,7 @@ export interface Usage {
   readonly keys: number;
   readonly failures: number;
   readonly callers: number;
-  /** The sum of these three. */
+  /** The sum of data, keys and failures. */
   readonly bookkeeping: number;
 }
 

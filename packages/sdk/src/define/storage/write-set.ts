@@ -11,20 +11,20 @@ import { accountOf, lineBytes } from './tally.js';
 
 /** Uncommitted writes on top of a keyspace, which must not change meanwhile. Reads see them. */
 export class WriteSet implements Keyspace {
-  /** Bytes of its {@link lines}. */
+  /** The size of {@link lines} in bytes. */
   bytes = 0;
   /** Bytes by which {@link set} has made the keyspace grow. */
   growth = 0;
-  /** The parts of it that are rows with their index entries, idempotency keys, and failures of work. */
+  /** The shares of {@link growth} for rows with their index entries, for idempotency keys, and for failed work. */
   rowGrowth = 0;
   keyGrowth = 0;
   failureGrowth = 0;
-  /** Null: the key is deleted. */
+  /** The new value of each key, or null for a deletion. */
   private readonly writes = new Map<string, string | null>();
-  /** The keys that were given a value. They are sorted only when somebody seeks. */
+  /** The keys that were given a value. They are sorted lazily, by the next seek. */
   private readonly sorted: string[] = [];
   private readonly unsorted: string[] = [];
-  /** From the start of a seek to where it left the overwritten keys of the base. Without it, draining a queue is quadratic. */
+  /** Maps the start of a seek to the end of the overwritten keys that follow it. Without this, draining a queue is quadratic. */
   private skips: Map<string, string> | undefined;
 
   constructor(private readonly base: Keyspace) {}
@@ -51,7 +51,7 @@ export class WriteSet implements Keyspace {
     this.put(key, value);
   }
 
-  /** As {@link set}, for what does not count against the memory limit. */
+  /** Like {@link set}, for a write that does not count against the memory limit. */
   put(key: string, value: string | undefined): void {
     const earlier = this.writes.get(key);
     this.bytes += lineBytes(key, value ?? '') - (earlier === undefined ? 0 : lineBytes(key, earlier ?? ''));
@@ -74,7 +74,7 @@ export class WriteSet implements Keyspace {
     }
   }
 
-  /** A cursor that misses later writes. Undefined: that would be no faster than seeking. */
+  /** Returns a cursor that misses later writes, or undefined if it would be no faster than seeking. */
   baseCursor(from: string, to: string, reverse: boolean): Cursor | undefined {
     return this.writes.size === 0 ? this.base.cursor?.(from, to, reverse) : undefined;
   }

@@ -30,7 +30,7 @@ function inspectorPort(): number | undefined {
   );
 }
 
-/** True also where the system does not tell. */
+/** Returns true also if the system does not list its connections. */
 function hasConnection(port: number): boolean {
   const tables = ['tcp', 'tcp6'].map((name) =>
     attempt(() => readFileSync(`/proc/self/net/${name}`, 'latin1')),

@@ -10,7 +10,7 @@ export function threadCpuMs(): number {
   return clock();
 }
 
-/** Node.js 20 has none. */
+/** Returns undefined on Node.js 20, which lacks `threadCpuUsage`. */
 function runtimeClock(): CpuClock | undefined {
   const usage = (process as { threadCpuUsage?(): NodeJS.CpuUsage }).threadCpuUsage?.bind(process);
   return usage && (() => milliseconds(usage()));
@@ -18,7 +18,7 @@ function runtimeClock(): CpuClock | undefined {
 
 function kernelClock(): CpuClock | undefined {
   try {
-    // It stays open, so that a reading cannot fail for lack of descriptors. Its first field is in nanoseconds.
+    // The file stays open, so that a reading cannot fail for lack of descriptors. Its first field is in nanoseconds.
     const file = openSync('/proc/thread-self/schedstat', 'r');
     const line = Buffer.alloc(64);
     const read: CpuClock = () =>

@@ -5,7 +5,7 @@ import { threadCpuMs } from './thread-cpu.js';
 
 /** A job has exceeded its limit with this share of it in CPU time. The rest allows for the noise of the measurement. */
 export const EXCEEDED_SHARE = 0.8;
-/** Or with so many times the limit in real time, in at least two runs: one may have been a pause of the machine. */
+/** A job has also exceeded it with this multiple in real time, over at least two runs: one may have met a pause of the machine. */
 export const MAX_BLOCKED_FACTOR = 2.5;
 const MAX_REMEMBERED_JOBS = 4096;
 

@@ -41,7 +41,7 @@ export class PageReader {
     return valueAt(this.logOf(write).bytes, this.offsetOf(write));
   }
 
-  /** The value in the text. */
+  /** Returns the key's value in the text, ignoring the delta. */
   stored(key: SearchKey): string | undefined {
     const line = this.lineBound(key);
     return this.isLineOf(line, key)
@@ -130,7 +130,7 @@ export class PageReader {
   }
 }
 
-/** Undefined: the line deletes its key. */
+/** Returns undefined if the line deletes its key. */
 function valueAt(bytes: Buffer, at: number, end?: number): string | undefined {
   const tab = keyEnd(bytes, at);
   return bytes[tab] === TAB ? bytes.toString('utf8', tab + 1, end ?? lineEnd(bytes, tab)) : undefined;

@@ -7,7 +7,7 @@ const PAIR_BYTES = 8;
 
 /** A block with pairs of words, as its writer sees it. The first change in each version copies it. */
 export class PairList {
-  /** 0: it has never had a pair. */
+  /** The address of the block, or 0 before the first pair. */
   address = 0;
   count = 0;
   private capacity = 0;
@@ -55,7 +55,7 @@ export class PairList {
     words[start - HEADER_WORDS + COUNT] = this.count += by;
   }
 
-  /** Makes the block writable, with room for so many pairs. */
+  /** Makes the block writable, with room for this number of pairs. */
   private reserve(pairs: number): void {
     const { versions, address, count } = this;
     const isOwn = this.born === versions.current;

@@ -4,7 +4,7 @@ import type { Chunk } from './arena.js';
 
 export const TAB = 9;
 export const NEWLINE = 10;
-/** Up to here a loop is faster than a call into Node.js. */
+/** Up to this length, a loop is faster than a call into Node.js. */
 const SHORT_LINE_BYTES = 32;
 
 /** A key that is compared with many lines. It is reused, so it is valid until the next {@link set} or {@link pointAt}. */
@@ -15,7 +15,7 @@ export class SearchKey {
   private at = 0;
   private length = 0;
 
-  /** The offset behind it. */
+  /** The offset after the key's last byte. */
   get end(): number {
     return this.at + this.length;
   }

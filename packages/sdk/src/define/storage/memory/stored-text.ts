@@ -2,17 +2,17 @@ import { contentOffset } from './arena.js';
 import { NEWLINE } from './search-key.js';
 import type { Versions } from './versions.js';
 
-/** Where a store has a text. */
+/** The place of a text in a store's arena. */
 export interface Block {
   readonly entry: StoredText;
   readonly address: number;
-  /** The version in which it was allocated. */
+  /** The version in which the block was allocated. */
   readonly born: number;
 }
 
 /**
- * A page or an entry of the redo log, as a transfer, a commit and a backup get it. Its bytes are in the arena of a store. When the
- * store retires them while it is lent, it takes a copy: so it stays the same for whoever still has it.
+ * A page or an entry of the redo log, as a transfer, a commit and a backup get it. Its bytes are in the arena of a store. It counts
+ * references: if the store frees the bytes while the entry is lent, the entry first copies them to the heap.
  */
 export class StoredText {
   readonly bytes: number;
@@ -26,13 +26,13 @@ export class StoredText {
     this.bytes = Buffer.byteLength(text);
   }
 
-  /** Somebody outside its store gets it. */
+  /** Adds a reference, for a reader outside the store. */
   lend(): this {
     this.loans++;
     return this;
   }
 
-  /** One of them reads it no more. Without this, every rewritten page would become garbage in V8's old generation. */
+  /** Drops a reference. Without this, every rewritten page would become garbage in V8's old generation. */
   release(): void {
     if (this.loans === 0) throw new Error('an entry is released more often than it was lent');
     this.loans--;
@@ -45,14 +45,14 @@ export class StoredText {
     );
   }
 
-  /** Returns the offset behind it. */
+  /** Copies the bytes, and returns the offset after them. */
   writeTo(target: Buffer, offset: number): number {
     if (this.versions === undefined) return offset + target.write(this.ownCopy, offset);
     const at = contentOffset(this.address);
     return offset + this.versions.arena.chunkOf(this.address).bytes.copy(target, offset, at, at + this.bytes);
   }
 
-  /** Moves it into a new block, with a newline and so many free bytes behind it. */
+  /** Moves the text into a new block, followed by a newline and `freeBytes` of free space. */
   store(versions: Versions, freeBytes = 0): Block {
     const address = versions.allocate(this.bytes + 1 + freeBytes);
     const { bytes } = versions.arena.chunkOf(address);
@@ -64,12 +64,12 @@ export class StoredText {
   }
 
   static retire(versions: Versions, { entry, address, born }: Block): void {
-    // Another store may have taken it over.
+    // Another store may have taken the entry over.
     if (entry.versions === versions && entry.address === address) entry.leaveArena();
     versions.retire(address, born);
   }
 
-  /** Its block is about to be freed. */
+  /** Called before the entry's block is freed. */
   leaveArena(): void {
     if (this.loans > 0) this.copy = this.toString();
     this.versions = undefined;

@@ -4,7 +4,7 @@ import { GcPacer } from './gc-pacer.js';
 
 /** Keeps the blocks of one version of a store as they are, until it is released. */
 export interface Hold {
-  /** The address of its directory. 0: the store is empty. */
+  /** The address of the version's directory, or 0 for an empty store. */
   readonly root: number;
   readonly version: number;
 }
@@ -13,7 +13,7 @@ interface Held extends Hold {
   count: number;
   older: Held | undefined;
   newer: Held | undefined;
-  /** Address and birth of each retired block of which this is the last held version. */
+  /** Pairs of address and birth version, for each retired block that no later held version needs. */
   readonly retired: number[];
 }
 
@@ -38,7 +38,7 @@ export class Versions {
     return this.allocator.allocate(contentBytes);
   }
 
-  /** The current version no longer has this block. */
+  /** Removes a block from the current version. It is freed when no held version has it. */
   retire(address: number, born: number): void {
     this.keepFor(this.newest, address, born);
   }
@@ -53,7 +53,7 @@ export class Versions {
     return (this.newest = held);
   }
 
-  /** The hold then needs one more {@link release}. */
+  /** Adds a reference to a hold, which then needs one more {@link release}. */
   share(hold: Hold): Hold {
     (hold as Held).count++;
     return hold;
