@@ -41,9 +41,14 @@ for (const host of HOSTS)
     it('all run although a canary has a typo in their command', () =>
       Deployment.of(host, SOUND, async (deployment) => {
         await install(deployment, TYPO, [1]);
-        await deployment.client(1).call('open', 20, 200);
-        await allExpired(deployment);
-        assert.match(deployment.log(1), /delte is not a function/);
+        const client = deployment.client(1);
+        // Any node may be the first to run the timers.
+        const canaryHasFailed = async (): Promise<boolean> => {
+          await client.call('open', 20, 200);
+          await allExpired(deployment);
+          return /delte is not a function/.test(deployment.log(1));
+        };
+        await until(canaryHasFailed, 'a failure on the canary', PATIENCE_MS);
         await deployment.status(
           3,
           /Node 1: A handler of the engine app has a bug: the timer for expire threw/,
