@@ -14,6 +14,8 @@ import { Workload } from './workload.js';
 const EVENT_TIMEOUT_MS = 4000;
 /** An action may have failed several times, and then has its backoff. */
 const ACTIONS_TIMEOUT_MS = 300_000;
+/** By chance alone, fewer than one seed in 300 has the faults that lose an early acknowledgement. */
+const DIRECTED_EVERY = 5;
 const HARM = /is suspended|has diverged| threw: |discards its state|stays out/;
 
 export interface Outcome {
@@ -34,7 +36,7 @@ interface Tables {
 
 /** One seed: four rounds of faults, between which the code is rolled out and its rows are migrated. */
 export async function runSeed(seed: number): Promise<Outcome> {
-  const run = new Run(new Site(seed));
+  const run = new Run(new Site(seed), seed % DIRECTED_EVERY === 0);
   const { site, workload, struck } = run;
   let violation: Outcome['violation'];
   try {
@@ -58,10 +60,13 @@ class Run {
   private readonly tactics: Tactics;
   private migration: 'none' | 'running' | 'done' = 'none';
 
-  constructor(readonly site: Site) {
+  constructor(
+    readonly site: Site,
+    isDirected: boolean,
+  ) {
     this.workload = new Workload(site);
     this.faults = new Faults(site);
-    this.tactics = new Tactics(site.random);
+    this.tactics = new Tactics(site.random, isDirected);
   }
 
   async play(): Promise<void> {

@@ -23,7 +23,11 @@ export class Tactics {
   private readonly others: readonly FaultKind[];
   private readonly ringEvents: readonly ProtocolEvent[];
 
-  constructor(private readonly random: Prng) {
+  /** @param isDirected whether the seed only tests that the first acknowledgements of a new ring survive its power loss */
+  constructor(
+    private readonly random: Prng,
+    private readonly isDirected: boolean,
+  ) {
     const two = <T>(all: readonly T[]): T[] => [random.pick(all), random.pick(all)];
     this.splits = two(SPLITS);
     this.ends = two(ENDS);
@@ -34,6 +38,10 @@ export class Tactics {
 
   next(ringChanges: boolean): { readonly event: ProtocolEvent; readonly kind: FaultKind } {
     const { random, splits, ends, others } = this;
+    if (this.isDirected)
+      return ringChanges
+        ? { event: 'firstAck', kind: 'powerLossOfRing' }
+        : { event: random.pick(WORK_EVENTS), kind: 'cutOffOthers' };
     if (ringChanges && random.chance(0.85))
       return {
         event: random.pick(this.ringEvents),
