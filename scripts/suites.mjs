@@ -60,6 +60,7 @@ export const FIXED_PART = [
   { path: 'packages/transport-ib/test/simulation/ownership.test.ts' },
   { path: 'packages/cli/test/processes/commands.test.ts' },
   { path: 'packages/core/test/processes/coteried.test.ts' },
+  { path: 'packages/create-coterie/test/processes' },
   { path: 'packages/http/test/processes' },
   { path: 'packages/member/test/processes/member.test.ts' },
   { path: 'packages/member/test/processes/takeover.test.ts', titles: ['event loop'] },

@@ -17,9 +17,9 @@ import { fileURLToPath } from 'node:url';
 import { CoterieError } from '@coterie/sdk';
 import { validateManifest } from '@coterie/sdk/manifest';
 import { KINDS, askFor, generate, type Asker } from 'create-coterie';
-import { withLocalPackages } from '../dist/local-packages.js';
+import { withLocalPackages } from '../../dist/local-packages.js';
 
-const PROGRAM = fileURLToPath(new URL('../bin/create-coterie.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../../bin/create-coterie.js', import.meta.url));
 
 describe('generate', () => {
   let folder: string;
@@ -40,7 +40,7 @@ describe('generate', () => {
 
   it('gives a daemon the plugins that the manual shows', () => {
     const namesIn = (json: string) => Object.keys(JSON.parse(json).dependencies).sort();
-    const page = readFileSync(new URL('../../../docs/daemon.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../../../docs/daemon.md', import.meta.url), 'utf8');
     const { project } = generate({ kind: 'daemon', packageName: 'my-daemon' }, folder);
     assert.deepEqual(
       namesIn(readFileSync(join(project.directory, 'package.json'), 'utf8')),
