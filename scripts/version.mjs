@@ -4,7 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { build } from './ready.mjs';
+import { build, install } from './ready.mjs';
 
 const { npm_old_version: old, npm_new_version: version } = process.env;
 const UNRELEASED = '## [Unreleased]\n';
@@ -25,6 +25,7 @@ function check() {
 }
 
 async function pin() {
+  if (!(await install({ tools: true }))) refuse('The installation has failed.');
   if (!(await build())) refuse('The build has failed.');
   execFileSync(process.execPath, ['test/dist-test/released/pinning/pin.js', version], { stdio: 'inherit' });
   const files = ['test/released/releases.json', `test/released/pins/${version}`];
