@@ -163,6 +163,20 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       await trial.goesOnWithout([1], 'node 1');
     });
 
+    it('does so if the others are apart until they have resigned too, and then merge at once', async () => {
+      const trial = await new Watched({ nodes: 3, ...wiring }).form();
+      const { world } = trial;
+      // The token is lost after node 2, whose lease thus ends a rotation later than those of the others.
+      world.network.cut(2, 3);
+      await world.run(trial.token / 3);
+      world.partition([1], [2], [3]);
+      assert.ok(await world.runUntil(() => trial.losses([1, 3]) === 2, 3 * trial.token));
+      assert.equal(trial.losses([2]), 0);
+      world.partition([2], [1, 3]);
+      trial.talk(1);
+      await trial.goesOnWithout([2], 'node 2');
+    });
+
     it('does so in a busy ring', async () => {
       for (const id of [1, 2, 4]) {
         const trial = await new Watched({ nodes: 4, ...wiring }).form();

@@ -192,10 +192,12 @@ describe('nodes that are paused repeatedly', function () {
   }
 
   it('resign first while a member restarts, which knows nothing of the longer lease', async () => {
-    const trial = await new Trial().form();
-    await trial.lengthen(1);
-    trial.world.restart(2);
-    await trial.resignsFirst(1, true);
+    for (let seed = 1; seed <= 8; seed++) {
+      const trial = await new Trial(MEMBER, seed).form();
+      await trial.lengthen(1);
+      trial.world.restart(2);
+      await trial.resignsFirst(1, true);
+    }
   });
 
   it('wait for the lock clients of a node that freezes before it has told them the shorter deadline', async () => {

@@ -1,6 +1,6 @@
 import type { NodeId, QuorumForecast, RingId, Timer } from '@coterie/sdk';
 import type { RingContext } from './context.js';
-import { union, without, type NodeSet } from './node-set.js';
+import { isSubset, union, without, type NodeSet } from './node-set.js';
 import { Silence } from './silence.js';
 
 /** A lease ends so many checks early: one to notice it, one to form a ring, and one for the loss of quorum to reach programs. */
@@ -31,6 +31,8 @@ export class Lease {
   private checkedAt = 0;
   /** This node forms no ring before then. */
   private heldUntil = -Infinity;
+  /** Members that this node gave up in order to resign, and the end of their leases, which outlast its next ring. */
+  private early: { readonly nodes: NodeSet; readonly until: number } = { nodes: [], until: -Infinity };
   /** The last check found that the next ring cannot be quorate. */
   private hopeless = false;
   private resigned = false;
@@ -95,7 +97,13 @@ export class Lease {
   }
 
   get holdsBack(): boolean {
-    return this.r.ports.clock.now() < this.heldUntil;
+    return this.r.ports.clock.now() < this.heldUntil || this.awaitsLeases;
+  }
+
+  /** The next ring could be quorate without members that this node gave up early, and that may not have resigned yet. */
+  get awaitsLeases(): boolean {
+    const { nodes, until } = this.early;
+    return this.r.ports.clock.now() < until && !isSubset(nodes, this.alive) && this.possible(this.alive);
   }
 
   /** This node has lost the token, or given it up. */
@@ -192,6 +200,10 @@ export class Lease {
     const patience = Math.max(r.settings.consensus - margin, r.settings.token + margin);
     const lost = this.silence.unreached(without(alive, [r.me]), now, patience);
     if (lost.length === 0 || this.possible(without(alive, lost))) return;
+    this.early = {
+      nodes: now < this.early.until ? union(this.early.nodes, lost) : lost,
+      until: Math.max(this.early.until, now + this.protects(lost)),
+    };
     r.membership.failed = union(r.membership.failed, lost);
     this.hopeless = true;
     r.transitions.gather('cutOff');

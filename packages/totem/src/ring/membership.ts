@@ -153,7 +153,8 @@ export function receiveCommitToken(r: RingContext, view: DataView, offset: numbe
   if (token === undefined) return r.counters.drop(reason);
   r.counters.memb_commit_token_rx++;
   if (r.state === 'gather') {
-    if (commitTokenFits(r, token)) r.transitions.commit(token);
+    // This node's next join asks for the token again.
+    if (commitTokenFits(r, token) && !r.lease.awaitsLeases) r.transitions.commit(token);
   } else if (r.state === 'commit') {
     if (isComplete(r, token)) r.transitions.recovery(token);
   } else if (r.recovery !== undefined) {
