@@ -194,6 +194,7 @@ export default defineConfig({
     '**/dist/',
     '**/dist-test/',
     '**/build/',
+    '!scripts/build/',
     '**/prebuilds/',
     'coverage/',
     'apidocs/',

@@ -11,7 +11,7 @@ export async function run(program) {
   try {
     await import(`../node_modules/${program}`);
   } catch (error) {
-    const inClone = exists('../scripts/start.mjs');
+    const inClone = exists('../scripts/run/start.mjs');
     const isBuilt = !inClone && exists('../node_modules/@coterie/sdk/dist');
     if (isBuilt || error.code !== 'ERR_MODULE_NOT_FOUND') throw error;
     console.error(inClone ? IN_A_CLONE : AS_A_DEPENDENCY);

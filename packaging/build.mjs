@@ -7,7 +7,7 @@ import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdir
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
-import { ready, root } from '../scripts/ready.mjs';
+import { ready, root } from '../scripts/build/ready.mjs';
 import { buildDeb } from './deb.mjs';
 import { progress } from './progress.mjs';
 import { buildRpm } from './rpm.mjs';

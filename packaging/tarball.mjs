@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { ready, root } from '../scripts/ready.mjs';
-import { writeStandalone } from '../scripts/standalone.mjs';
+import { ready, root } from '../scripts/build/ready.mjs';
+import { writeStandalone } from '../scripts/build/standalone.mjs';
 
 if (!(await ready())) process.exit(1);
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));

@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { root } from '../../scripts/ready.mjs';
+import { root } from '../../scripts/build/ready.mjs';
 import { progress } from '../progress.mjs';
 
 let made;

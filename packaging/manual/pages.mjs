@@ -1,7 +1,7 @@
 /** The pages of the manual: coterie(1), coteried(8) and coterie.conf(5). */
 import { readFileSync } from 'node:fs';
 import { USAGE } from '../../packages/core/dist/adapters/command-line.js';
-import { sections } from '../../scripts/settings.mjs';
+import { sections } from '../../scripts/docs/settings.mjs';
 import { readCommands } from './commands.mjs';
 import { below, table } from './markdown.mjs';
 import { entry, heading, literal, page, paragraph, subheading } from './roff.mjs';

@@ -1,5 +1,5 @@
 /** What a shell can propose for each word of a command line of coterie. */
-import { sections } from '../../scripts/settings.mjs';
+import { sections } from '../../scripts/docs/settings.mjs';
 import { readCommands, readTopics } from './commands.mjs';
 
 /**

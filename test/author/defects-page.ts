@@ -46,7 +46,7 @@ export async function tryAll(): Promise<readonly Seen[]> {
 
 /** Returns the page with the codes of these messages. */
 export async function page(seen: readonly Seen[]): Promise<string> {
-  const script = pathToFileURL(join(ROOT, 'scripts/fill-in.mjs')).href;
+  const script = pathToFileURL(join(ROOT, 'scripts/docs/fill-in.mjs')).href;
   const { fillIn } = (await import(script)) as FillScript;
   return fillIn(readFileSync(PAGE, 'utf8'), 'refused plugins', seen.map(entry).join(''));
 }

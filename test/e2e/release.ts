@@ -91,7 +91,7 @@ export class Release {
     for (const path of RELEASED) {
       cpSync(join(ROOT, path), join(clone, path), {
         recursive: true,
-        filter: (source) => !/\/(node_modules|dist-test|build)$/.test(source),
+        filter: (source) => !/\/(node_modules|dist-test|(?<!scripts\/)build)$/.test(source),
       });
     }
     linkDependencies(clone);

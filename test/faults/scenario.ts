@@ -65,7 +65,7 @@ function enqueue(title: string, begin: () => Promise<void>): void {
 }
 
 function startWorkers(): void {
-  // scripts/select.mjs has removed the tests that are not selected from their suites.
+  // scripts/test/select.mjs has removed the tests that are not selected from their suites.
   const runs = waiting
     .splice(0)
     .filter(({ test }) => test.parent!.tests.includes(test))

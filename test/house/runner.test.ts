@@ -12,8 +12,8 @@ interface Selection {
 }
 
 const load = (path: string): Promise<unknown> => import(pathToFileURL(join(root, path)).href);
-const { TIERS } = (await load('scripts/suites.mjs')) as { TIERS: { all: readonly string[] } };
-const { plan, compiledOf, sourceOf } = (await load('scripts/plan.mjs')) as {
+const { TIERS } = (await load('scripts/test/suites.mjs')) as { TIERS: { all: readonly string[] } };
+const { plan, compiledOf, sourceOf } = (await load('scripts/test/plan.mjs')) as {
   plan(targets: readonly string[], fixed?: readonly Selection[]): { suite: string; files: Selection[] }[];
   compiledOf(source: string): string;
   sourceOf(file: string): string;
@@ -62,9 +62,9 @@ describe('The test runner', () => {
       writeFileSync(file, "describe('a', () => { it('good', () => {}); it('bad', () => a.b); });");
       const options = [
         '-r',
-        './scripts/select.mjs',
+        './scripts/test/select.mjs',
         '-R',
-        './scripts/reporter.mjs',
+        './scripts/test/reporter.mjs',
         '-O',
         `account=${account}`,
       ];

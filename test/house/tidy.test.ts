@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { files, root, text } from './sources.js';
 
-/** The exports of scripts/pages.mjs, which writes the generated pages. */
+/** The exports of scripts/docs/pages.mjs, which writes the generated pages. */
 interface PagesScript {
   pages(): Record<string, string>;
   allErrors(): Promise<Record<string, unknown>>;
@@ -107,7 +107,7 @@ describe('The repository', function () {
     );
     assert.deepEqual(lost, []);
     const forGuest = files(/\.guest\.ts$/).map((path) => basename(path, '.guest.ts'));
-    const starter = text('scripts/infiniband.mjs');
+    const starter = text('scripts/test/infiniband.mjs');
     assert.deepEqual(
       forGuest.filter((name) => !starter.includes(`'${name}'`)),
       [],
@@ -116,7 +116,7 @@ describe('The repository', function () {
 });
 
 function pagesScript(): Promise<PagesScript> {
-  return import(pathToFileURL(join(root, 'scripts/pages.mjs')).href) as Promise<PagesScript>;
+  return import(pathToFileURL(join(root, 'scripts/docs/pages.mjs')).href) as Promise<PagesScript>;
 }
 
 /** Finds the codes in the strings of the sources, without the tables of errors. */

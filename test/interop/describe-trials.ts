@@ -4,7 +4,7 @@ import { runTrials, type Reached, type Trial } from './trial.js';
 export function describeTrials(trials: Readonly<Record<string, Trial>>, atATime: number): void {
   const suites = new Map<Trial, Mocha.Suite>();
   before(() => {
-    // scripts/select.mjs has removed the tests that are not selected from their suites.
+    // scripts/test/select.mjs has removed the tests that are not selected from their suites.
     const selected = Object.values(trials).filter((trial) => suites.get(trial)!.tests.length > 0);
     void runTrials(selected, atATime);
   });

@@ -24,7 +24,7 @@ describeWith([root, ...['ip', 'nsenter', 'setpriv'].map(program)], 'An interrupt
       test,
       "it('waits', () => new Promise(() => { process.stderr.write(`${process.pid}`); setInterval(() => {}, 1000); }));",
     );
-    const script = `import { runProgram } from '${import.meta.resolve('../../../scripts/run-program.mjs')}';
+    const script = `import { runProgram } from '${import.meta.resolve('../../../scripts/run/run-program.mjs')}';
       await runProgram([process.execPath, 'node_modules/mocha/bin/mocha.js', '${test}']);`;
     const runner = spawn(process.execPath, ['--input-type=module', '-e', script], {
       stdio: ['ignore', 'ignore', 'pipe'],

@@ -41,7 +41,7 @@ const POINTER_TO_WSL = /^Coterie does not run on Windows[^.\n]* WSL [^.\n]*\.\n$
 
 describe('On another system than Linux', () => {
   it('npm start on Windows ends with one sentence that points to WSL', () => {
-    const { status, stdout, stderr } = runAs('win32', 'scripts/start.mjs');
+    const { status, stdout, stderr } = runAs('win32', 'scripts/run/start.mjs');
     assert.equal(status, 1);
     assert.match(stdout + stderr, POINTER_TO_WSL);
   });

@@ -58,7 +58,7 @@ describeWith([program('readelf')], 'The prebuilt native part', () => {
       });
 
       it(`of ${name} for ${architecture} was built from the current sources (else: npm run build:native)`, () => {
-        const hash = execFileSync(process.execPath, [join(ROOT, 'scripts/source-hash.mjs'), native], {
+        const hash = execFileSync(process.execPath, [join(ROOT, 'scripts/build/source-hash.mjs'), native], {
           encoding: 'utf8',
         });
         assert(readFileSync(file).includes(`${hash.trim()}\0`));

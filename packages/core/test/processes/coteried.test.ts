@@ -154,7 +154,7 @@ describe('the program coteried', function () {
 
   it('runs the plugins of this project without ajv, whose work the build has done', async () => {
     // For those who have only run tsc.
-    execFileSync(process.execPath, [join(import.meta.dirname, '../../../../scripts/schemas.mjs')]);
+    execFileSync(process.execPath, [join(import.meta.dirname, '../../../../scripts/build/schemas.mjs')]);
     const program = `import { createRequire } from 'node:module';
       const { cache } = createRequire('/');
       process.on('exit', () => console.log(Object.keys(cache).join('\\n')));`;

@@ -70,7 +70,7 @@ describe('useBundles', () => {
 describe('The bundles of the packages', function () {
   this.timeout(120_000);
   // For those who have only run tsc.
-  before(() => void execFileSync(process.execPath, [join(packages, '../scripts/bundles.mjs')]));
+  before(() => void execFileSync(process.execPath, [join(packages, '../scripts/build/bundles.mjs')]));
 
   it('export what the modules export, with the same names of classes and functions', () => {
     const entries = readdirSync(packages).flatMap((name) => {

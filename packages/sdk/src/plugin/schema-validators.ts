@@ -1,5 +1,5 @@
 /**
- * Loading ajv would take a large part of a daemon's start-up time. So `scripts/schemas.mjs` compiles the schemas of this
+ * Loading ajv would take a large part of a daemon's start-up time. So `scripts/build/schemas.mjs` compiles the schemas of this
  * project at build time, into a file of the package that uses them. Any other schema is compiled when it is needed.
  */
 import { createRequire } from 'node:module';

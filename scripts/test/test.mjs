@@ -1,13 +1,13 @@
 /**
  * `npm test -- [TARGET...] [--title TEXT] [--watch] [--resume]` installs, builds, and runs tests. A target is a tier or a suite of
- * scripts/suites.mjs, a package, a folder of tests or a test file. The last line is the sum. With `--resume`,
+ * scripts/test/suites.mjs, a package, a folder of tests or a test file. The last line is the sum. With `--resume`,
  * which the tier `all` implies, the same command continues an interrupted run.
  */
 import { existsSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { projects, root } from './ready.mjs';
+import { projects, root } from '../build/ready.mjs';
 import { runTests } from './run-tests.mjs';
 import { TIERS } from './suites.mjs';
 

@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { catalogue } from '@coterie/metrics';
 import { errors } from '@coterie/sdk';
-import { knownBugsPage } from '../test/dist-test/known-bugs/page.js';
-import { apiReports } from '../docs/tools/api-report.mjs';
+import { knownBugsPage } from '../../test/dist-test/known-bugs/page.js';
+import { apiReports } from '../../docs/tools/api-report.mjs';
 import { fillIn } from './fill-in.mjs';
 import { sections } from './settings.mjs';
 import { simulationParts } from './simulation-parts.mjs';
-import { plantedBugsPage } from '../test/dist-test/planted/page.js';
-import { scenarioTexts } from '../test/dist-test/scenarios/scenarios.js';
+import { plantedBugsPage } from '../../test/dist-test/planted/page.js';
+import { scenarioTexts } from '../../test/dist-test/scenarios/scenarios.js';
 
-const root = join(import.meta.dirname, '..');
+const root = join(import.meta.dirname, '../..');
 const scenarios = await scenarioTexts();
 
 /** The text of each page with generated parts, by its path. */

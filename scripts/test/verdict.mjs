@@ -12,7 +12,7 @@ export class Verdict {
   durationsMs = {};
   began = performance.now();
 
-  /** @param account the file of scripts/reporter.mjs */
+  /** @param account the file of scripts/test/reporter.mjs */
   add({ passes = 0, failures = 0, pending = 0, failed = [], durationsMs = {} }) {
     Object.assign(this.durationsMs, durationsMs);
     this.passes += passes;

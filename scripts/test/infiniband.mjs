@@ -2,8 +2,8 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { root } from './ready.mjs';
-import { runProgram } from './run-program.mjs';
+import { root } from '../build/ready.mjs';
+import { runProgram } from '../run/run-program.mjs';
 
 /** Each file gets a process of its own, because a process that has used a device prevents its deletion. */
 const files = ['controls', 'conformance', 'doctor', 'rings'];
@@ -22,7 +22,7 @@ export async function runInfiniband(env, total) {
 
 /** Runs the tests of some files in an emulated machine of this architecture. */
 async function runInGuest(environment, total, architecture, names, options = '') {
-  const reporter = '--reporter scripts/reporter.mjs --reporter-option account=/run/out';
+  const reporter = '--reporter scripts/test/reporter.mjs --reporter-option account=/run/out';
   const mocha = `code=0
 for file in ${names.join(' ')}; do
   node node_modules/mocha/bin/mocha.js --exit ${options} ${reporter}/$file test/dist-test/infiniband/$file.guest.js || code=1

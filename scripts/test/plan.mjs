@@ -1,7 +1,7 @@
 /** Turns the arguments of `npm test` into mocha processes. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
-import { root } from './ready.mjs';
+import { root } from '../build/ready.mjs';
 import { FIXED_PART, GROUPS } from './suites.mjs';
 
 /**

@@ -105,7 +105,7 @@ export const GROUPS = [
 
 const slow = ['simulation', 'e2e', 'interop', 'faults'];
 
-/** Names for several suites. `fixed` is {@link FIXED_PART}, and scripts/infiniband.mjs has `infiniband`. */
+/** Names for several suites. `fixed` is {@link FIXED_PART}, and scripts/test/infiniband.mjs has `infiniband`. */
 export const TIERS = {
   ci: ['lint', 'quick', 'fixed'],
   slow,

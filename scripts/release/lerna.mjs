@@ -6,9 +6,9 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { root, run } from './ready.mjs';
+import { run } from '../build/ready.mjs';
 
-const folder = join(root, 'scripts', 'lerna');
+const folder = join(import.meta.dirname, 'lerna');
 const lerna = join(folder, 'node_modules', 'lerna', 'dist', 'cli.js');
 
 // It would leave out the root, the peer dependencies and the manifests.

@@ -1,5 +1,5 @@
 /**
- * Prints the result of each test file as it ends, and writes all to the file of the option `account` for scripts/verdict.mjs.
+ * Prints the result of each test file as it ends, and writes all to the file of the option `account` for scripts/test/verdict.mjs.
  * It appends each failure and each complete test file to the file of the option `progress`: see test/support/progress.ts.
  */
 import { appendFileSync, writeFileSync } from 'node:fs';

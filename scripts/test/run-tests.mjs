@@ -3,14 +3,14 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runInfiniband } from './infiniband.mjs';
-import { mainRuntime, ownRuntime } from './main-runtime.mjs';
+import { mainRuntime, ownRuntime } from '../run/main-runtime.mjs';
 import { compiledOf, plan, projectOf } from './plan.mjs';
-import { build, buildOnly, install, root } from './ready.mjs';
-import { runProgram } from './run-program.mjs';
+import { build, buildOnly, install, root } from '../build/ready.mjs';
+import { runProgram } from '../run/run-program.mjs';
 import { Verdict } from './verdict.mjs';
 
 /**
- * @param {readonly string[]} targets `lint`, `infiniband`, and what scripts/plan.mjs takes
+ * @param {readonly string[]} targets `lint`, `infiniband`, and what scripts/test/plan.mjs takes
  * @param {string} [title] selects the tests whose titles contain it
  * @param {boolean} [resumes] keeps its progress, and continues that of an interrupted run
  * @returns {Promise<Verdict>}
@@ -68,9 +68,9 @@ async function runStages(targets, title, resumes, verdict) {
     throw new Error('No test has such a title.');
 }
 
-/** Adds what an interrupted run has found to the verdict. Its units are those of scripts/reporter.mjs. */
+/** Adds what an interrupted run has found to the verdict. Its units are those of scripts/test/reporter.mjs. */
 async function resume(targets, title, verdict) {
-  const { Progress } = await import('../test/support/dist/progress.js');
+  const { Progress } = await import('../../test/support/dist/progress.js');
   const progress = new Progress('tests', [targets, title, process.env.TEST_NODE, process.env.COTERIE_SEED]);
   if (progress.file === undefined) console.log('The tree is not clean, so this run cannot be resumed.');
   for (const { failed = [], ...account } of progress.earlier.values())
@@ -88,7 +88,7 @@ async function mocha({ suite, files }, title, { node, env, background, progress 
   progress?.checkTree();
   const folder = mkdtempSync(join(tmpdir(), 'coterie-test-'));
   const file = join(folder, 'account.json');
-  const script = (name) => join(root, 'scripts', name);
+  const script = (name) => join(import.meta.dirname, name);
   const code = await runProgram(
     [
       ...[node, join(root, 'node_modules', 'mocha', 'bin', 'mocha.js')],

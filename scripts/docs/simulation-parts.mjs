@@ -1,5 +1,5 @@
 /** The generated parts of docs/verification.md: the figures of the campaign in docs/simulation.json. */
-import { impossible, ringEvents, ringStates } from '../packages/testkit/dist/index.js';
+import { impossible, ringEvents, ringStates } from '../../packages/testkit/dist/index.js';
 import { fillIn } from './fill-in.mjs';
 
 /** @param results the file that `coterie sim --results` has written @param table prints a head and rows */

@@ -1,6 +1,6 @@
 /** `npm start` installs, builds, and starts a cluster. Arguments are passed to `coterie dev`. */
 import { readFileSync } from 'node:fs';
-import { readyToStart } from './ready.mjs';
+import { readyToStart } from '../build/ready.mjs';
 
 if (!(await readyToStart())) process.exit(1);
 
@@ -15,7 +15,7 @@ if (process.env.npm_lifecycle_event === undefined) clearInterval(watch);
 watch.unref();
 
 process.argv.splice(2, 0, 'dev');
-await import('../packages/cli/bin/coterie.js');
+await import('../../packages/cli/bin/coterie.js');
 
 /** The parent of a process; undefined if the process has ended or there is no /proc. */
 function parentOf(pid) {

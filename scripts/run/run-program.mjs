@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
-import { root } from './ready.mjs';
+import { root } from '../build/ready.mjs';
 
 /** Leaves a session about a third of a core on a saturated machine with two. */
 const BACKGROUND_NICE = 6;

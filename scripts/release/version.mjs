@@ -4,7 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { build, install } from './ready.mjs';
+import { build, install } from '../build/ready.mjs';
 
 const { npm_old_version: old, npm_new_version: version } = process.env;
 const UNRELEASED = '## [Unreleased]\n';

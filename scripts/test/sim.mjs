@@ -1,6 +1,6 @@
 /** `npm run sim -- OPTION...` is `coterie sim` with a results file of its own, so that the same command resumes a campaign. */
 import { rmSync } from 'node:fs';
-import { Progress } from '../test/support/dist/progress.js';
+import { Progress } from '../../test/support/dist/progress.js';
 
 /** Leaves room for any count below 2^32. */
 const MAX_FIRST_SEED = 2 ** 31;
@@ -34,4 +34,4 @@ if (progress?.file !== undefined) {
   });
 }
 process.argv.splice(2, Infinity, 'sim', ...args);
-await import('../packages/cli/bin/coterie.js');
+await import('../../packages/cli/bin/coterie.js');

@@ -1,6 +1,6 @@
-/** `node scripts/bench.mjs COMMAND...` builds the benchmarks, and runs a command in which `node` is the main runtime. */
+/** `node scripts/run/bench.mjs COMMAND...` builds the benchmarks, and runs a command in which `node` is the main runtime. */
 import { mainRuntime } from './main-runtime.mjs';
-import { ready } from './ready.mjs';
+import { ready } from '../build/ready.mjs';
 import { runProgram } from './run-program.mjs';
 
 const { env } = mainRuntime();

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { prune } from './prune.mjs';
 
-export const root = fileURLToPath(new URL('..', import.meta.url));
+export const root = fileURLToPath(new URL('../..', import.meta.url));
 const tsc = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
 
 /**
@@ -35,7 +35,7 @@ export async function buildOnly(...folders) {
 function bundle() {
   for (const path of projects())
     prune(join(root, path, read(join(path, 'tsconfig.json')).compilerOptions.outDir));
-  return step('Bundling', process.execPath, join(root, 'scripts', 'bundles.mjs'));
+  return step('Bundling', process.execPath, join(import.meta.dirname, 'bundles.mjs'));
 }
 
 /** Builds the packages for users, without a check of types. */
@@ -53,7 +53,7 @@ function pluginFolders() {
 }
 
 async function compile(...options) {
-  const schemas = join(root, 'scripts', 'schemas.mjs');
+  const schemas = join(import.meta.dirname, 'schemas.mjs');
   return (
     (await step('Building', process.execPath, tsc, ...options)) &&
     (await step('Compiling schemas', process.execPath, schemas))

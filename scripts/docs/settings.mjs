@@ -3,7 +3,7 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { coreSchemas } from '@coterie/config';
 
-const packages = join(import.meta.dirname, '..', 'packages');
+const packages = join(import.meta.dirname, '../..', 'packages');
 
 /**
  * Lists all sections, each before those within it. A section has its `path`, its `description` if it has one, and its
