@@ -1,9 +1,4 @@
-/**
- * What `import ... from 'coterie'` gives: the member and all clients. The SDK is `coterie/sdk`.
- *
- * The name of this folder's `outDir` is a message. After an installation from git without scripts, an import fails before any code
- * can run, and Node.js prints nothing of ours but that path.
- */
+/** What `import ... from 'coterie'` gives: the member and all clients. The SDK is `coterie/sdk`. */
 export * from '@coterie/engine-cfg/client';
 export * from '@coterie/engine-checkpoints/client';
 export * from '@coterie/engine-confdb/client';

@@ -116,7 +116,7 @@ await member.close();`,
       });
     for (const entry of ['coterie', 'coterie/sdk/define', 'coterie/remote'])
       await assert.rejects(user.type(project, `node -e 'import("${entry}")'`), {
-        stderr: /not built.*npx coterie/,
+        stderr: /ERR_MODULE_NOT_FOUND.*coterie\/dist\//,
       });
   });
 });
