@@ -2,7 +2,7 @@
  * What three members spend at rest and for one durable write over HTTP, beside etcd. Each product runs alone, in namespaces whose
  * packets and new threads are all its own and its client's.
  *
- * usage: npm run bench:cost [-- --seconds 10 --rate 20 --only Coterie --folder /var/tmp]
+ * usage: npm run bench -- cost [--seconds 10 --rate 20 --only Coterie --folder /var/tmp]
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';

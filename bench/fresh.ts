@@ -2,7 +2,7 @@
  * Measures the round trip of 64 bytes by the time since three daemons have formed their ring, at 2 and at 200 messages a second.
  * `--warm-up` adds a column whose ring has carried so many messages first, which shows what a warm-up could gain.
  *
- * usage: node bench/dist/fresh.js [--seconds 35] [--rates 2,200] [--warm-up 3000] [--before CHECKOUT]
+ * usage: npm run bench -- fresh [--seconds 35] [--rates 2,200] [--warm-up 3000] [--before CHECKOUT]
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,7 +2,7 @@
  * Durable writes and linearizable reads over HTTP, beside etcd's HTTP gateway, in turns on one machine. Then the same writers with and without live
  * queries of other rows, each on a connection of its own.
  *
- * usage: npm run bench:http [-- --seconds 3 --rounds 3 --writers 64 --watchers 10000 --folder /var/tmp]
+ * usage: npm run bench -- http [--seconds 3 --rounds 3 --writers 64 --watchers 10000 --folder /var/tmp]
  */
 import type { Socket } from 'node:net';
 import { cpus, loadavg } from 'node:os';

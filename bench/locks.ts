@@ -2,7 +2,7 @@
  * Locks of Coterie and of etcd, in turns on one machine: three nodes of each on 127.0.0.1, and a program on each node, all in this
  * process.
  *
- * usage: npm run bench:locks [-- --etcd /path/to/etcd --seconds 3 --rounds 3 --handovers 500]
+ * usage: npm run bench -- locks [--etcd /path/to/etcd --seconds 3 --rounds 3 --handovers 500]
  */
 import { cpus, release, tmpdir } from 'node:os';
 import { parseArgs } from 'node:util';

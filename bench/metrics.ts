@@ -1,7 +1,7 @@
 /*
  * What monitoring costs a daemon: three nodes on 127.0.0.1, of which node 1 answers a scrape a second in half of the time.
  *
- * usage: node bench/dist/metrics.js [--seconds 20 --rounds 3]
+ * usage: npm run bench -- metrics [--seconds 20 --rounds 3]
  */
 import { type ChildProcess } from 'node:child_process';
 import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';

@@ -2,7 +2,7 @@
  * Reads and durable transfers beside Redis and PostgreSQL, each with three copies of the accounts on this machine. The products take
  * turns for each row of the result.
  *
- * usage: npm run bench:reads [-- --seconds 1 --rounds 3 --accounts 100000 --only transfer --folder /var/tmp]
+ * usage: npm run bench -- reads [--seconds 1 --rounds 3 --accounts 100000 --only transfer --folder /var/tmp]
  */
 import { cpus, loadavg } from 'node:os';
 import { setImmediate } from 'node:timers/promises';

@@ -2,7 +2,7 @@
  * What sealing and opening packets with aes256 and sha256 costs, in seconds of processor time for each GB: Coterie's
  * addon, and libknet, whose runs with and without a cipher are compared. Needs root and Debian's libknet-dev and gcc.
  *
- * usage: npm run bench:sealing [-- SECONDS]
+ * usage: npm run bench -- sealing [SECONDS]
  */
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';

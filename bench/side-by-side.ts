@@ -125,10 +125,10 @@ if (!quick) {
   const some = parts === PARTS ? [] : [...parts, ...other];
   const file = join(
     root,
-    'bench/results',
+    'build/bench',
     `${[new Date().toISOString().slice(0, 10), ...some].join('-')}.json`,
   );
-  mkdirSync(join(root, 'bench/results'), { recursive: true });
+  mkdirSync(join(root, 'build/bench'), { recursive: true });
   writeFileSync(file, `${JSON.stringify(figures, null, 1)}\n`);
   print(`\nwritten to ${file}`);
 }

@@ -2,7 +2,7 @@
  * Measures what a node behind 10 Mbit/s receives while another one sends as fast as it can. The link is the bottleneck, so both
  * rings run at the same time.
  *
- * usage: node bench/dist/slow-link.js [--queues 50,100,400] [--node 3] [--seconds 8]
+ * usage: npm run bench -- slow-link [--queues 50,100,400] [--node 3] [--seconds 8]
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,7 +2,7 @@
  * Measures the CPU time of all threads until a daemon is ready, for a program that joins and leaves as a member, and for
  * `coterie status`. Each node is alone on its ring. The checkouts take turns, and the first round only fills caches.
  *
- * usage: node bench/dist/start.js [--before CHECKOUT] [--rounds 9]
+ * usage: npm run bench -- start [--before CHECKOUT] [--rounds 9]
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,7 +1,15 @@
-/** `node scripts/run/bench.mjs COMMAND...` builds the benchmarks, and runs a command in which `node` is the main runtime. */
-import { mainRuntime } from './main-runtime.mjs';
-import { ready } from '../build/ready.mjs';
-import { runProgram } from './run-program.mjs';
+/** `npm run bench -- [NAME] [OPTION...]` runs one of the benchmarks that bench/README.md describes. */
+import { runNamed } from './run-named.mjs';
 
-const { env } = mainRuntime();
-process.exitCode = (await ready('bench')) ? await runProgram(process.argv.slice(2), { env }) : 1;
+const program = (name) => ['node', `bench/dist/${name}.js`];
+const PLAIN = [
+  ...['side-by-side', 'checkpoints', 'conditions', 'define', 'durable', 'fresh', 'http', 'locks', 'member'],
+  ...['metrics', 'reads', 'sealing', 'slow-link', 'start', 'transactions'],
+];
+
+process.exitCode = await runNamed({
+  ...Object.fromEntries(PLAIN.map((name) => [name, program(name)])),
+  // It counts the packets and threads of its namespaces.
+  cost: ['unshare', '--map-root-user', '--net', '--pid', '--fork', '--mount-proc', ...program('cost')],
+  infiniband: ['test/infiniband/run', 'node', 'test/dist-test/infiniband/side-by-side.js'],
+});

@@ -5,7 +5,6 @@ import { serviceBugs } from './bugs/service.js';
 import { stabilityBugs } from './bugs/stability.js';
 import { knetBugs } from './knet/bugs.js';
 import { readFound } from './knet/found.js';
-import { operatorMutation } from './operator-mutation.js';
 
 type Table = (head: readonly string[], rows: readonly (readonly string[])[]) => string;
 
@@ -14,8 +13,8 @@ export function plantedBugsPage(table: Table): string {
   return `# Planted bugs
 
 Generated from \`test/planted\`. A planted bug is a change that only a test process sees: it shows that the tests would notice the
-bug. Those that corosync had are in [known bugs](../known-bugs/README.md). Below are those of safe delivery, of leases, of replication, of the service layer and of the transport knet, and how many changes of
-single operators the tests of the protocol notice.
+bug. Those that corosync had are in [known bugs](../known-bugs/README.md). Below are those of safe delivery, of leases, of replication, of the service layer and of the transport knet, and how to find
+changes of single operators that the tests of the protocol miss.
 
 ## In safe delivery
 
@@ -49,8 +48,7 @@ ${table(['Bug', 'What is wrong', 'Property that does not hold', 'Seed'], knetRow
 \`npm run stryker -- --mutate FILE[:FROM-TO]\` changes the operators of a built file of \`packages/totem\` one by one, and runs the
 quick tests of the package until one fails (StrykerJS 9.6; later versions need Node.js 22). A change that no test notices either
 costs only time, or has no effect outside, or is left to the slower tests, or needs a new test.
-
-${table(['Where', 'Changes', 'Not noticed', 'Noticed'], operatorRows())}`;
+`;
 }
 
 function rowsOf(bugs: readonly PlantedBug[]): string[][] {
@@ -62,12 +60,5 @@ function knetRows(): string[][] {
   return knetBugs.map(({ name, what }) => {
     const { property = 'none', seed = '' } = found[name] ?? {};
     return [`\`${name}\``, what, property, `${seed}`].map((cell) => cell.replaceAll('|', '\\|'));
-  });
-}
-
-function operatorRows(): string[][] {
-  return operatorMutation.map(([where, changes, unnoticed]) => {
-    const share = `${((100 * (changes - unnoticed)) / changes).toFixed(1)} %`;
-    return [where, `${changes}`, `${unnoticed}`, share];
   });
 }

@@ -1,0 +1,7 @@
+/** `npm run soak -- [infiniband] [OPTION...]` watches the resources of nodes under load: see test/soak/README.md. */
+import { runNamed } from './run-named.mjs';
+
+process.exitCode = await runNamed({
+  cluster: ['node', 'test/dist-test/soak/main.js'],
+  infiniband: ['test/infiniband/run', 'node', 'test/dist-test/infiniband/soak.js'],
+});
