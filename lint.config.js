@@ -4,13 +4,17 @@ import { defineConfig } from 'oxlint';
 
 /** What the sources of a package may import of ours: the arrows of docs/architecture.md, which only run downwards. */
 const arrows = {
-  sdk: [],
-  totem: ['sdk'],
-  config: ['sdk', 'totem'],
-  observe: ['sdk', 'totem', 'config'],
-  platform: ['sdk', 'totem', 'config', 'observe'],
-  core: ['sdk', 'totem', 'config', 'observe', 'platform'],
+  contract: [],
+  define: ['contract'],
+  sdk: ['contract', 'define'],
+  totem: ['contract'],
+  config: ['contract', 'totem'],
+  observe: ['contract', 'totem', 'config'],
+  platform: ['contract', 'totem', 'config', 'observe'],
+  core: ['contract', 'totem', 'config', 'observe', 'platform'],
   testkit: [
+    'contract',
+    'define',
     'sdk',
     'totem',
     'config',
@@ -39,20 +43,14 @@ const plugins = /^(\{engine,ipc,store\}-\*|transport-\*|metrics)$/;
 
 /** A plugin of ours can do only what anybody's can. */
 const noInternal = {
-  regex: '^@coterie/sdk/internal$',
+  regex: '^@coterie/(?:sdk|contract)/internal$',
   message: 'Plugins use the public entry points of the SDK.',
 };
 /** Libraries for plugins and programs, which are held to the same rule. */
-const unprivileged = ['http', 'udp-sockets'];
+const unprivileged = ['define', 'http', 'udp-sockets'];
 
-/** The folders of the SDK above its contract, and which of the others each may import. All other files are the contract. */
-const sdkLayers = {
-  client: [],
-  replication: [],
-  define: ['client', 'replication'],
-  history: [],
-  'transport-parts': [],
-};
+/** The libraries of `contract`. Each imports only the other folders, which say what a plugin is and what it gets. */
+const contractLibraries = ['client', 'replication', 'history', 'transport-parts'];
 /** The folders of `define`, and which of the others each may import. The first three run anywhere, and only `ring` in the ring's thread. */
 const sharedByAll = ['wire', 'storage', 'definition'];
 const defineLayers = {
@@ -65,21 +63,20 @@ const defineLayers = {
   ring: [...sharedByAll, 'handlers', 'client', 'workers'],
 };
 /** These gather the exports of several layers. */
-const sdkEntryPoints = 'packages/sdk/src/{index,internal}.ts';
+const contractEntryPoints = 'packages/contract/src/{index,host,internal}.ts';
 
-function onlyLayers(allowed) {
-  const refused = Object.keys(sdkLayers).filter((layer) => !allowed.includes(layer));
+function noOtherLibrary(own) {
+  const refused = contractLibraries.filter((library) => library !== own);
   return {
-    regex: `^(?:\\.\\.?/)+(?:(?:${refused.join('|')})/|(?:index|internal)\\.js$)`,
-    message: `This layer of the SDK may import only ${['the contract', ...allowed].join(', ')}, and no entry point.`,
+    regex: `^(?:\\.\\.?/)+(?:(?:${refused.join('|')})/|(?:index|host|internal)\\.js$)`,
+    message: 'This folder of the contract may import no other library of it, and no entry point.',
   };
 }
 
-/** The folder `client` is exempt, because the SDK has another one of that name. */
 function onlyDefineLayers(allowed) {
-  const refused = Object.keys(defineLayers).filter((layer) => ![...allowed, 'client'].includes(layer));
+  const refused = Object.keys(defineLayers).filter((layer) => !allowed.includes(layer));
   return {
-    regex: `^(?:\\.\\./)+(?:define-engine\\.js$|(?:${refused.join('|')})/)`,
+    regex: `^(?:\\.\\./)+(?:(?:define-engine|internal)\\.js$|(?:${refused.join('|')})/)`,
     message: `This folder of define may import only ${allowed.join(', ')}.`,
   };
 }
@@ -216,7 +213,7 @@ export default defineConfig({
       rules: { 'import/no-cycle': ['error', { ignoreTypes: true }] },
     },
     {
-      files: ['packages/{sdk,core,platform}/src/**/*.ts'],
+      files: ['packages/{contract,define,core,platform}/src/**/*.ts'],
       rules: { 'import/no-cycle': ['error', { ignoreTypes: false }] },
     },
     {
@@ -250,20 +247,20 @@ export default defineConfig({
       ),
     })),
     {
-      files: ['packages/sdk/src/**/*.ts'],
-      excludeFiles: [sdkEntryPoints],
-      rules: imports(outsideOwnPackage, onlyOurs(arrows.sdk), onlyLayers([])),
+      files: ['packages/contract/src/**/*.ts'],
+      excludeFiles: [contractEntryPoints],
+      rules: imports(outsideOwnPackage, onlyOurs(arrows.contract), noOtherLibrary()),
     },
-    ...Object.entries(sdkLayers).map(([layer, allowed]) => ({
-      files: [`packages/sdk/src/${layer}/**/*.ts`],
-      rules: imports(outsideOwnPackage, onlyOurs(arrows.sdk), onlyLayers([layer, ...allowed])),
+    ...contractLibraries.map((library) => ({
+      files: [`packages/contract/src/${library}/**/*.ts`],
+      rules: imports(outsideOwnPackage, onlyOurs(arrows.contract), noOtherLibrary(library)),
     })),
     ...Object.entries(defineLayers).map(([layer, allowed]) => ({
-      files: [`packages/sdk/src/define/${layer}/**/*.ts`],
+      files: [`packages/define/src/${layer}/**/*.ts`],
       rules: imports(
         outsideOwnPackage,
-        onlyOurs(arrows.sdk),
-        onlyLayers(['define', ...sdkLayers.define]),
+        onlyOurs(arrows.define),
+        noInternal,
         onlyDefineLayers([layer, ...allowed]),
       ),
     })),

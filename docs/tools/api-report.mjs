@@ -17,6 +17,9 @@ const surface = [
   [/^engine-/, /^\.\/(client|objects)$/],
 ];
 
+/** The packages whose declarations the SDK exports as its own. */
+const PARTS_OF_SDK = ['contract', 'define'];
+
 /** The text of each report, by path. */
 export function apiReports() {
   const packages = readdirSync(join(root, 'packages')).sort().flatMap(publicPackage);
@@ -42,10 +45,13 @@ function publicPackage(folder) {
     .map(([point, { types }]) => ({ name: join(name, point), file: join(directory, types) }));
   const missing = chosen.find(({ file }) => !existsSync(file));
   if (missing !== undefined) throw new Error(`${missing.file} is not built`);
-  return chosen.length === 0 ? [] : [{ folder, name, directory, points: chosen }];
+  const directories = (folder === 'sdk' ? PARTS_OF_SDK : [folder]).map((each) =>
+    join(root, 'packages', each),
+  );
+  return chosen.length === 0 ? [] : [{ folder, name, directories, points: chosen }];
 }
 
-function report(program, { name, directory, points }) {
+function report(program, { name, directories, points }) {
   const checker = program.getTypeChecker();
   const modules = points.map(({ name, file }) => {
     const module = checker.getSymbolAtLocation(program.getSourceFile(file));
@@ -54,7 +60,7 @@ function report(program, { name, directory, points }) {
   const everything = modules.flatMap(({ exported }) => exported.map((symbol) => resolved(checker, symbol)));
   const shown = new Set(everything);
   const sections = modules.map(
-    ({ name, exported }) => `## ${name}\n\n${moduleReport(checker, directory, exported, shown)}`,
+    ({ name, exported }) => `## ${name}\n\n${moduleReport(checker, directories, exported, shown)}`,
   );
   return `# What ${name} exports
 
@@ -65,13 +71,13 @@ ${sections.join('\n')}`;
 }
 
 /** @param shown the names that are in the report, or will be */
-function moduleReport(checker, directory, exported, shown) {
+function moduleReport(checker, directories, exported, shown) {
   const reached = [];
   const print = (symbol) => {
     const own = resolved(checker, symbol).declarations.filter((declaration) =>
-      inside(directory, declaration),
+      inside(directories, declaration),
     );
-    for (const declaration of own) follow(checker, declaration, directory, shown, reached);
+    for (const declaration of own) follow(checker, declaration, directories, shown, reached);
     if (own.length === 0) return `// ${symbol.name}: ${origin(resolved(checker, symbol))}\n`;
     return own.map((declaration) => `${text(declaration)}\n`).join('');
   };
@@ -88,7 +94,7 @@ function moduleReport(checker, directory, exported, shown) {
 }
 
 /** Adds the declarations of the same package that a declaration refers to and that are not in the report yet. */
-function follow(checker, declaration, directory, shown, reached) {
+function follow(checker, declaration, directories, shown, reached) {
   const visit = (node) => {
     if (isHidden(node)) return;
     if (ts.isIdentifier(node)) {
@@ -97,7 +103,7 @@ function follow(checker, declaration, directory, shown, reached) {
       const first = symbol?.declarations?.[0];
       // The symbol of `import * as name` is declared by a source file, which has no parent.
       const topLevel = first?.parent !== undefined && ts.isSourceFile(statementOf(first).parent);
-      if (topLevel && isNamed(first) && inside(directory, first) && !shown.has(symbol)) {
+      if (topLevel && isNamed(first) && inside(directories, first) && !shown.has(symbol)) {
         shown.add(symbol);
         reached.push(symbol);
       }
@@ -156,8 +162,9 @@ function resolved(checker, symbol) {
   return (symbol.flags & ts.SymbolFlags.Alias) === 0 ? symbol : checker.getAliasedSymbol(symbol);
 }
 
-function inside(directory, declaration) {
-  return declaration.getSourceFile().fileName.startsWith(join(directory, 'dist') + sep);
+function inside(directories, declaration) {
+  const { fileName } = declaration.getSourceFile();
+  return directories.some((directory) => fileName.startsWith(join(directory, 'dist') + sep));
 }
 
 /** The package that a symbol comes from. */

@@ -14,14 +14,14 @@ const sources = packages.flatMap((folder) =>
 );
 const changed = [import.meta.filename, join(root, 'node_modules/.package-lock.json'), ...sources].map(timeOf);
 /** It is written last. */
-const ofSdk = join(root, 'packages/sdk/dist/validators.cjs');
+const ofContract = join(root, 'packages/contract/dist/validators.cjs');
 
-if (timeOf(ofSdk) < Math.max(...changed)) {
-  rmSync(ofSdk, { force: true });
+if (timeOf(ofContract) < Math.max(...changed)) {
+  rmSync(ofContract, { force: true });
   for (const folder of packages) rmSync(join(folder, 'dist/validators.cjs'), { force: true });
   await useSchemas();
-  const { [ofSdk]: last, ...others } = await compile();
-  for (const [file, code] of [...Object.entries(others), [ofSdk, last]]) {
+  const { [ofContract]: last, ...others } = await compile();
+  for (const [file, code] of [...Object.entries(others), [ofContract, last]]) {
     writeFileSync(`${file}.${process.pid}`, code);
     renameSync(`${file}.${process.pid}`, file);
   }
@@ -44,7 +44,7 @@ async function useSchemas() {
 async function compile() {
   const { _ } = await import('ajv/dist/2020.js');
   const { default: standaloneCode } = await import('ajv/dist/standalone/index.js');
-  const { createAjv, notPrecompiled } = await import('@coterie/sdk/internal');
+  const { createAjv, notPrecompiled } = await import('@coterie/contract/internal');
   const files = {};
   for (const [key, { file, schema, options }] of notPrecompiled) {
     const ajv = createAjv({ ...options, validateSchema: false, code: { source: true, formats: _`formats` } });

@@ -37,10 +37,8 @@ export function pages() {
 export async function allErrors() {
   const tables = [errors];
   for (const name of readdirSync(join(root, 'packages')).sort()) {
-    for (const folder of name === 'sdk' ? ['define', 'ports'] : ['']) {
-      const own = join(root, 'packages', name, 'dist', folder, 'errors.js');
-      if (existsSync(own)) tables.push((await import(pathToFileURL(own).href)).errors);
-    }
+    const own = join(root, 'packages', name, 'dist', name === 'contract' ? 'ports' : '', 'errors.js');
+    if (existsSync(own)) tables.push((await import(pathToFileURL(own).href)).errors);
   }
   return Object.assign({}, ...tables);
 }

@@ -55,7 +55,7 @@ export const FIXED_PART = [
   { path: 'test/packaging/platforms.test.ts' },
   { path: 'test/packaging/prebuilds.test.ts' },
   { path: 'packages/testkit/test/simulation/cluster-map.test.ts' },
-  { path: 'packages/testkit/test/simulation/tables-deploy.test.ts' },
+  { path: 'packages/define/test/simulation/tables-deploy.test.ts' },
   { path: 'packages/testkit/test/simulation/strategies.test.ts' },
   { path: 'packages/transport-ib/test/simulation/ownership.test.ts' },
   { path: 'packages/cli/test/processes/commands.test.ts' },

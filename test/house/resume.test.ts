@@ -110,7 +110,12 @@ describeWith([program('git')], 'An interrupted run', () => {
 
   for (const signal of ['SIGINT', 'SIGKILL'] as const)
     it(`of tests keeps the complete files and the real failures after ${signal}`, async () => {
-      const reporter = ['-R', join(root, 'scripts/test/reporter.mjs'), '-O', 'account=account,progress=progress'];
+      const reporter = [
+        '-R',
+        join(root, 'scripts/test/reporter.mjs'),
+        '-O',
+        'account=account,progress=progress',
+      ];
       await run(signal, [
         join(root, 'node_modules/mocha/bin/mocha.js'),
         '-t',

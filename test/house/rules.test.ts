@@ -11,6 +11,14 @@ type Case = readonly [folder: string, source: string, rule?: string];
 const imports = 'eslint(no-restricted-imports)';
 const refused: readonly (readonly [name: string, module: string])[] = [
   ['sdk', '@coterie/totem'],
+  ['contract', '@coterie/define'],
+  ['contract', '@coterie/sdk'],
+  ['define', '@coterie/sdk'],
+  ['define', '@coterie/contract/internal'],
+  ['define', '../../contract/src/ring.js'],
+  ['core', '@coterie/define'],
+  ['core', '@coterie/sdk/define'],
+  ['engine-cpg', '@coterie/contract'],
   ['totem', '@coterie/core'],
   ['totem', '@coterie/engine-cpg'],
   ['config', '@coterie/core'],
@@ -21,7 +29,7 @@ const refused: readonly (readonly [name: string, module: string])[] = [
   ['engine-cpg', '@coterie/core'],
   ['engine-cpg', '@coterie/engine-quorum'],
   ['transport-udp', '@coterie/totem'],
-  ['totem', '../../sdk/src/ring.js'],
+  ['totem', '../../contract/src/ring.js'],
   ['metrics', '@coterie/core'],
   ['metrics', 'node:http'],
   ['engine-cpg', 'http'],
@@ -32,9 +40,10 @@ const refused: readonly (readonly [name: string, module: string])[] = [
   ['cli', '@coterie/engine-locks/client'],
 ];
 const allowed: readonly (readonly [name: string, module: string])[] = [
-  ['totem', '@coterie/sdk'],
+  ['define', '@coterie/contract/host'],
+  ['totem', '@coterie/contract'],
   ['core', '@coterie/totem'],
-  ['core', '@coterie/sdk'],
+  ['core', '@coterie/contract'],
   ['core', 'node:path'],
   ['engine-cpg', '@coterie/sdk'],
   ['engine-cpg', '@coterie/sdk/store'],
@@ -55,15 +64,19 @@ const impure: readonly (readonly [source: string, rule: string])[] = [
 ];
 /** A folder of the SDK's sources, what it may import, and what it may not. */
 const layers: readonly (readonly [folder: string, allowed: string[], refused: string[]])[] = [
-  ['.', ['./ports/a'], ['./client/a', './replication/a', './define/a', './index']],
-  ['ports', ['../codec/a'], ['../client/a', '../replication/a', '../history/a', '../transport-parts/a']],
-  ['client', ['../ports/a'], ['../replication/a', '../define/a', '../index']],
-  ['replication', ['../ports/a'], ['../client/a', '../define/a', '../internal']],
-  ['define/ring', ['../../client/a', '../../replication/a', '../workers/a'], ['../../history/a']],
-  ['define/client', ['../handlers/a', '../wire/a'], ['../ring/a', '../define-engine']],
-  ['define/workers', ['../handlers/a'], ['../ring/a']],
-  ['define/handlers', ['../storage/a'], ['../ring/a', '../workers/a']],
-  ['define/storage', ['../wire/a'], ['../definition/a', '../handlers/a']],
+  ['contract/src', ['./ports/a'], ['./client/a', './replication/a', './host', './index']],
+  [
+    'contract/src/ports',
+    ['../codec/a'],
+    ['../client/a', '../replication/a', '../history/a', '../transport-parts/a'],
+  ],
+  ['contract/src/client', ['../ports/a'], ['../replication/a', '../host', '../index']],
+  ['contract/src/replication', ['../ports/a'], ['../client/a', '../history/a', '../internal']],
+  ['define/src/ring', ['../client/a', '../handlers/a', '../workers/a'], ['../internal']],
+  ['define/src/client', ['../handlers/a', '../wire/a'], ['../ring/a', '../define-engine']],
+  ['define/src/workers', ['../handlers/a'], ['../ring/a']],
+  ['define/src/handlers', ['../storage/a'], ['../ring/a', '../workers/a', '../client/a']],
+  ['define/src/storage', ['../wire/a'], ['../definition/a', '../handlers/a']],
 ];
 const unprivileged = [
   ...['engine-cfg', 'store-leveldb', 'transport-udp', 'ipc-qb', 'metrics', 'http', 'udp-sockets'].map(
@@ -74,13 +87,13 @@ const unprivileged = [
 ];
 const cases: readonly Case[] = [
   ...layers.flatMap(([folder, allowed, refused]) => [
-    ...allowed.map((file): Case => [join('packages/sdk/src', folder), `import '${file}.js';`]),
-    ...refused.map((file): Case => [join('packages/sdk/src', folder), `import '${file}.js';`, imports]),
+    ...allowed.map((file): Case => [join('packages', folder), `import '${file}.js';`]),
+    ...refused.map((file): Case => [join('packages', folder), `import '${file}.js';`, imports]),
   ]),
-  ['packages/sdk/src/ports', "export type { A } from '../define/a.js';", imports],
-  ['packages/sdk/src/client', "import '@coterie/sdk/define';", imports],
+  ['packages/contract/src/ports', "export type { A } from '../client/a.js';", imports],
+  ['packages/contract/src/client', "import '@coterie/sdk/define';", imports],
   ...unprivileged.map((folder): Case => [folder, "import '@coterie/sdk/internal';", imports]),
-  ['packages/core/src', "import '@coterie/sdk/internal';"],
+  ['packages/core/src', "import '@coterie/contract/internal';"],
   ...refused.map(([name, module]): Case => [`packages/${name}/src`, `import '${module}';`, imports]),
   ...allowed.map(([name, module]): Case => [`packages/${name}/src`, `import '${module}';`]),
   ...['totem', 'config', 'core'].flatMap((name) =>
@@ -91,9 +104,9 @@ const cases: readonly Case[] = [
   ['packages/core/src/adapters', "import 'node:fs';"],
   ['packages/core/src/adapters', "import '@coterie/platform';"],
   ['test/interop', 'export const deadline = Date.now() + 1000;', 'eslint(no-restricted-properties)'],
-  ['packages/sdk/src', 'const work = async () => {}; work();', 'typescript(no-floating-promises)'],
-  ['packages/sdk/src', 'export const ids = [10, 9].sort();', 'typescript(require-array-sort-compare)'],
-  ['packages/sdk/src', 'export const all: any = 1;', 'typescript(no-explicit-any)'],
+  ['packages/contract/src', 'const work = async () => {}; work();', 'typescript(no-floating-promises)'],
+  ['packages/contract/src', 'export const ids = [10, 9].sort();', 'typescript(require-array-sort-compare)'],
+  ['packages/contract/src', 'export const all: any = 1;', 'typescript(no-explicit-any)'],
 ];
 
 const cycles = [

@@ -40,6 +40,24 @@ describe('The repository', function () {
     assert.deepEqual(forgotten, []);
   });
 
+  it('has no packages that depend on each other, directly or through others', () => {
+    type Manifest = { name: string } & Record<string, object>;
+    const needs = new Map(
+      files(/^packages\/[^/]+\/package\.json$/).map((path) => {
+        const json = JSON.parse(text(path)) as Manifest;
+        const lists = Object.keys(json).filter((key) => /^(dev|peer|optional)?dependencies$/i.test(key));
+        return [json.name, lists.flatMap((key) => Object.keys(json[key]!))];
+      }),
+    );
+    const inCycle = [...needs.keys()].filter((name) => {
+      const reached = new Set(needs.get(name));
+      for (const other of reached) needs.get(other)?.forEach((next) => reached.add(next));
+      return reached.has(name);
+    });
+    assert.deepEqual(needs.get('@coterie/sdk'), ['@coterie/contract', '@coterie/define']);
+    assert.deepEqual(inCycle, []);
+  });
+
   it('explains every error code that the sources use', async () => {
     const { allErrors } = await pagesScript();
     assert.deepEqual(difference(codesInUse(), Object.keys(await allErrors())), []);

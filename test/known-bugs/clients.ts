@@ -17,7 +17,7 @@ export const rows: readonly KnownBug[] = [
         finds: ['h2-size-believed'],
       },
       {
-        file: 'packages/sdk/test/frame-reader.test.ts',
+        file: 'packages/contract/test/frame-reader.test.ts',
         test: 'stops for good at a frame of 101 bytes',
         property: 'An impossible frame ends the connection.',
         finds: ['h2-frame-of-any-size'],

@@ -1,5 +1,5 @@
 /*
- * The rules of packages/sdk/src/replication/epoch-decision.ts. epochs.pml searches all of their states, and traces.test.ts
+ * The rules of packages/contract/src/replication/epoch-decision.ts. epochs.pml searches all of their states, and traces.test.ts
  * holds the decisions of the TypeScript against them. Sets of nodes are bit masks.
  */
 #define ALL ((1 << N) - 1)

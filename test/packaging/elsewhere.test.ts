@@ -40,7 +40,7 @@ describe('A user without privileges, with a clone and without a registry that ha
   });
 
   it('sees a cluster after npm start, which leaves the check of types to the next build', async () => {
-    const wrong = join(clone, 'packages/sdk/src/wrong.ts');
+    const wrong = join(clone, 'packages/contract/src/wrong.ts');
     writeFileSync(wrong, "export const wrong: number = 'text';\n");
     assert.match(await user.type(clone, 'npm start -- --exit-after-demo'), SHOWN);
     await assert.rejects(user.type(clone, 'npx tsc -b packages/sdk'), { stdout: /wrong\.ts.*TS2322/ });

@@ -1,4 +1,4 @@
-import type { AgreedSettings } from '@coterie/sdk';
+import type { AgreedSettings } from '@coterie/contract';
 import { canonicalAddress, parseAddress } from './address.js';
 import type { Configuration } from './configuration.js';
 

@@ -1,5 +1,5 @@
-import type { DeclaredSettings, TotemTransportSettings } from '@coterie/sdk';
-import type { TransportCapabilities, TransportKeys } from '@coterie/sdk/manifest';
+import type { DeclaredSettings, TotemTransportSettings } from '@coterie/contract';
+import type { TransportCapabilities, TransportKeys } from '@coterie/contract/manifest';
 import { DEFAULT_TRANSPORT, undeclared } from './compatibility.js';
 import type { LoadInput } from './configuration.js';
 import { valueOf, type Section } from './corosync-conf.js';

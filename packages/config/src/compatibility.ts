@@ -9,8 +9,8 @@ import {
   type KnetLinkSettings,
   type KnetSettings,
   type TotemTransportSettings,
-} from '@coterie/sdk';
-import type { TransportCapabilities, TransportKeys } from '@coterie/sdk/manifest';
+} from '@coterie/contract';
+import type { TransportCapabilities, TransportKeys } from '@coterie/contract/manifest';
 
 /** What corosync takes if `totem.transport` is missing. */
 export const DEFAULT_TRANSPORT = 'knet';

@@ -1,5 +1,5 @@
-import type { ConfiguredNode, DatabaseValue, TotemTransportSettings } from '@coterie/sdk';
-import type { TransportCapabilities } from '@coterie/sdk/manifest';
+import type { ConfiguredNode, DatabaseValue, TotemTransportSettings } from '@coterie/contract';
+import type { TransportCapabilities } from '@coterie/contract/manifest';
 import type { TotemSettings } from '@coterie/totem';
 import type { SharedKey } from './shared-key.js';
 

@@ -1,4 +1,4 @@
-import { parseConf, type ConfSection } from '@coterie/sdk';
+import { parseConf, type ConfSection } from '@coterie/contract';
 import type { Source } from './configuration.js';
 import { Problems } from './problems.js';
 
@@ -7,7 +7,7 @@ export {
   confValue as valueOf,
   type ConfEntry as Entry,
   type ConfSection as Section,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 
 /** Runs the SDK's parser, and gives its problems their file and their codes. */
 export function parseCorosyncConf(source: Source): { root: ConfSection; problems: Problems } {

@@ -1,4 +1,4 @@
-import type { Encryption } from '@coterie/sdk';
+import type { Encryption } from '@coterie/contract';
 import type { TotemSection } from './totem-section.js';
 
 /** The settings that decide how packets are protected. */

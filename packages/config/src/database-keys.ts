@@ -1,5 +1,5 @@
-import { ValueType, value, type DatabaseValue } from '@coterie/sdk';
-import { integerRange } from '@coterie/sdk/internal';
+import { ValueType, value, type DatabaseValue } from '@coterie/contract';
+import { integerRange } from '@coterie/contract/internal';
 import type { Host, SectionSchema } from './configuration.js';
 import { sectionsOf, valueOf, type Entry, type Section } from './corosync-conf.js';
 import type { Problems } from './problems.js';

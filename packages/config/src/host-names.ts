@@ -1,5 +1,5 @@
-import type { TotemTransportSettings } from '@coterie/sdk';
-import type { TransportCapabilities } from '@coterie/sdk/manifest';
+import type { TotemTransportSettings } from '@coterie/contract';
+import type { TransportCapabilities } from '@coterie/contract/manifest';
 import { isHostName, parseAddress } from './address.js';
 import type { Host } from './configuration.js';
 import { loopbackNames } from './loopback-names.js';

@@ -1,4 +1,4 @@
-import type { Manifest } from '@coterie/sdk/manifest';
+import type { Manifest } from '@coterie/contract/manifest';
 import type { LoadInput, SectionSchema } from './configuration.js';
 
 /** The installed plugins. None of their code has run. */

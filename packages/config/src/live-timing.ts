@@ -1,4 +1,4 @@
-import type { Database, Logger } from '@coterie/sdk';
+import type { Database, Logger } from '@coterie/contract';
 import type { Configuration } from './configuration.js';
 import { retune } from './runtime-keys.js';
 

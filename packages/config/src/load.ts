@@ -1,4 +1,4 @@
-import { value, type DatabaseValue, type TotemTransportSettings } from '@coterie/sdk';
+import { value, type DatabaseValue, type TotemTransportSettings } from '@coterie/contract';
 import { isHost } from './address.js';
 import { chosenTransport, type ChosenTransport } from './capabilities.js';
 import { hasCorosyncKeys, LENIENT_SECTIONS } from './compatibility.js';

@@ -1,4 +1,4 @@
-import type { DatabaseValue } from '@coterie/sdk';
+import type { DatabaseValue } from '@coterie/contract';
 import type { LoggingSettings, LogLevel, SubsystemLogging } from './configuration.js';
 
 type Keys = ReadonlyMap<string, DatabaseValue>;

@@ -1,4 +1,4 @@
-import type { ConfiguredNode } from '@coterie/sdk';
+import type { ConfiguredNode } from '@coterie/contract';
 import { canonicalAddress, isHostName, parseAddress } from './address.js';
 import { shown } from './text.js';
 

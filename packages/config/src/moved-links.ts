@@ -1,4 +1,4 @@
-import type { MemberLink } from '@coterie/sdk';
+import type { MemberLink } from '@coterie/contract';
 import type { Configuration, NodeSettings } from './configuration.js';
 import type { Problems } from './problems.js';
 

@@ -1,5 +1,5 @@
-import type { TotemTransportSettings } from '@coterie/sdk';
-import { automaticGroup } from '@coterie/sdk/transport';
+import type { TotemTransportSettings } from '@coterie/contract';
+import { automaticGroup } from '@coterie/contract/transport';
 import { parseAddress } from './address.js';
 import type { NodeSettings } from './configuration.js';
 import type { Interpreted } from './interpret.js';

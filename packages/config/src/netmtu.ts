@@ -1,5 +1,5 @@
-import { value } from '@coterie/sdk';
-import type { TransportCapabilities } from '@coterie/sdk/manifest';
+import { value } from '@coterie/contract';
+import type { TransportCapabilities } from '@coterie/contract/manifest';
 import type { Configuration } from './configuration.js';
 import { cryptoOf } from './crypto.js';
 import type { Interpreted } from './interpret.js';

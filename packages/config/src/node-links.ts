@@ -1,4 +1,4 @@
-import type { TotemTransportSettings } from '@coterie/sdk';
+import type { TotemTransportSettings } from '@coterie/contract';
 import { parseAddress } from './address.js';
 import type { ChosenTransport } from './capabilities.js';
 import type { ListedNode } from './nodes.js';

@@ -1,4 +1,4 @@
-import type { MemberLink } from '@coterie/sdk';
+import type { MemberLink } from '@coterie/contract';
 import { canonicalAddress, parseAddress } from './address.js';
 import type { ChosenTransport } from './capabilities.js';
 import type { Host, NodeSettings } from './configuration.js';

@@ -1,4 +1,4 @@
-import type { ErrorCode } from '@coterie/sdk';
+import type { ErrorCode } from '@coterie/contract';
 import './errors.js';
 import type { Problem } from './configuration.js';
 

@@ -1,4 +1,4 @@
-import type { Database, ReloadReport } from '@coterie/sdk';
+import type { Database, ReloadReport } from '@coterie/contract';
 import { agreedSettings } from './agreed-settings.js';
 import type { Configuration, Loaded } from './configuration.js';
 import { formatProblem } from './problems.js';

@@ -1,5 +1,5 @@
-import type { Database, DatabaseValue } from '@coterie/sdk';
-import { sameValue } from '@coterie/sdk/internal';
+import type { Database, DatabaseValue } from '@coterie/contract';
+import { sameValue } from '@coterie/contract/internal';
 import type { Configuration, Problem } from './configuration.js';
 import { checkMoves } from './moved-links.js';
 import { keepNetmtu } from './netmtu.js';

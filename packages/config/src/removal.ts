@@ -1,5 +1,5 @@
-import type { NodeId } from '@coterie/sdk';
-import { removalIn } from '@coterie/sdk/internal';
+import type { NodeId } from '@coterie/contract';
+import { removalIn } from '@coterie/contract/internal';
 import type { Problems } from './problems.js';
 
 /**

@@ -1,5 +1,5 @@
-import type { TotemTransportSettings } from '@coterie/sdk';
-import type { TransportKeys } from '@coterie/sdk/manifest';
+import type { TotemTransportSettings } from '@coterie/contract';
+import type { TransportKeys } from '@coterie/contract/manifest';
 import { corosyncKeys, withDeprecated } from './compatibility.js';
 import type { Configuration } from './configuration.js';
 

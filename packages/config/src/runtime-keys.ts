@@ -5,7 +5,7 @@ import {
   type DatabaseValue,
   type NodeId,
   type TotemTransportSettings,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 import type { TotemSettings } from '@coterie/totem';
 import { declaredSettings } from './capabilities.js';
 import { corosyncKeys, corosyncRuntimeKeys, withDeprecated } from './compatibility.js';

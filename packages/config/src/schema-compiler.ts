@@ -1,4 +1,4 @@
-import { createAjv, precompiled } from '@coterie/sdk/internal';
+import { createAjv, precompiled } from '@coterie/contract/internal';
 import type { Ajv2020, ErrorObject, Options } from 'ajv/dist/2020.js';
 import { isEndpoint, isHost } from './address.js';
 import type { SectionSchema } from './configuration.js';

@@ -1,5 +1,5 @@
-import { ValueType } from '@coterie/sdk';
-import { integerRange } from '@coterie/sdk/internal';
+import { ValueType } from '@coterie/contract';
+import { integerRange } from '@coterie/contract/internal';
 import { LENIENT_SECTIONS } from './compatibility.js';
 import { didYouMean } from './did-you-mean.js';
 import { escapePointer, leaveOut, replaceAt, unescapePointer } from './pointer.js';

@@ -1,4 +1,4 @@
-import { MAX_NODES } from '@coterie/sdk';
+import { MAX_NODES } from '@coterie/contract';
 import type { SectionSchema } from './configuration.js';
 import { choice, host, name, section, several, text, unused, whole, whole64 } from './schema.js';
 import { totemSchemaFor } from './schema-totem.js';

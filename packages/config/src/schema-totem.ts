@@ -1,4 +1,4 @@
-import type { TransportCapabilities, TransportKeys } from '@coterie/sdk/manifest';
+import type { TransportCapabilities, TransportKeys } from '@coterie/contract/manifest';
 import { corosyncKeys } from './compatibility.js';
 import type { SectionSchema } from './configuration.js';
 import { AUTO } from './netmtu.js';

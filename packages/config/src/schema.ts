@@ -1,4 +1,4 @@
-import { ValueType } from '@coterie/sdk';
+import { ValueType } from '@coterie/contract';
 import type { SectionSchema } from './configuration.js';
 
 /**

@@ -1,1 +1,1 @@
-export { shown } from '@coterie/sdk/internal';
+export { shown } from '@coterie/contract/internal';

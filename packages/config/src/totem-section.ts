@@ -1,5 +1,5 @@
-import type { Encryption, TotemTransportSettings } from '@coterie/sdk';
-import type { TransportCapabilities } from '@coterie/sdk/manifest';
+import type { Encryption, TotemTransportSettings } from '@coterie/contract';
+import type { TransportCapabilities } from '@coterie/contract/manifest';
 import type { AUTO } from './netmtu.js';
 
 /** The section `totem` after the check by its schema, as far as it concerns transports. */

@@ -1,4 +1,4 @@
-import type { Member, NodeId, TransportContext } from '@coterie/sdk';
+import type { Member, NodeId, TransportContext } from '@coterie/contract';
 import type { Configuration } from './configuration.js';
 
 /** The nodes of the configuration, as a transport sees them. @param ring the nodes that are connected */

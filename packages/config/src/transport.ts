@@ -1,5 +1,5 @@
-import type { TotemTransportSettings } from '@coterie/sdk';
-import type { TransportKeys } from '@coterie/sdk/manifest';
+import type { TotemTransportSettings } from '@coterie/contract';
+import type { TransportKeys } from '@coterie/contract/manifest';
 import { settingsByCapabilities, type ChosenTransport } from './capabilities.js';
 import { corosyncKeys, DEFAULT_TRANSPORT, withDeprecated } from './compatibility.js';
 import type { Host, NodeSettings } from './configuration.js';

@@ -1,4 +1,4 @@
-import type { DatabaseValue } from '@coterie/sdk';
+import type { DatabaseValue } from '@coterie/contract';
 import type { LoadInput, SectionSchema } from './configuration.js';
 import { sectionsOf, type Section } from './corosync-conf.js';
 import { accessKeys } from './database-keys.js';

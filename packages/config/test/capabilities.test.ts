@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { value } from '@coterie/sdk';
-import type { TransportCapabilities } from '@coterie/sdk/manifest';
+import { value } from '@coterie/contract';
+import type { TransportCapabilities } from '@coterie/contract/manifest';
 import { undeclared } from '../dist/compatibility.js';
 import { coreSchemas, keyFileOf, planReload, totemSchemaFor } from '../dist/index.js';
 import { retune } from '../dist/runtime-keys.js';

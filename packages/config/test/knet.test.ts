@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { inspect } from 'node:util';
-import { value } from '@coterie/sdk';
+import { value } from '@coterie/contract';
 import type { LoadInput } from '../dist/configuration.js';
 import { keyFileOf } from '../dist/key.js';
 import { transportContext } from '../dist/transport-context.js';

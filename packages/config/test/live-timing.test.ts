@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { MemoryDatabase } from '@coterie/core';
-import { value } from '@coterie/sdk';
+import { value } from '@coterie/contract';
 import { RecordedLog } from '@coterie/test-support';
 import { followTiming } from '../dist/live-timing.js';
 import { loaded, threeNodes, totemWith } from './files.js';

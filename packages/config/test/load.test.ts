@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { value } from '@coterie/sdk';
+import { value } from '@coterie/contract';
 import { namesToResolve } from '../dist/names-to-resolve.js';
 import { load, loaded, messagesOf, nodelist, problemsOf, threeNodes, totem, totemWith } from './files.js';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { HostNames } from '@coterie/sdk/transport';
+import { HostNames } from '@coterie/contract/transport';
 import { readHost } from '../dist/adapters/host.js';
 import { namesToResolve } from '../dist/names-to-resolve.js';
 import { nodelist, totem } from './files.js';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { value } from '@coterie/sdk';
+import { value } from '@coterie/contract';
 import { loaded, messagesOf, problemsOf, threeNodes, totem } from './files.js';
 
 describe('the section of a plugin', () => {

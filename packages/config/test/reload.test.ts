@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { value } from '@coterie/sdk';
+import { value } from '@coterie/contract';
 import { withNetmtu } from '../dist/netmtu.js';
 import { planReload } from '../dist/reload.js';
 import { MemoryDatabase } from '@coterie/core';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { value } from '@coterie/sdk';
+import { value } from '@coterie/contract';
 import { retune } from '../dist/runtime-keys.js';
 import { MemoryDatabase } from '@coterie/core';
 import { loaded, threeNodes, totemWith } from './files.js';

@@ -208,11 +208,13 @@ export {
   /** @deprecated Import it from `@coterie/sdk/host`. */
   engineIdentity,
   /** @deprecated Import it from `@coterie/sdk/host`. */
-  type InjectedParameter,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  injectedParameters,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
   type RequestHandler,
   /** @deprecated Import it from `@coterie/sdk/host`. */
   requestHandlers,
-} from './host.js';
+} from './plugin/engine.js';
+export {
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  type InjectedParameter,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  injectedParameters,
+} from './plugin/inject.js';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Logger } from '@coterie/sdk';
+import type { Logger } from '@coterie/contract';
 import { AddressBook } from '../dist/transport-parts/address-book.js';
 import { resolveOwn } from '../dist/transport-parts/resolve.js';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { Cluster } from '@coterie/sdk';
-import { AgreedClock, Alarm } from '@coterie/sdk/internal';
+import type { Cluster } from '@coterie/contract';
+import { AgreedClock, Alarm } from '@coterie/contract/host';
 import { ManualTime } from '@coterie/test-support';
 
 describe('the agreed clock', () => {

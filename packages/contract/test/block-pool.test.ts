@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { BlockPool, WriteBuffer } from '@coterie/sdk/internal';
+import { BlockPool, WriteBuffer } from '@coterie/contract/internal';
 
 const KIB = 1024;
 

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { createConnection, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { CsError } from '@coterie/sdk';
+import { CsError } from '@coterie/contract';
 import {
   Channel,
   Connections,
@@ -11,7 +11,7 @@ import {
   mayHaveTakenEffect,
   retry,
   type ChannelOptions,
-} from '@coterie/sdk/client';
+} from '@coterie/contract/client';
 import { coded } from './coded.js';
 import { FakeDaemon, N, SERVICE, response } from './fake-daemon.js';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { CoterieError, type ErrorCode } from '@coterie/sdk';
+import { CoterieError, type ErrorCode } from '@coterie/contract';
 
 /** For `assert.rejects` and its like: an error of ours with this code. */
 export function coded(code: ErrorCode, message = /./) {

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Duplex } from 'node:stream';
-import { CsError, empty, raw } from '@coterie/sdk';
+import { CsError, empty, raw } from '@coterie/contract';
 import {
   type Connection,
   EVENT,
@@ -14,7 +14,7 @@ import {
   ServiceError,
   connect,
   defaultRunDir,
-} from '@coterie/sdk/client';
+} from '@coterie/contract/client';
 import { until } from '@coterie/test-support';
 import { coded } from './coded.js';
 import { FakeDaemon, LARGEST, N, SERVICE, event, frame, response, welcome } from './fake-daemon.js';

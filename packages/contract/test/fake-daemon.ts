@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type Server, type Socket, createServer } from 'node:net';
 import { join } from 'node:path';
-import { type Codec, CsError, struct, u32 } from '@coterie/sdk';
+import { type Codec, CsError, struct, u32 } from '@coterie/contract';
 import {
   ERROR_AT,
   EVENT,
@@ -16,7 +16,7 @@ import {
   RESPONSE_HEADER,
   SIZE_AT,
   Welcome,
-} from '@coterie/sdk/client';
+} from '@coterie/contract/client';
 
 export const SERVICE = 1027;
 export const LARGEST = 1024 * 1024;

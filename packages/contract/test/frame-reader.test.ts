@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { FrameReader, ID_AT, REQUEST_HEADER, SIZE_AT } from '@coterie/sdk/client';
-import { BlockPool } from '@coterie/sdk/internal';
+import { FrameReader, ID_AT, REQUEST_HEADER, SIZE_AT } from '@coterie/contract/client';
+import { BlockPool } from '@coterie/contract/internal';
 
 function frame(id: number, body: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(REQUEST_HEADER + body.length);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { struct, u32 } from '@coterie/sdk';
-import { json } from '@coterie/sdk/json';
+import { struct, u32 } from '@coterie/contract';
+import { json } from '@coterie/contract/json';
 
 const Anything = json<unknown>({});
 const Person = json<{ name: string; age?: number }>({

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { validateManifest } from '@coterie/sdk/manifest';
+import { validateManifest } from '@coterie/contract/manifest';
 
 const engine = {
   manifest: 1,

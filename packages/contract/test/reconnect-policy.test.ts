@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { CoterieError, CsError } from '@coterie/sdk';
-import { ServiceError } from '@coterie/sdk/client';
+import { CoterieError, CsError } from '@coterie/contract';
+import { ServiceError } from '@coterie/contract/client';
 import { ReconnectPolicy } from '../dist/client/reconnect-policy.js';
 
 const errors = Object.entries({

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { HostNames, hostNames, type IpVersion, Resolver } from '@coterie/sdk/transport';
+import { HostNames, hostNames, type IpVersion, Resolver } from '@coterie/contract/transport';
 
 describe('the choice of an address', () => {
   let queries: string[];
@@ -81,7 +81,7 @@ describe("this machine's resolver", function () {
       const program = `
         import dns from 'node:dns/promises';
         import { syncBuiltinESMExports } from 'node:module';
-        import { resolveByHost } from '@coterie/sdk/transport';
+        import { resolveByHost } from '@coterie/contract/transport';
         ${prelude}
         console.log(await resolveByHost('localhost', 4));`;
       const options = { cwd: import.meta.dirname, encoding: 'utf8', timeout: 25_000 } as const;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { CsError, empty, raw } from '@coterie/sdk';
-import { type Connection, RESPONSE, connect } from '@coterie/sdk/client';
+import { CsError, empty, raw } from '@coterie/contract';
+import { type Connection, RESPONSE, connect } from '@coterie/contract/client';
 import { until } from '@coterie/test-support';
 import { FakeDaemon, LARGEST, N, SERVICE, frame, response, welcome } from './fake-daemon.js';
 

@@ -27,7 +27,7 @@ import {
   u32,
   u64,
   u8,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 
 /** Encodes amid garbage: padding must come out as zero, and nothing beyond the value may be touched. */
 function encode<T>(codec: Codec<T>, value: T, margin = 8): Uint8Array {

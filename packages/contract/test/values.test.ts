@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import * as sdk from '@coterie/sdk';
-import { encodeValue } from '@coterie/sdk/client';
-import { json } from '@coterie/sdk/json';
+import * as sdk from '@coterie/contract';
+import { encodeValue } from '@coterie/contract/client';
+import { json } from '@coterie/contract/json';
 
 const { u8, i8, u16, i16, u32, i32, u64, i64, f64, safeU64, slot, struct, list, array, bytes, raw } = sdk;
 

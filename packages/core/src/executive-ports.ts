@@ -10,14 +10,14 @@ import type {
   ShutdownReason,
   Storage,
   Timers,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 import type {
   Configuration as RingConfiguration,
   PacketObserver,
   RingIdStore,
   RingState,
 } from '@coterie/totem';
-import type { StreamListener, Supervisor } from '@coterie/sdk/internal';
+import type { StreamListener, Supervisor } from '@coterie/contract/internal';
 import type { Ports } from './plugins/container.js';
 
 /** Returns the logger of a subsystem. Its lines carry the name as a tag: MAIN, TOTEM, SYNC, or an engine's in capitals. */

@@ -1,6 +1,6 @@
 import { members, type Configuration, type Problem, type Reload } from '@coterie/config';
 import { describeNode, type MemoryDatabase } from '@coterie/observe';
-import { CoterieError, CsError, formatRing, value, type Injectable, type Transport } from '@coterie/sdk';
+import { CoterieError, CsError, formatRing, value, type Injectable, type Transport } from '@coterie/contract';
 import './errors.js';
 import { NodeParts } from './assembly/node.js';
 import { closeFollowers } from './engines/running-engine.js';

@@ -1,11 +1,11 @@
-export { defaultStateDir } from '@coterie/sdk/internal';
+export { defaultStateDir } from '@coterie/contract/internal';
 export { hostSdk, publishVersion, readPlugins } from './adapters/installation.js';
 export { packageFiles, projectAround } from './adapters/project.js';
 export { SESSIONS_ENDED } from './engines/engine-sessions.js';
 export { SESSIONS_ENDED_CODE } from './routing/client-router.js';
 export { Executive } from './executive.js';
 export type { Ending, ExecutivePorts, Logs, RingObserver } from './executive-ports.js';
-export type { ByteStream, ByteStreamEvents, StreamListener } from '@coterie/sdk/internal';
+export type { ByteStream, ByteStreamEvents, StreamListener } from '@coterie/contract/internal';
 export type { HostSdk } from './plugins/compatibility.js';
 export { PluginContainers, PluginContainer, type Ports } from './plugins/container.js';
 export { findPackage, findProject, type ListedPackage } from './plugins/installed.js';
@@ -82,4 +82,4 @@ export {
   type HistoryStore,
   type NodeHistory,
   type RecordKind,
-} from '@coterie/sdk/history';
+} from '@coterie/contract/history';

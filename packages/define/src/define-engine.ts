@@ -1,6 +1,4 @@
-import { ServiceEngine } from '../plugin/engine.js';
-import { inject } from '../plugin/inject.js';
-import { definePlugin, type Injectable } from '../plugin/plugin.js';
+import { definePlugin, inject, type Injectable, ServiceEngine } from '@coterie/contract';
 import type {
   CallsOf,
   CommandContext,

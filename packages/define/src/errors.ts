@@ -1,4 +1,4 @@
-import { declareErrors } from '../diagnostics/declared-errors.js';
+import { declareErrors } from '@coterie/contract';
 
 export const errors = declareErrors({
   COTERIE_E_CALL_ABORTED: {
@@ -83,6 +83,6 @@ export const errors = declareErrors({
 });
 
 type Codes = typeof errors;
-declare module '../index.js' {
+declare module '@coterie/contract' {
   interface DeclaredErrors extends Codes {}
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { deserialize, serialize } from 'node:v8';
-import { FrameParser, frameOf } from '../dist/define/workers/actions/frames.js';
-import { RemoteObjects } from '../dist/define/workers/actions/remote-objects.js';
+import { FrameParser, frameOf } from '../dist/workers/actions/frames.js';
+import { RemoteObjects } from '../dist/workers/actions/remote-objects.js';
 
 const copy = <T>(value: T): T => deserialize(serialize(value)) as T;
 

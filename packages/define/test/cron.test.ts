@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { scheduleOf } from '../dist/define/definition/cron.js';
+import { scheduleOf } from '../dist/definition/cron.js';
 
 const STEP_MS = 15 * 60_000;
 const DAY_MS = 86_400_000;

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { Logger } from '@coterie/sdk';
 import { defineEngine, event, isEngineDefinition, serviceOf, table, use } from '@coterie/sdk/define';
 import { validateManifest } from '@coterie/sdk/manifest';
-import { readState, readValue, writeState, writeValue } from '../dist/define/wire/values.js';
+import { readState, readValue, writeState, writeValue } from '../dist/wire/values.js';
 
 const least = { name: 'least', state: () => ({}), commands: {} };
 

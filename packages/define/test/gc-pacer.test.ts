@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { GcPacer } from '../dist/define/storage/memory/gc-pacer.js';
+import { GcPacer } from '../dist/storage/memory/gc-pacer.js';
 
 const MIB = 1024 * 1024;
 
@@ -32,7 +32,7 @@ describe('the pacer of garbage collections', () => {
   });
 
   it('makes this version of V8 collect', () => {
-    const module = import.meta.resolve('../dist/define/storage/memory/gc-pacer.js');
+    const module = import.meta.resolve('../dist/storage/memory/gc-pacer.js');
     const program = `const { promptCollection } = await import('${module}');
       const garbage = new WeakRef({});
       const pause = () => new Promise((resolve) => setTimeout(resolve, 100));

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { ServiceError } from '../dist/client/index.js';
-import { indexPrefix, rowPrefix } from '../dist/define/definition/catalog.js';
-import { EngineInspector } from '../dist/define/index.js';
-import { encodeKey } from '../dist/define/storage/keys.js';
-import { Prefix, writeLine } from '../dist/define/storage/keyspace.js';
-import { PagedStore } from '../dist/define/storage/paged-store.js';
-import { scan } from '../dist/define/storage/scan.js';
-import { RequestId, type ScanRequest } from '../dist/define/wire/index.js';
-import { writeValue } from '../dist/define/wire/values.js';
-import { CsError } from '../dist/index.js';
+import { ServiceError } from '@coterie/sdk/client';
+import { indexPrefix, rowPrefix } from '../dist/definition/catalog.js';
+import { EngineInspector } from '../dist/index.js';
+import { encodeKey } from '../dist/storage/keys.js';
+import { Prefix, writeLine } from '../dist/storage/keyspace.js';
+import { PagedStore } from '../dist/storage/paged-store.js';
+import { scan } from '../dist/storage/scan.js';
+import { RequestId, type ScanRequest } from '../dist/wire/index.js';
+import { writeValue } from '../dist/wire/values.js';
+import { CsError } from '@coterie/sdk';
 
 describe('the inspector', () => {
   it('lists the new rows of a table that is being cleared, and not the old ones', async () => {

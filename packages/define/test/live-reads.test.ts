@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { IntervalTree } from '../dist/define/ring/live/interval-tree.js';
-import { ReadSet, cover, type KeyInterval } from '../dist/define/handlers/read-set.js';
-import { PagedStore } from '../dist/define/storage/paged-store.js';
+import { IntervalTree } from '../dist/ring/live/interval-tree.js';
+import { ReadSet, cover, type KeyInterval } from '../dist/handlers/read-set.js';
+import { PagedStore } from '../dist/storage/paged-store.js';
 
 const key = fc.string({ unit: fc.constantFrom('a', 'b', 'c'), minLength: 1, maxLength: 3 });
 const interval = fc.tuple(key, key);

@@ -1,34 +1,16 @@
 import assert from 'node:assert/strict';
-import { canHold, capacityOf } from '../dist/define/storage/memory-model.js';
-import { DEFAULT_MAX_BYTES, Quota } from '../dist/define/storage/quota.js';
-import { memoryLimitsOf } from '../dist/define/ring/limits/system-memory.js';
-import { writeLine } from '../dist/define/storage/keyspace.js';
-import { PagedStore } from '../dist/define/storage/paged-store.js';
-import { keyedCall, remember } from '../dist/define/ring/tables/idempotency.js';
-import { Transaction } from '../dist/define/handlers/transaction.js';
-import { readCatalog } from '../dist/define/definition/catalog.js';
-import { decodeAnswer, failure, success } from '../dist/define/wire/index.js';
+import { canHold, capacityOf } from '../dist/storage/memory-model.js';
+import { DEFAULT_MAX_BYTES, Quota } from '../dist/storage/quota.js';
+import { writeLine } from '../dist/storage/keyspace.js';
+import { PagedStore } from '../dist/storage/paged-store.js';
+import { keyedCall, remember } from '../dist/ring/tables/idempotency.js';
+import { Transaction } from '../dist/handlers/transaction.js';
+import { readCatalog } from '../dist/definition/catalog.js';
+import { decodeAnswer, failure, success } from '../dist/wire/index.js';
 
 const MIB = 1024 * 1024;
 
 describe('the memory of a node', () => {
-  const readings = { heapSizeLimit: 448 * MIB, options: '', constrained: undefined, total: 8192 * MIB };
-
-  it('is the old generation of its heap', () => {
-    const heapOf = (options: string, heapSizeLimit = 448 * MIB): number =>
-      memoryLimitsOf({ ...readings, options, heapSizeLimit }).heapBytes / MIB;
-    assert.equal(heapOf('--max-old-space-size=300 --max_old_space_size=256'), 256);
-    assert.equal(heapOf('', 4288 * MIB), 4096);
-    assert.equal(heapOf('--max-old-space-size=4096'), 336);
-  });
-
-  it('is the limit of its container, if there is one', () => {
-    const sizes = [undefined, 0, 2 ** 64, 512 * MIB].map(
-      (constrained) => memoryLimitsOf({ ...readings, constrained }).processBytes / MIB,
-    );
-    assert.deepEqual(sizes, [8192, 8192, 8192, 512]);
-  });
-
   it('has room for a join that replaces a full state by another', () => {
     for (const heap of [16, 128, 256, 4096])
       for (const container of [64, 256, 512, 65_536]) {
@@ -48,7 +30,7 @@ describe('the memory of a node', () => {
       call: 'j["order"]',
     });
     remember(transaction, call, success('j'.padEnd(100, '1')));
-    const limits = memoryLimitsOf({ ...readings, heapSizeLimit: 4144 * MIB, total: 16_384 * MIB });
+    const limits = { heapBytes: 3952 * MIB, processBytes: 16_384 * MIB };
     const { keys, memory } = new Quota(store, {
       maxBytes: DEFAULT_MAX_BYTES,
       capacity: () => ({ node: 1, bytes: capacityOf(limits) }),

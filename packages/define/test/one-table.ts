@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { table, type EngineTable, type RowKey } from '@coterie/sdk/define';
-import { PagedStore } from '../dist/define/storage/paged-store.js';
-import { schemasOf } from '../dist/define/definition/table-schema.js';
-import { TableView } from '../dist/define/handlers/table-view.js';
-import { Transaction } from '../dist/define/handlers/transaction.js';
+import { PagedStore } from '../dist/storage/paged-store.js';
+import { schemasOf } from '../dist/definition/table-schema.js';
+import { TableView } from '../dist/handlers/table-view.js';
+import { Transaction } from '../dist/handlers/transaction.js';
 
 export type Row = { owner: string; at: number };
 export type Rows = EngineTable<Row, RowKey>;

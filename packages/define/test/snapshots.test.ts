@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { Watches } from '../dist/define/ring/live/watches.js';
-import type { Ports } from '../dist/define/ring/ports.js';
-import type { Watcher } from '../dist/define/ring/queries.js';
-import { Allocator } from '../dist/define/storage/memory/allocator.js';
-import { Arena, contentOffset } from '../dist/define/storage/memory/arena.js';
-import { writeLine, type Cursor, type Pair } from '../dist/define/storage/keyspace.js';
-import { PagedStore } from '../dist/define/storage/paged-store.js';
-import { Snapshot } from '../dist/define/storage/snapshot.js';
-import { StoredText } from '../dist/define/storage/memory/stored-text.js';
-import type { Hold } from '../dist/define/storage/memory/versions.js';
-import type { Client } from '../dist/index.js';
+import { Watches } from '../dist/ring/live/watches.js';
+import type { Ports } from '../dist/ring/ports.js';
+import type { Watcher } from '../dist/ring/queries.js';
+import { Allocator } from '../dist/storage/memory/allocator.js';
+import { Arena, contentOffset } from '../dist/storage/memory/arena.js';
+import { writeLine, type Cursor, type Pair } from '../dist/storage/keyspace.js';
+import { PagedStore } from '../dist/storage/paged-store.js';
+import { Snapshot } from '../dist/storage/snapshot.js';
+import { StoredText } from '../dist/storage/memory/stored-text.js';
+import type { Hold } from '../dist/storage/memory/versions.js';
+import type { Client } from '@coterie/sdk';
 
 function seeded(seed: number): (bound: number) => number {
   return (bound) => (seed = (seed * 48_271) % 0x7fff_ffff) % bound;

@@ -2,16 +2,16 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
-import { droppedField } from '../dist/define/definition/dropped-fields.js';
-import { drain, flatten, unflatten } from '../dist/define/ring/state/snapshot.js';
-import { decodeKey, encodeKey } from '../dist/define/storage/keys.js';
-import { writeLine, type Keyspace } from '../dist/define/storage/keyspace.js';
-import { PagedStore } from '../dist/define/storage/paged-store.js';
-import { StoredText } from '../dist/define/storage/memory/stored-text.js';
-import { WriteSet } from '../dist/define/storage/write-set.js';
-import { RealTimeLimit } from '../dist/define/handlers/time-limit/time-limit.js';
-import { addTimer, deleteTimer, firstTimer } from '../dist/define/storage/timer-queue.js';
-import { readState, writeState } from '../dist/define/wire/values.js';
+import { droppedField } from '../dist/definition/dropped-fields.js';
+import { drain, flatten, unflatten } from '../dist/ring/state/snapshot.js';
+import { decodeKey, encodeKey } from '../dist/storage/keys.js';
+import { writeLine, type Keyspace } from '../dist/storage/keyspace.js';
+import { PagedStore } from '../dist/storage/paged-store.js';
+import { StoredText } from '../dist/storage/memory/stored-text.js';
+import { WriteSet } from '../dist/storage/write-set.js';
+import { RealTimeLimit } from '../dist/handlers/time-limit/time-limit.js';
+import { addTimer, deleteTimer, firstTimer } from '../dist/storage/timer-queue.js';
+import { readState, writeState } from '../dist/wire/values.js';
 
 const text = fc.string({
   unit: fc.constantFrom(...'ab\0\x01\t\n\x0b\x0c",\ud7ff\ud800\uffff😀'),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { StoreSnapshot } from '../dist/define/storage/store-snapshot.js';
-import { rowsOf } from '../dist/define/client/admin/table-snapshot.js';
-import { PagedStore } from '../dist/define/storage/paged-store.js';
+import { StoreSnapshot } from '../dist/storage/store-snapshot.js';
+import { rowsOf } from '../dist/client/admin/table-snapshot.js';
+import { PagedStore } from '../dist/storage/paged-store.js';
 import { database, type Row } from './one-table.js';
 
 describe('a snapshot of a table', () => {

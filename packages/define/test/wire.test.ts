@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Codec, Infer } from '@coterie/sdk';
-import * as wire from '../dist/define/wire/index.js';
+import * as wire from '../dist/wire/index.js';
 
 type Wire = typeof wire;
 type Message = { [Name in keyof Wire]: Wire[Name] extends { decode: unknown } ? Name : never }[keyof Wire];

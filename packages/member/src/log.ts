@@ -1,5 +1,6 @@
 import type { Logger } from '@coterie/sdk';
-import { loggerOf, oneLine } from '@coterie/sdk/internal';
+import { loggerOf } from '@coterie/sdk/host';
+import { oneLine } from '@coterie/sdk/internal';
 
 export type LogLevel = 'error' | 'warn' | 'info';
 

@@ -25,7 +25,7 @@ import {
 } from '@coterie/platform';
 import { HistoryFiles, HistoryStore, MemoryHistory } from '@coterie/engine-history/internal';
 import type { Logger, NodeId, Storage } from '@coterie/sdk';
-import { ImportableEngines, NodeMemory, systemMemory } from '@coterie/sdk/internal';
+import { ImportableEngines, NodeMemory, systemMemory } from '@coterie/sdk/host';
 import type { MemberConfiguration } from './configuration.js';
 import { configure } from './configure.js';
 import { MemberEngine } from './engine.js';

@@ -1,4 +1,4 @@
-import { value, type Database, type DatabaseValue } from '@coterie/sdk';
+import { value, type Database, type DatabaseValue } from '@coterie/contract';
 
 /** What a connection has done so far. */
 export class ConnectionCounts {

@@ -1,4 +1,4 @@
-import type { Counter, Counters } from '@coterie/sdk';
+import type { Counter, Counters } from '@coterie/contract';
 
 /** The counters of all engines, by database key. */
 export class CounterRegistry {

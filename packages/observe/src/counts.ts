@@ -1,4 +1,4 @@
-import type { Counter, Transport } from '@coterie/sdk';
+import type { Counter, Transport } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import type { CounterRegistry } from './counters.js';
 

@@ -1,5 +1,5 @@
 import type { Configuration } from '@coterie/config';
-import type { NodeEvent } from '@coterie/sdk';
+import type { NodeEvent } from '@coterie/contract';
 
 /** Says who the node is, and which settings every member needs alike. There is no secret among them. */
 export function describeNode(configuration: Configuration): NodeEvent {

@@ -1,4 +1,4 @@
-import type { Clock } from '@coterie/sdk';
+import type { Clock } from '@coterie/contract';
 import type { RingIdStore } from '@coterie/totem';
 
 /** Share of the token timeout that the disk may take unreported. */

@@ -1,4 +1,4 @@
-import { formatRing, type Clock, type NodeEvent, type NodeId } from '@coterie/sdk';
+import { formatRing, type Clock, type NodeEvent, type NodeId } from '@coterie/contract';
 import type { RingState } from '@coterie/totem';
 
 const KEPT = 100;

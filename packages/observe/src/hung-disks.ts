@@ -1,4 +1,4 @@
-import { value, type Database, type NodeEvent } from '@coterie/sdk';
+import { value, type Database, type NodeEvent } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import { MirroredKeys } from './mirrored-keys.js';
 

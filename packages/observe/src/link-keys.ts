@@ -1,4 +1,4 @@
-import { value, type DatabaseValue, type LinkStatus, type PeerStatus } from '@coterie/sdk';
+import { value, type DatabaseValue, type LinkStatus, type PeerStatus } from '@coterie/contract';
 
 /**
  * The database keys with the state of the links: `runtime.links.0.address`, `.up` and, while the link is down,

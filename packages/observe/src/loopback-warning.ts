@@ -1,5 +1,5 @@
 import { loopbackNames } from '@coterie/config';
-import type { ConfiguredNode, Logger, NodeEvent, Transport } from '@coterie/sdk';
+import type { ConfiguredNode, Logger, NodeEvent, Transport } from '@coterie/contract';
 
 /** Logs each name for which the transport uses a loopback address, once. */
 export class LoopbackWarning {

@@ -1,4 +1,4 @@
-import type { LinkStatus, Logger, NodeEvent, NodeId } from '@coterie/sdk';
+import type { LinkStatus, Logger, NodeEvent, NodeId } from '@coterie/contract';
 
 /** Warns when a member or the link to one is lost. A node that has said goodbye is not lost, and neither are the links to it. */
 export class LossWarnings {

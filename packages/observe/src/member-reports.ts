@@ -1,4 +1,4 @@
-import { list, struct, u32, type Codec, type Field, type NodeId } from '@coterie/sdk';
+import { list, struct, u32, type Codec, type Field, type NodeId } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import type { NodeState } from './observations.js';
 

@@ -5,7 +5,7 @@ import {
   type NodeEvent,
   type NodeId,
   type Transport,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 
 /**
  * Keeps `runtime.members.*`: the nodes that have been in the ring since this daemon started (corosync: exec/main.c).

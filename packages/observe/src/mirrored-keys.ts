@@ -1,5 +1,5 @@
-import type { Database, DatabaseValue } from '@coterie/sdk';
-import { isDatabaseKey, sameValue } from '@coterie/sdk/internal';
+import type { Database, DatabaseValue } from '@coterie/contract';
+import { isDatabaseKey, sameValue } from '@coterie/contract/internal';
 
 /** Copies a set of values to the database, and removes the keys that are no longer in the set. */
 export class MirroredKeys {

@@ -1,5 +1,5 @@
 import type { Configuration } from '@coterie/config';
-import type { Clock, Logger, NodeId, Timers } from '@coterie/sdk';
+import type { Clock, Logger, NodeId, Timers } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import { BrokenConnections } from './broken-connections.js';
 import { FlightRecorder } from './flight-recorder.js';

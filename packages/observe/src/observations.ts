@@ -7,7 +7,7 @@ import type {
   RingWatcher,
   TokenTrail,
   View,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import { eachCount, type CountSources } from './counts.js';
 

@@ -1,4 +1,4 @@
-import { formatRing, value, type Clock, type Database, type NodeEvent, type NodeId } from '@coterie/sdk';
+import { formatRing, value, type Clock, type Database, type NodeEvent, type NodeId } from '@coterie/contract';
 
 /** How many changes the database has. */
 const KEPT = 10;

@@ -1,4 +1,4 @@
-import { ValueType, value, type Database, type EngineIdentity } from '@coterie/sdk';
+import { ValueType, value, type Database, type EngineIdentity } from '@coterie/contract';
 
 /** The longest reason that is written to the database: it may quote an error of an engine. */
 const LONGEST_REASON = 4096;

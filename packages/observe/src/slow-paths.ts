@@ -6,7 +6,7 @@ import {
   type LinkStatus,
   type NodeEvent,
   type NodeId,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import { MemberReports } from './member-reports.js';
 import { MirroredKeys } from './mirrored-keys.js';

@@ -1,4 +1,4 @@
-import { ValueType, value, type Clock, type Database, type Logger } from '@coterie/sdk';
+import { ValueType, value, type Clock, type Database, type Logger } from '@coterie/contract';
 
 const KEPT = 10;
 

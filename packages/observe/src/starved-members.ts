@@ -1,4 +1,4 @@
-import { u32, value, type Database, type NodeEvent } from '@coterie/sdk';
+import { u32, value, type Database, type NodeEvent } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import { MemberReports } from './member-reports.js';
 import { MirroredKeys } from './mirrored-keys.js';

@@ -1,5 +1,12 @@
-import { value, type Database, type LinkStatus, type Timer, type Timers, type Transport } from '@coterie/sdk';
-import { isDatabaseKey } from '@coterie/sdk/internal';
+import {
+  value,
+  type Database,
+  type LinkStatus,
+  type Timer,
+  type Timers,
+  type Transport,
+} from '@coterie/contract';
+import { isDatabaseKey } from '@coterie/contract/internal';
 import type { ConnectionKeys } from './connections.js';
 import type { StallDetector } from './stall-detector.js';
 import { eachCount, type CountSources } from './counts.js';

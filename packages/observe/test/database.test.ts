@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
-import { CoterieError, ValueType, value, type DatabaseChange, type DatabaseValue } from '@coterie/sdk';
+import { CoterieError, ValueType, value, type DatabaseChange, type DatabaseValue } from '@coterie/contract';
 import { MemoryDatabase } from '../dist/index.js';
 
 const fail = (error: unknown): void => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Logger, NodeEvent } from '@coterie/sdk';
+import type { Logger, NodeEvent } from '@coterie/contract';
 import { LossWarnings } from '../dist/loss-warnings.js';
 
 function warnings(...events: NodeEvent[]): string[] {

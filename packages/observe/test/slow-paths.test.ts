@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { MemoryDatabase } from '@coterie/core';
-import type { LinkStatus } from '@coterie/sdk';
+import type { LinkStatus } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import { SlowPaths } from '../dist/slow-paths.js';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { MemoryDatabase } from '@coterie/core';
-import { value, type DatabaseValue, type LinkStatus, type Transport } from '@coterie/sdk';
+import { value, type DatabaseValue, type LinkStatus, type Transport } from '@coterie/contract';
 import { ManualTime } from '@coterie/test-support';
 import type { Totem } from '@coterie/totem';
 import { CounterRegistry } from '../dist/counters.js';

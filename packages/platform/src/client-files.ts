@@ -9,8 +9,8 @@ import {
   writeSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import type { ClientFile, ClientFiles } from '@coterie/sdk';
-import { attempt } from '@coterie/sdk/internal';
+import type { ClientFile, ClientFiles } from '@coterie/contract';
+import { attempt } from '@coterie/contract/internal';
 
 /** libcpg makes its files in these folders. */
 const FOLDERS = ['/dev/shm', '/var/run'];

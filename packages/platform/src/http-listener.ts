@@ -8,8 +8,8 @@ import type {
   HttpListener,
   HttpRequest,
   HttpServer,
-} from '@coterie/sdk';
-import { hostNames } from '@coterie/sdk/transport';
+} from '@coterie/contract';
+import { hostNames } from '@coterie/contract/transport';
 
 const MAX_CONNECTIONS = 4;
 /** Connections that the system keeps for the next turn of the event loop. More than these wait until their client tries again. */

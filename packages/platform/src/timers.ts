@@ -1,4 +1,4 @@
-import type { Clock, Timer, Timers } from '@coterie/sdk';
+import type { Clock, Timer, Timers } from '@coterie/contract';
 
 /** The largest number of milliseconds for a timeout of Node, which takes a larger one for 1. */
 const LONGEST = 2 ** 31 - 1;

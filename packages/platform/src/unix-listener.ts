@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { chmodSync, existsSync, lstatSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { connect, createServer, type Server, Socket, type SocketConstructorOpts } from 'node:net';
 import { dirname } from 'node:path';
-import { CoterieError, type Logger, type Peer, type PeerCredentials } from '@coterie/sdk';
-import { SYSTEM_RUN_DIR, type StreamSocket } from '@coterie/sdk/client';
+import { CoterieError, type Logger, type Peer, type PeerCredentials } from '@coterie/contract';
+import { SYSTEM_RUN_DIR, type StreamSocket } from '@coterie/contract/client';
 import {
   attempt,
   type ByteStream,
@@ -13,7 +13,7 @@ import {
   SocketInflow,
   streamInflow,
   type StreamListener,
-} from '@coterie/sdk/internal';
+} from '@coterie/contract/internal';
 
 /** More than the router accepts, so that it can tell the others why it refuses them. */
 const MAX_SOCKETS = 1024 + 128;

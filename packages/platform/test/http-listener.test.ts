@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { get, request } from 'node:http';
 import { connect, type Socket } from 'node:net';
-import type { HttpServer } from '@coterie/sdk';
+import type { HttpServer } from '@coterie/contract';
 import { freeTcpPort, until } from '@coterie/test-support';
 import { SystemHttpListener } from '../dist/http-listener.js';
 

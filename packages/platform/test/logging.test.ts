@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { LoggingSettings } from '@coterie/config';
-import { CoterieError } from '@coterie/sdk';
+import { CoterieError } from '@coterie/contract';
 import { Logging } from '../dist/logging/logging.js';
 
 describe('log lines', () => {

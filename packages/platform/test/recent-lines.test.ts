@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { RecentLines } from '../dist/logging/recent-lines.js';
-import type { LinesWanted } from '@coterie/sdk';
+import type { LinesWanted } from '@coterie/contract';
 
 const clock = { now: () => 1, wall: () => 1000 };
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { CoterieError } from '@coterie/sdk';
+import { CoterieError } from '@coterie/contract';
 import { RecordedLog } from '@coterie/test-support';
 import { ReservedRingIds } from '../dist/storage/reserved-ring-ids.js';
 import { StoredRingId } from '../dist/storage/ring-id-store.js';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { CoterieError, type Storage } from '@coterie/sdk';
+import { CoterieError, type Storage } from '@coterie/contract';
 import { RecordedLog } from '@coterie/test-support';
 import { FileStorage } from '../dist/storage/file-storage.js';
 import { StoredRingId } from '../dist/storage/ring-id-store.js';

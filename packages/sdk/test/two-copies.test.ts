@@ -10,7 +10,7 @@ import * as client from '@coterie/sdk/client';
 type Sdk = typeof sdk;
 type Client = typeof client;
 
-const own = resolve(dirname(fileURLToPath(import.meta.url)), '..');
+const packages = resolve(dirname(fileURLToPath(import.meta.url)), '../..');
 
 /** Where a dependency of the SDK is installed. */
 async function installed(name: string): Promise<string> {
@@ -24,15 +24,15 @@ async function installed(name: string): Promise<string> {
 
 /** A copy with a reflect-metadata of its own: what npm leaves in a plugin's node_modules. */
 async function copy(into: string): Promise<string> {
-  const folder = join(into, 'node_modules', '@coterie', 'sdk');
-  await cp(join(own, 'dist'), join(folder, 'dist'), { recursive: true });
-  await cp(join(own, 'package.json'), join(folder, 'package.json'));
+  const scope = join(into, 'node_modules', '@coterie');
+  for (const part of ['sdk/dist', 'sdk/package.json', 'contract/dist', 'contract/package.json'])
+    await cp(join(packages, part), join(scope, part), { recursive: true });
   await mkdir(join(into, 'node_modules', 'reflect-metadata'), { recursive: true });
   await cp(await installed('reflect-metadata'), join(into, 'node_modules', 'reflect-metadata'), {
     recursive: true,
   });
   await symlink(await installed('ajv'), join(into, 'node_modules', 'ajv'));
-  return folder;
+  return join(scope, 'sdk');
 }
 
 describe('a second copy of the SDK', () => {

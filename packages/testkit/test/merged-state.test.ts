@@ -11,8 +11,7 @@ import {
   replicate,
   u32,
 } from '@coterie/sdk';
-import { engineConformance, type SimulatedCluster } from '@coterie/testkit';
-import { started } from './defined-engines.js';
+import { cluster, engineConformance, type SimulatedCluster } from '@coterie/testkit';
 
 const SERVICE = 2001;
 const HANDOVER_TIMEOUT_MS = 20_000;
@@ -50,7 +49,9 @@ class Appender {
 const plugin = { name: 'appender', plugin: definePlugin({ engines: [Appender] }) };
 
 async function withItem(): Promise<SimulatedCluster> {
-  const c = await started([plugin], { folders: false });
+  const c = cluster({ nodes: 3, plugins: [plugin], folders: false });
+  c.start();
+  await c.settled();
   c.node(3).connect(SERVICE).request(0, u32, 7);
   await c.run(100);
   return c;

@@ -1,5 +1,5 @@
-import { SlabPool, type TokenTrail } from '@coterie/sdk';
-import type { GatherRequest, NodeId, PacketBatch, RingId } from '@coterie/sdk';
+import { SlabPool, type TokenTrail } from '@coterie/contract';
+import type { GatherRequest, NodeId, PacketBatch, RingId } from '@coterie/contract';
 import type { Deliver, TotemUpcalls } from './evs.js';
 import { ProcessGroups } from './groups/process-groups.js';
 import { Ring } from './ring/ring.js';

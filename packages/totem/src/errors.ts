@@ -1,4 +1,4 @@
-import { declareErrors } from '@coterie/sdk';
+import { declareErrors } from '@coterie/contract';
 
 export const errors = declareErrors({
   COTERIE_E_RING_STATE: {
@@ -9,6 +9,6 @@ export const errors = declareErrors({
 });
 
 type Codes = typeof errors;
-declare module '@coterie/sdk' {
+declare module '@coterie/contract' {
   interface DeclaredErrors extends Codes {}
 }

@@ -1,4 +1,4 @@
-import type { GatherReason, NodeId, QuorumForecast, RingId } from '@coterie/sdk';
+import type { GatherReason, NodeId, QuorumForecast, RingId } from '@coterie/contract';
 
 /** A configuration of the ring, as the layer above gets it. Node ids are in ascending order (unsigned). */
 export interface Configuration {

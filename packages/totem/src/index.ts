@@ -1,4 +1,4 @@
-export type { TokenTrail } from '@coterie/sdk';
+export type { TokenTrail } from '@coterie/contract';
 export * from './create-totem.js';
 export * from './evs.js';
 export * from './settings.js';

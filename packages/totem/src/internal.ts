@@ -1,5 +1,5 @@
 /** For the other packages of this project only: not part of the public interface. */
-export type { GatherReason } from '@coterie/sdk';
+export type { GatherReason } from '@coterie/contract';
 export * from './groups/assemble.js';
 export * from './groups/cut-message.js';
 export * from './groups/groups.js';

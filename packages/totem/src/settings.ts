@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 
 /** The settings of the protocol (corosync.conf(5), section totem), with their defaults filled in. All times are in milliseconds. */
 export interface TotemSettings {

@@ -11,7 +11,7 @@ import type {
   Timers,
   TokenTrail,
   Transport,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 import type { Deliver, RingState } from './evs.js';
 import type { TotemSettings } from './settings.js';
 import type { PacketType } from './wire/header.js';

@@ -7,7 +7,7 @@ import {
   decodeCommitToken,
   decodeMcastHeader,
 } from '@coterie/totem/internal';
-import { formatRing } from '@coterie/sdk';
+import { formatRing } from '@coterie/contract';
 import { readPcap } from './pcap.js';
 import { reencode, samePacket } from './reencode.js';
 import { Replay } from './replay.js';

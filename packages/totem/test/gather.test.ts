@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import {
   decodeJoin,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import type { Totem } from '../dist/totem.js';
 import { decodeCommitToken } from '../dist/wire/commit-token.js';
 import { PacketType } from '../dist/wire/header.js';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { CoterieError } from '@coterie/sdk';
+import { CoterieError } from '@coterie/contract';
 import { Recovery, type RingContext } from '@coterie/totem/internal';
 import { PlayedRing } from './played-ring.js';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import { SlabPool } from '@coterie/sdk';
+import { SlabPool } from '@coterie/contract';
 import { PacketType } from '@coterie/totem/internal';
 import { violations } from './evs-check.js';
 import { World } from './simulation.js';

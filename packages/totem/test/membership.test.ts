@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import { PacketType, type Join } from '@coterie/totem/internal';
 import { commitBytes, commitToken, joinOf, PlayedRing } from './played-ring.js';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatRing } from '@coterie/sdk';
+import { formatRing } from '@coterie/contract';
 import { PacketType } from '@coterie/totem/internal';
 import { World } from './simulation.js';
 

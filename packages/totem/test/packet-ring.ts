@@ -1,5 +1,5 @@
-import type { NodeId, PacketBatch } from '@coterie/sdk';
-import { SlabPool } from '@coterie/sdk';
+import type { NodeId, PacketBatch } from '@coterie/contract';
+import { SlabPool } from '@coterie/contract';
 import type { RingState, TotemPorts, TotemSettings, TotemUpcalls } from '@coterie/totem';
 import { MCAST_SIZE, PacketQueue, Ring } from '@coterie/totem/internal';
 import type { GroupLayer, RingContext } from '@coterie/totem/internal';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import { joinOf } from './played-ring.js';
 import { type SimulatedNode, World } from './simulation.js';
 

@@ -1,5 +1,5 @@
-import type { Logger, NodeId, PacketBatch, RingId } from '@coterie/sdk';
-import { SlabPool } from '@coterie/sdk';
+import type { Logger, NodeId, PacketBatch, RingId } from '@coterie/contract';
+import { SlabPool } from '@coterie/contract';
 import { EventQueue, Prng, SimulatedNetwork, SimulatedProcess } from '@coterie/testkit/simulation';
 import { createTotem } from '@coterie/totem';
 import type { Configuration, PacketObserver, RingState, TotemPorts, TotemSettings } from '@coterie/totem';

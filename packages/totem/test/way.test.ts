@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import { WayFinder } from '../dist/ring/way.js';
 
 /** Hops that lose every commit token. */

@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { inspect } from 'node:util';
 import { defineEngine, event, table } from '@coterie/sdk/define';
 import { cluster, type Prng, type SimulatedClient, type SimulatedCluster } from '@coterie/testkit';
-import type * as values from '../../../packages/sdk/dist/define/wire/values.js';
-import type * as wire from '../../../packages/sdk/dist/define/wire/index.js';
-import type * as layout from '../../../packages/sdk/dist/define/wire/layout.js';
+import type * as values from '../../../packages/define/dist/wire/values.js';
+import type * as wire from '../../../packages/define/dist/wire/index.js';
+import type * as layout from '../../../packages/define/dist/wire/layout.js';
 import { cpuMs } from '../cpu-time.js';
 import { mutateJson } from '../mutate-json.js';
 import { privateModule } from '../private-module.js';
 import { decoder, type Target } from '../target.js';
 
-const { readValue, writeValue } = await privateModule<typeof values>('sdk', 'define/wire/values');
-const { EventId, RequestId, isSuccess } = await privateModule<typeof wire>('sdk', 'define/wire/index');
-const { Slots } = await privateModule<typeof layout>('sdk', 'define/wire/layout');
+const { readValue, writeValue } = await privateModule<typeof values>('define', 'wire/values');
+const { EventId, RequestId, isSuccess } = await privateModule<typeof wire>('define', 'wire/index');
+const { Slots } = await privateModule<typeof layout>('define', 'wire/layout');
 
 const samples = [
   { rank: 1, tags: ['a', null] },

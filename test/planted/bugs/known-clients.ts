@@ -14,7 +14,7 @@ export const knownClientBugs: readonly PlantedBug[] = [
     name: 'h2-frame-of-any-size',
     what: 'a frame of a stream may be longer than allowed',
     row: 'H2',
-    file: 'sdk/dist/client/frame-reader.js',
+    file: 'contract/dist/client/frame-reader.js',
     find: ' && size <= this.largest',
     replace: '',
   },

@@ -1,6 +1,6 @@
 import type { PlantedBug } from '../bug.js';
 
-const folder = 'sdk/dist/replication';
+const folder = 'contract/dist/replication';
 
 /** Each breaks one of the invariants that a node asserts, with the words of that assertion. */
 export const replicationBugs: readonly (PlantedBug & { readonly found: string })[] = [

@@ -1,7 +1,7 @@
 import type { Rule } from '../../service/history.js';
 import type { PlantedBug } from '../bug.js';
 
-const define = 'sdk/dist/define';
+const define = 'define/dist';
 const stability = 'core/dist/engines/engine-stability.js';
 
 /** One for each promise of the service layer, with the rules of the campaign that may find it. */
@@ -25,7 +25,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
   {
     name: 'waits-for-every-disk',
     what: 'one hung disk keeps a majority from acknowledging',
-    file: 'sdk/dist/replication/durable-state.js',
+    file: 'contract/dist/replication/durable-state.js',
     find: 'return 2 * nodes.size > members.length && decision.isMajority(nodes);',
     replace: 'return false;',
     rules: ['progress'],

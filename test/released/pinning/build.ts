@@ -7,7 +7,11 @@ const MARKERS = {
   history: ['engine-history/dist/index.js'],
   durable: ['store-leveldb/dist/index.js'],
   tables: ['sdk/dist/define/tables/table.js'],
-  actions: ['sdk/dist/define/actions/action.js', 'sdk/dist/define/definition/action.js'],
+  actions: [
+    'sdk/dist/define/actions/action.js',
+    'sdk/dist/define/definition/action.js',
+    'define/dist/index.js',
+  ],
 } as const;
 
 export type Feature = keyof typeof MARKERS;
@@ -27,6 +31,11 @@ export class Build {
 
   path(inPackages: string): string {
     return join(this.root, 'packages', inPackages);
+  }
+
+  /** The path of a module of `defineEngine`, which was a folder of the SDK up to 0.1.3. */
+  ofDefine(module: string): string {
+    return join(existsSync(this.path('define/package.json')) ? 'define/dist' : 'sdk/dist/define', module);
   }
 
   load<T>(inPackages: string): Promise<T> {

@@ -9,12 +9,12 @@ export interface Formats {
   readonly pages: readonly string[];
 }
 
-type Keyspace = typeof import('../../../packages/sdk/dist/define/storage/keyspace.js');
-type Keys = typeof import('../../../packages/sdk/dist/define/storage/keys.js');
-type Paged = typeof import('../../../packages/sdk/dist/define/storage/paged-store.js');
+type Keyspace = typeof import('../../../packages/define/dist/storage/keyspace.js');
+type Keys = typeof import('../../../packages/define/dist/storage/keys.js');
+type Paged = typeof import('../../../packages/define/dist/storage/paged-store.js');
 
 export async function formatsOf(build: Build): Promise<Formats> {
-  const storage = 'sdk/dist/define/storage';
+  const storage = build.ofDefine('storage');
   const { Prefix, writeLine } = await build.load<Keyspace>(`${storage}/keyspace.js`);
   const { encodeKey } = await build.load<Keys>(`${storage}/keys.js`);
   const { PagedStore } = await build.load<Paged>(`${storage}/paged-store.js`);

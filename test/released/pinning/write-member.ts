@@ -18,7 +18,7 @@ export interface Answers {
 
 type Checkpoints = typeof import('@coterie/engine-checkpoints/client');
 type Locks = typeof import('@coterie/engine-locks/client');
-type Keyspace = typeof import('../../../packages/sdk/dist/define/storage/keyspace.js');
+type Keyspace = typeof import('../../../packages/define/dist/storage/keyspace.js');
 
 const PATIENCE = 60_000;
 const CLOCK_STEP = 60_000;
@@ -74,7 +74,7 @@ export async function writeMemberState(build: Build, stateDir: string, backupFil
       await until(fails, () => 'a failing action', PATIENCE);
     }
     setClock(WRITTEN_AT + CLOCK_STEP);
-    const { Prefix } = await build.load<Keyspace>('sdk/dist/define/storage/keyspace.js');
+    const { Prefix } = await build.load<Keyspace>(build.ofDefine('storage/keyspace.js'));
     const hasShifted = async (): Promise<boolean> => {
       await backup(backupFile, member);
       const text = readFileSync(backupFile, 'latin1');

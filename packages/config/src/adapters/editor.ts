@@ -1,6 +1,12 @@
 import { readFileSync, watch, type FSWatcher } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
-import type { AgreedSettings, ConfigurationEditor, KeyFileEditor, Logger, ReloadReport } from '@coterie/sdk';
+import type {
+  AgreedSettings,
+  ConfigurationEditor,
+  KeyFileEditor,
+  Logger,
+  ReloadReport,
+} from '@coterie/contract';
 import { agreedSettings } from '../agreed-settings.js';
 import type { Configuration } from '../configuration.js';
 import { keyFileOf } from '../key.js';

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { hostname } from 'node:os';
-import { type HostNames, hostNames } from '@coterie/sdk/transport';
+import { type HostNames, hostNames } from '@coterie/contract/transport';
 import type { Host, NamesToResolve } from '../configuration.js';
 import { configuredAddresses, runningAddresses } from './interfaces.js';
 import { NameLookups } from './name-lookups.js';

@@ -1,4 +1,4 @@
-import type { HostNames, IpVersion } from '@coterie/sdk/transport';
+import type { HostNames, IpVersion } from '@coterie/contract/transport';
 
 /** The lookups for one reading of the configuration. Those that it does not wait for go on, and the transport gets their answers. */
 export class NameLookups {

@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import type { Protection } from '@coterie/sdk';
+import type { Protection } from '@coterie/contract';
 import type { Configuration } from '../configuration.js';
 
 /** So many hexadecimal digits tell two keys apart, and many wrong guesses at a key have the same ones. */

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { CoterieError } from '@coterie/sdk';
+import { CoterieError } from '@coterie/contract';
 import type { Loaded, SourceFile } from '../configuration.js';
 import { declarationsOf, type Installed } from '../installed.js';
 import { keyFileOf } from '../key.js';

@@ -5,7 +5,9 @@ export { Channel, type ChannelOptions, type Exchange } from './channel.js';
 export { type ConnectOptions, type DaemonOptions, type ServiceOptions, connect } from './connect.js';
 export { type CallOptions, type Connection, type EventOptions } from './connection.js';
 export { Connections } from './connections.js';
+export { copyError } from './copy-error.js';
 export { mayHaveTakenEffect, withEffect } from './effect.js';
+export { EventQueue, type EventQueueOwner } from './event-queue.js';
 export { FrameReader } from './frame-reader.js';
 export {
   defaultRunDir,
@@ -27,8 +29,9 @@ export {
 } from './frames.js';
 export { leavable } from './leavable.js';
 export { SystemProcesses, type SystemProcessesOptions } from './processes.js';
+export { ReconnectPolicy } from './reconnect-policy.js';
 export { type RequestNames } from './request-name.js';
-export { isBusy, isLost, retry, type RetryOptions } from './retry.js';
+export { isBusy, isLost, RECONNECT_DELAY_MS, retry, type RetryOptions } from './retry.js';
 export { ServiceError, isAnswer, unless } from './service-error.js';
 export { unlessAborted } from './unless-aborted.js';
 export type { StreamSocket } from './stream-socket.js';

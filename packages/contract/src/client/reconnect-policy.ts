@@ -53,7 +53,7 @@ export class ReconnectPolicy {
 }
 
 /** Undefined: another attempt would fail in the same way. */
-export function failureOf(error: unknown): Failure | undefined {
+function failureOf(error: unknown): Failure | undefined {
   if (isBusy(error)) return 'busy';
   if (!isLost(error)) return undefined;
   return error.code === 'COTERIE_E_CLIENT_ABSENT' ? 'absent' : 'lost';

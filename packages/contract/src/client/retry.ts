@@ -5,8 +5,9 @@ import { isAnswer } from './service-error.js';
 
 /** Milliseconds until the last attempt: a ring that has lost a member needs some seconds. */
 const TIMEOUT_MS = 10_000;
-/** Between attempts, with a daemon that answers and with one that does not. */
+/** Between attempts with a daemon that answers. */
 const BUSY_DELAY_MS = 20;
+/** Between attempts with a daemon that does not answer. */
 export const RECONNECT_DELAY_MS = 200;
 
 export interface RetryOptions {

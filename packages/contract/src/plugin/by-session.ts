@@ -39,6 +39,6 @@ export class BySession<T> {
   }
 }
 
-export function keyOf({ node, life, client }: Session): string {
+function keyOf({ node, life, client }: Session): string {
   return `${node}.${life}.${client}`;
 }

@@ -8,7 +8,7 @@ import { sameRing, type NodeId, type RingId } from '../ring.js';
 import type { ReplicationOptions } from './durably.js';
 import { fingerprint, fingerprintOfSample } from './fingerprint.js';
 import { Ring } from './sides.js';
-import { on } from './sync-delivery.js';
+import { syncDelivery } from './sync-delivery.js';
 
 /** Message ids within the engine's service. Earlier releases drop these messages. */
 const CHECK = 0xfff2;
@@ -52,8 +52,8 @@ export interface Compared<T> {
  */
 export class Comparison<T> {
   readonly deliveries: readonly SyncDelivery[] = [
-    on(CHECK, Check, (message) => this.check(message)),
-    on(DIGEST, Digest, (message, from) => this.heard(message, from)),
+    syncDelivery(CHECK, Check, (message) => this.check(message)),
+    syncDelivery(DIGEST, Digest, (message, from) => this.heard(message, from)),
   ];
   /** Whether a message may have changed the state since the last round. */
   changed = false;

@@ -6,7 +6,7 @@ import type { Durability } from '../ports/durability.js';
 import type { Timer } from '../ports/runtime.js';
 import { sameRing, type NodeId, type RingId } from '../ring.js';
 import { Ring } from './sides.js';
-import { on } from './sync-delivery.js';
+import { syncDelivery } from './sync-delivery.js';
 
 /** A disk report: the sender has stored this ring's changes up to `position`, or is `failing` to write them. */
 const STORED = 0xfff0;
@@ -24,10 +24,10 @@ const SEND_RETRY_MS = 2;
  */
 export class DiskReports {
   readonly deliveries: readonly SyncDelivery[] = [
-    on(STORED, Stored, ({ ring, position, failing }, from) => {
+    syncDelivery(STORED, Stored, ({ ring, position, failing }, from) => {
       if (this.isPresent(ring)) this.heard(from, failing === 0 ? position : undefined, false);
     }),
-    on(NACK, empty, () => this.multicast()),
+    syncDelivery(NACK, empty, () => this.multicast()),
   ];
   private cluster!: Cluster;
   private port!: Durability;

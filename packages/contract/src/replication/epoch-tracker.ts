@@ -15,7 +15,7 @@ import { most } from './majority.js';
 import { NodeState, type Knowledge } from './node-state.js';
 import { giveUp, preserve, type Disk, type Transfer } from './replacement.js';
 import { Flag, REPORT, Report, flagsOf, isVolatile } from './report.js';
-import { on } from './sync-delivery.js';
+import { syncDelivery } from './sync-delivery.js';
 
 /** How long requests wait for the members to save a new epoch before they are refused. */
 const DISK_TIMEOUT_MS = 5000;
@@ -38,7 +38,9 @@ interface Carried extends Knowledge {
  * EpochDecision}, and informs the executive whether the engine may accept writes.
  */
 export class EpochTracker implements Custodian, Ballots {
-  readonly delivery: SyncDelivery = on(REPORT, Report, (message, from) => this.reported(message, from));
+  readonly delivery: SyncDelivery = syncDelivery(REPORT, Report, (message, from) =>
+    this.reported(message, from),
+  );
   readonly node: Readonly<NodeState>;
   /** The log of the state that this node has or is receiving. */
   log: RingLog;

@@ -7,7 +7,7 @@ import type { Storage } from '../ports/storage.js';
 import type { NodeId, RingId } from '../ring.js';
 import { decoded } from './decoding.js';
 import { encoded } from './entry-messages.js';
-import { on } from './sync-delivery.js';
+import { syncDelivery } from './sync-delivery.js';
 
 const READING = 0xfff1;
 const Reading = struct({ sequence: safeU64, remembered: safeU64, wall: f64, listed: u32 });
@@ -76,7 +76,7 @@ export class HybridClock {
 
   /** Returns a synchroniser that also advances this clock, before `inner` is activated. It uses message id 0xfff1. */
   around(inner: Synchroniser): Synchroniser {
-    const heard = on(READING, Reading, (reading, from) => {
+    const heard = syncDelivery(READING, Reading, (reading, from) => {
       if (reading.sequence === this.view?.ring.sequence) this.readings.set(from, reading);
     });
     return {

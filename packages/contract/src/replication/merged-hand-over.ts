@@ -3,7 +3,7 @@ import type { Cluster, SyncDelivery } from '../ports/cluster.js';
 import type { Custody } from '../ports/custody.js';
 import { sameRing, type NodeId } from '../ring.js';
 import { Ring } from './sides.js';
-import { on } from './sync-delivery.js';
+import { syncDelivery } from './sync-delivery.js';
 
 const LEAVING = 0xfff7;
 const Leaving = struct({ ring: Ring });
@@ -14,7 +14,7 @@ const Leaving = struct({ ring: Ring });
  * nodes are still on rings of their own.
  */
 export class MergedHandOver {
-  readonly delivery: SyncDelivery = on(LEAVING, Leaving, ({ ring }, from) => {
+  readonly delivery: SyncDelivery = syncDelivery(LEAVING, Leaving, ({ ring }, from) => {
     if (sameRing(ring, this.cluster.view.ring)) this.heard(from);
   });
   private cluster!: Cluster;

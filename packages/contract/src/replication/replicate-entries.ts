@@ -21,7 +21,7 @@ import { EntrySender } from './entry-sender.js';
 import { EpochTracker } from './epoch-tracker.js';
 import { sameSide } from './sides.js';
 import { agreedCodec, storedWire, type StateCodec } from './state-codec.js';
-import { on } from './sync-delivery.js';
+import { syncDelivery } from './sync-delivery.js';
 
 /** The state of an engine, as entries. */
 export interface ReplicatedEntries<T> {
@@ -106,13 +106,23 @@ class EntryTransfer<T> implements Synchroniser {
   private readonly epochs: EpochTracker;
   private readonly comparison: Comparison<T>;
   readonly deliveries: SyncDelivery[] = [
-    on(MessageId.announce, Announcement, (message, from) => this.announced(message, from)),
-    on(MessageId.digests, Digests, (message, from) =>
+    syncDelivery(MessageId.announce, Announcement, (message, from) => this.announced(message, from)),
+    syncDelivery(MessageId.digests, Digests, (message, from) =>
       this.fromSpeaker(message.ring, from)?.takeDigests(message),
     ),
-    on(MessageId.missing, Missing, (message) => this.isNow(message.ring) && this.sender?.want(message)),
-    on(MessageId.parts, Parts, (message, from) => this.fromSpeaker(message.ring, from)?.takeParts(message)),
-    on(MessageId.complete, Complete, (message, from) => this.isNow(message.ring) && this.completed(from)),
+    syncDelivery(
+      MessageId.missing,
+      Missing,
+      (message) => this.isNow(message.ring) && this.sender?.want(message),
+    ),
+    syncDelivery(MessageId.parts, Parts, (message, from) =>
+      this.fromSpeaker(message.ring, from)?.takeParts(message),
+    ),
+    syncDelivery(
+      MessageId.complete,
+      Complete,
+      (message, from) => this.isNow(message.ring) && this.completed(from),
+    ),
   ];
   private cluster!: Cluster;
   private election!: Election<Announced>;

@@ -15,7 +15,7 @@ import { EpochTracker } from './epoch-tracker.js';
 import { MergedHandOver } from './merged-hand-over.js';
 import { Ring, SNAPSHOT_LIMIT, Side, SideState, sameSide } from './sides.js';
 import { agreedCodec, storedWire, type StateCodec } from './state-codec.js';
-import { on } from './sync-delivery.js';
+import { syncDelivery } from './sync-delivery.js';
 
 /** The state of an engine, as one value. */
 export interface ReplicatedState<T> {
@@ -125,8 +125,8 @@ class SnapshotTransfer<T> implements Synchroniser {
     this.deliveries = [
       this.epochs.delivery,
       this.handOver.delivery,
-      on(ANNOUNCE, Announcement, (message, from) => this.announced(message, from)),
-      on(PIECE, Piece, (message, from) => this.piece(message, from)),
+      syncDelivery(ANNOUNCE, Announcement, (message, from) => this.announced(message, from)),
+      syncDelivery(PIECE, Piece, (message, from) => this.piece(message, from)),
       ...this.comparison.deliveries,
     ];
   }

@@ -1,6 +1,6 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
-import type { MemoryLimits, NodeMemory } from '../../../ports/node-memory.js';
+import type { MemoryLimits, NodeMemory } from '../ports/node-memory.js';
 
 const MIB_BYTES = 1024 * 1024;
 /** The largest default of any Node.js. */

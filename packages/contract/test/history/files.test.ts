@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RecordedLog, until } from '@coterie/test-support';
-import { HistoryFiles, historyFiles, readHistory, recordLine } from '@coterie/sdk/history';
+import { HistoryFiles, historyFiles, readHistory, recordLine } from '@coterie/contract/history';
 
 const clock = { now: () => 1, wall: () => 1000 };
 const head = recordLine({

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { LinePage } from '@coterie/sdk';
-import { HistoryPages, recordLine } from '@coterie/sdk/history';
+import type { LinePage } from '@coterie/contract';
+import { HistoryPages, recordLine } from '@coterie/contract/history';
 
 const head = recordLine({
   ...{ at: 1, up: 1, kind: 'node', format: 1, node: 3, cluster: 'test' },

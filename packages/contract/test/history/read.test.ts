@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readHistory, recordLine, type HistoryRecord } from '@coterie/sdk/history';
+import { readHistory, recordLine, type HistoryRecord } from '@coterie/contract/history';
 
 const node = {
   kind: 'node',

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Place } from '@coterie/config';
-import { CoterieError } from '@coterie/sdk';
-import { defaultRunDir } from '@coterie/sdk/client';
+import { CoterieError } from '@coterie/contract';
+import { defaultRunDir } from '@coterie/contract/client';
 import { projectOf } from './project.js';
 
 export const USAGE = `Usage: coteried [options]

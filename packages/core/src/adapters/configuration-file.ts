@@ -7,7 +7,7 @@ import {
   type Configuration,
   type ReviewedReload,
 } from '@coterie/config';
-import { value, type ConfigurationFile, type Logger, type ReloadReport } from '@coterie/sdk';
+import { value, type ConfigurationFile, type Logger, type ReloadReport } from '@coterie/contract';
 import type { Logging } from '@coterie/platform';
 import type { Executive } from '../executive.js';
 import type { PluginPlan } from '../plugins/plan.js';

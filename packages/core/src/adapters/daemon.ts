@@ -2,8 +2,10 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { formatProblem, readConfiguration, type Configuration, type Problem } from '@coterie/config';
-import { ConfigurationEditor, CoterieError, LocalSocket, type ErrorCode } from '@coterie/sdk';
-import { SOCKET_NAME } from '@coterie/sdk/client';
+import { ConfigurationEditor, CoterieError, LocalSocket, type ErrorCode } from '@coterie/contract';
+import { SOCKET_NAME } from '@coterie/contract/client';
+import { ImportableEngines, NodeMemory, systemMemory } from '@coterie/contract/host';
+import { defaultStateDir, LOOP } from '@coterie/contract/internal';
 import {
   closeOnExec,
   FileStorage,
@@ -25,7 +27,6 @@ import {
   TraceFile,
   UnixListener,
 } from '@coterie/platform';
-import { ImportableEngines, LOOP, NodeMemory, defaultStateDir, systemMemory } from '@coterie/sdk/internal';
 import { onDemand } from '../engines/state-keys.js';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';

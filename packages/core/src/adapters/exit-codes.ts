@@ -1,4 +1,4 @@
-import { CoterieError } from '@coterie/sdk';
+import { CoterieError } from '@coterie/contract';
 import type { Ending } from '../executive-ports.js';
 
 /** The exit codes of coteried. docs/errors.md says what to do about each. */

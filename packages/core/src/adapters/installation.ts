@@ -2,7 +2,7 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
 import type { Place } from '@coterie/config';
-import { value, type Database } from '@coterie/sdk';
+import { value, type Database } from '@coterie/contract';
 import type { HostSdk } from '../plugins/compatibility.js';
 import { planPlugins, type PluginPlan } from '../plugins/plan.js';
 import { OWN_VERSION } from '../sync/token-keys.js';

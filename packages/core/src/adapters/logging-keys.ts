@@ -1,6 +1,6 @@
 import { loadConfiguration, type Loaded, type Settings } from '@coterie/config';
 import type { Logging } from '@coterie/platform';
-import type { Database } from '@coterie/sdk';
+import type { Database } from '@coterie/contract';
 
 /** Every reload changes this key, and opens the log itself. */
 const RELOAD = 'config.reload_in_progress';

@@ -1,5 +1,5 @@
 import { readFileSync, realpathSync } from 'node:fs';
-import { attempt } from '@coterie/sdk/internal';
+import { attempt } from '@coterie/contract/internal';
 import type { PackageFiles } from '../plugins/plugin-package.js';
 
 /** Reads the installed packages. A file that cannot be read counts as missing. */

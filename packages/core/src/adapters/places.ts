@@ -1,8 +1,8 @@
 import { join, resolve } from 'node:path';
 import type { Configuration, Problem } from '@coterie/config';
-import { SOCKET_NAME, defaultRunDir } from '@coterie/sdk/client';
+import { SOCKET_NAME, defaultRunDir } from '@coterie/contract/client';
 import { LONGEST_PATH, type Obstacle, obstacleToFile, obstacleToFolder } from '@coterie/platform';
-import { defaultStateDir } from '@coterie/sdk/internal';
+import { defaultStateDir } from '@coterie/contract/internal';
 import { type CommandLine } from './command-line.js';
 
 /** The paths of the command line. */

@@ -1,4 +1,5 @@
 import type { Configuration, Problem } from '@coterie/config';
+import { loggerOf } from '@coterie/contract/host';
 import {
   SharedFolders,
   systemClock,
@@ -7,7 +8,6 @@ import {
   systemRandom,
   SystemTimers,
 } from '@coterie/platform';
-import { loggerOf } from '@coterie/sdk/internal';
 import { Executive } from '../executive.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';

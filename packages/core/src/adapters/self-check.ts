@@ -1,7 +1,7 @@
 import { closeSync, constants, openSync } from 'node:fs';
 import { access } from 'node:fs/promises';
 import { devNull } from 'node:os';
-import { value, type Database, type Logger } from '@coterie/sdk';
+import { value, type Database, type Logger } from '@coterie/contract';
 
 const INTERVAL_MS = 1000;
 const UNWRITABLE = 'runtime.state.unwritable';

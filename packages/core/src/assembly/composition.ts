@@ -24,8 +24,8 @@ import {
   type FrontEnd,
   type KeptLines,
   type Transport,
-} from '@coterie/sdk';
-import { engineIdentity } from '@coterie/sdk/host';
+} from '@coterie/contract';
+import { engineIdentity } from '@coterie/contract/host';
 import { EngineTimers } from '../engines/engine-timers.js';
 import { Guard } from '../engines/guard.js';
 import type { RunningEngine } from '../engines/running-engine.js';

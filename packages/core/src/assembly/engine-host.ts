@@ -10,9 +10,9 @@ import {
   type EngineOptions,
   type Injectable,
   type Timer,
-} from '@coterie/sdk';
-import { engineIdentity } from '@coterie/sdk/host';
-import { INVARIANT } from '@coterie/sdk/internal';
+} from '@coterie/contract';
+import { engineIdentity } from '@coterie/contract/host';
+import { INVARIANT } from '@coterie/contract/internal';
 import { FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
 import type { EngineOffer } from './offer.js';
 import type { PluginContainer } from '../plugins/container.js';

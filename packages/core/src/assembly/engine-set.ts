@@ -1,5 +1,5 @@
 import { describeBug } from '@coterie/observe';
-import { value, type ConfigurationFault, type Logger, type NodeId, type ViewChange } from '@coterie/sdk';
+import { value, type ConfigurationFault, type Logger, type NodeId, type ViewChange } from '@coterie/contract';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
 import { within } from '../plugins/load.js';

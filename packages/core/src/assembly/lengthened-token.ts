@@ -1,4 +1,4 @@
-import { value, type Database, type Logger, type Timer, type Timers } from '@coterie/sdk';
+import { value, type Database, type Logger, type Timer, type Timers } from '@coterie/contract';
 
 const KEY = 'runtime.ring.lengthened_token';
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Configuration } from '@coterie/config';
-import type { Config, ConfiguredNode, Nodelist } from '@coterie/sdk';
+import type { Config, ConfiguredNode, Nodelist } from '@coterie/contract';
 import { Listeners } from '../engines/listeners.js';
 
 /** A plugin's section of the configuration that is in force. */

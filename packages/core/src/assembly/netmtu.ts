@@ -5,7 +5,7 @@ import {
   withNetmtu,
   type Configuration,
 } from '@coterie/config';
-import { CoterieError, type Timers } from '@coterie/sdk';
+import { CoterieError, type Timers } from '@coterie/contract';
 import { START_TIMEOUT, within } from '../plugins/load.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 

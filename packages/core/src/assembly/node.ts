@@ -25,8 +25,8 @@ import {
   type Logger,
   type NodeEvent,
   type NodeId,
-} from '@coterie/sdk';
-import { NodeMemory } from '@coterie/sdk/internal';
+} from '@coterie/contract';
+import { NodeMemory } from '@coterie/contract/host';
 import {
   createTotem,
   describeReason,

@@ -1,6 +1,6 @@
 import type { Configuration } from '@coterie/config';
 import type { CounterRegistry, NodeObservations } from '@coterie/observe';
-import type { Cluster, Database, Nodelist } from '@coterie/sdk';
+import type { Cluster, Database, Nodelist } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import type { ClusterState } from '../engines/cluster-state.js';
 import type { EngineOutbox } from '../engines/engine-outbox.js';

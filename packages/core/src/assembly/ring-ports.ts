@@ -1,4 +1,4 @@
-import { AgreedTime, Outbox, SafeDelivery, Sessions, Stability } from '@coterie/sdk';
+import { AgreedTime, Outbox, SafeDelivery, Sessions, Stability } from '@coterie/contract';
 import { EngineAgreement } from '../engines/engine-agreement.js';
 import { EngineAudit } from '../engines/engine-audit.js';
 import { EngineCustody } from '../engines/engine-custody.js';

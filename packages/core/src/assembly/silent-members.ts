@@ -1,5 +1,5 @@
 import { isHostName, type NodeSettings } from '@coterie/config';
-import type { NodeId, Timer, Timers } from '@coterie/sdk';
+import type { NodeId, Timer, Timers } from '@coterie/contract';
 
 /** Milliseconds between two looks. */
 const INTERVAL = 1000;

@@ -1,6 +1,6 @@
 import type { Configuration } from '@coterie/config';
-import type { Database, Logger } from '@coterie/sdk';
-import type { TransportKeys } from '@coterie/sdk/manifest';
+import type { Database, Logger } from '@coterie/contract';
+import type { TransportKeys } from '@coterie/contract/manifest';
 
 type Values = Readonly<Record<string, unknown>>;
 

@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 
 /** A message to an engine, header included, as the ring has delivered it. */
 export interface KeptMessage {

@@ -1,5 +1,5 @@
-import type { Client, NodeId } from '@coterie/sdk';
-import type { Handler } from '@coterie/sdk/internal';
+import type { Client, NodeId } from '@coterie/contract';
+import type { Handler } from '@coterie/contract/internal';
 
 /** Where the header of a message names its caller. Earlier releases take these bytes for padding. */
 const CLIENT_AT = 4;

@@ -8,7 +8,7 @@ import {
   type RingId,
   type RingStall,
   type View,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 import { Listeners } from './listeners.js';
 
 /** What the engines of one daemon know about the ring. The executive keeps it up to date. */

@@ -1,5 +1,5 @@
-import type { Agreement } from '@coterie/sdk';
-import type { Audit, Custody } from '@coterie/sdk/host';
+import type { Agreement } from '@coterie/contract';
+import type { Audit, Custody } from '@coterie/contract/host';
 import { Backlog } from './backlog.js';
 import type { EngineDurability } from './engine-durability.js';
 import type { EngineTime } from './engine-time.js';

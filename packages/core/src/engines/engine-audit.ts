@@ -1,6 +1,6 @@
 import { describeBug } from '@coterie/observe';
-import type { Counter, Timer } from '@coterie/sdk';
-import type { Audit } from '@coterie/sdk/host';
+import type { Counter, Timer } from '@coterie/contract';
+import type { Audit } from '@coterie/contract/host';
 import { summary } from './guard.js';
 import type { Instance } from './instance.js';
 

@@ -1,4 +1,4 @@
-import type { Agreement, Cluster, Codec, EngineIdentity } from '@coterie/sdk';
+import type { Agreement, Cluster, Codec, EngineIdentity } from '@coterie/contract';
 import type { ClusterState } from './cluster-state.js';
 import { MESSAGE_HEADER, messageId } from './message-header.js';
 import type { Participation } from './participation.js';

@@ -1,5 +1,5 @@
-import { Votes, type NodeId, type Timer } from '@coterie/sdk';
-import type { Custodian, Custody, CustodyVerdict } from '@coterie/sdk/host';
+import { Votes, type NodeId, type Timer } from '@coterie/contract';
+import type { Custodian, Custody, CustodyVerdict } from '@coterie/contract/host';
 import { EngineRecovery } from './engine-recovery.js';
 import type { EngineStability } from './engine-stability.js';
 import type { Instance } from './instance.js';

@@ -7,8 +7,8 @@ import {
   type RingId,
   type Stability,
   type Timer,
-} from '@coterie/sdk';
-import type { Durability, Keeper } from '@coterie/sdk/host';
+} from '@coterie/contract';
+import type { Durability, Keeper } from '@coterie/contract/host';
 import type { Instance } from './instance.js';
 import type { RingFollower } from './ring-follower.js';
 import { FolderClaim, fileOf } from './state-folder.js';

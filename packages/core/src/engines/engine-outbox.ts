@@ -1,4 +1,4 @@
-import type { Cluster, Codec, Outbox } from '@coterie/sdk';
+import type { Cluster, Codec, Outbox } from '@coterie/contract';
 import type { Participation } from './participation.js';
 import type { RingFollower } from './ring-follower.js';
 

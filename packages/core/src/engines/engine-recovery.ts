@@ -1,4 +1,4 @@
-import type { Peers, Recovery } from '@coterie/sdk/host';
+import type { Peers, Recovery } from '@coterie/contract/host';
 import type { Instance } from './instance.js';
 import type { RingFollower } from './ring-follower.js';
 

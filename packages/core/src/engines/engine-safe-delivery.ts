@@ -1,4 +1,4 @@
-import type { Codec, SafeDelivery } from '@coterie/sdk';
+import type { Codec, SafeDelivery } from '@coterie/contract';
 import type { Tell } from '../sync/stable-messages.js';
 import type { Instance } from './instance.js';
 

@@ -9,7 +9,7 @@ import {
   type Sessions,
   type SyncDelivery,
   type ViewChange,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 import type { Guard } from './guard.js';
 import type { RingFollower } from './ring-follower.js';
 

@@ -1,5 +1,5 @@
-import type { Stability } from '@coterie/sdk';
-import type { Keeper } from '@coterie/sdk/host';
+import type { Stability } from '@coterie/contract';
+import type { Keeper } from '@coterie/contract/host';
 import type { Instance } from './instance.js';
 import type { RingFollower } from './ring-follower.js';
 

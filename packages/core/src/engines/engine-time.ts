@@ -9,8 +9,8 @@ import {
   type Outbox,
   type SyncDelivery,
   type Timers,
-} from '@coterie/sdk';
-import { AgreedClock, Alarm } from '@coterie/sdk/internal';
+} from '@coterie/contract';
+import { AgreedClock, Alarm } from '@coterie/contract/host';
 import type { Guard } from './guard.js';
 import type { RingFollower } from './ring-follower.js';
 

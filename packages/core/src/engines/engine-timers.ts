@@ -1,4 +1,4 @@
-import type { Timer, Timers } from '@coterie/sdk';
+import type { Timer, Timers } from '@coterie/contract';
 import type { Guard } from './guard.js';
 
 /** The timers of one engine. They end with it, and an error in one of them does not reach the daemon. */

@@ -1,5 +1,5 @@
-import { CoterieError, type Counter, type Logger } from '@coterie/sdk';
-import { INVARIANT, LOOP, type Enclose, attempt } from '@coterie/sdk/internal';
+import { CoterieError, type Counter, type Logger } from '@coterie/contract';
+import { INVARIANT, LOOP, type Enclose, attempt } from '@coterie/contract/internal';
 
 /** `violated`: replication has found one of its invariants violated. `outgrown`: the state does not fit into the memory. */
 export type Failure = 'threw' | 'looped' | 'violated' | 'outgrown';

@@ -1,4 +1,4 @@
-import type { Clock } from '@coterie/sdk';
+import type { Clock } from '@coterie/contract';
 import type { Guard } from './guard.js';
 
 /** Milliseconds between two warnings about one engine. */

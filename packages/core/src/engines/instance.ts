@@ -1,5 +1,5 @@
 import type { CounterRegistry } from '@coterie/observe';
-import type { Database, EngineIdentity, Nodelist } from '@coterie/sdk';
+import type { Database, EngineIdentity, Nodelist } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import type { ExecutivePorts } from '../executive-ports.js';
 import type { PluginContainers } from '../plugins/container.js';

@@ -9,9 +9,9 @@ import {
   type NodeId,
   type Nodelist,
   type Storage,
-} from '@coterie/sdk';
-import type { Peers } from '@coterie/sdk/host';
-import { attempt } from '@coterie/sdk/internal';
+} from '@coterie/contract';
+import type { Peers } from '@coterie/contract/host';
+import { attempt } from '@coterie/contract/internal';
 import type { RunningEngine } from './running-engine.js';
 import { fileOf, hasUsedFolder, stemOf, storesIn } from './state-folder.js';
 

@@ -1,5 +1,5 @@
-import type { EngineProblem, NodeId } from '@coterie/sdk';
-import type { Custodian, CustodyVerdict, Keeper } from '@coterie/sdk/host';
+import type { EngineProblem, NodeId } from '@coterie/contract';
+import type { Custodian, CustodyVerdict, Keeper } from '@coterie/contract/host';
 import type { Backlog } from './backlog.js';
 import type { Callers } from './callers.js';
 import { HeldSteps } from './held-steps.js';

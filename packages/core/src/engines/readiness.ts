@@ -1,4 +1,4 @@
-import type { EngineProblem, ObservedEngine } from '@coterie/sdk';
+import type { EngineProblem, ObservedEngine } from '@coterie/contract';
 import { RETIRED, type Inventory } from './inventory.js';
 import type { Problem } from './participation.js';
 import type { RunningEngine } from './running-engine.js';

@@ -1,4 +1,4 @@
-import type { Client, SyncDelivery, ViewChange } from '@coterie/sdk';
+import type { Client, SyncDelivery, ViewChange } from '@coterie/contract';
 
 /** A port of one engine that has to follow the ring and the clients of the engine. */
 export interface RingFollower {

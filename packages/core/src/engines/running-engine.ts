@@ -1,11 +1,11 @@
-import { type Engine, type EngineIdentity, type EngineOptions, type FailurePolicy } from '@coterie/sdk';
+import { type Engine, type EngineIdentity, type EngineOptions, type FailurePolicy } from '@coterie/contract';
 import {
   deliveryHandlers,
   requestHandlers,
   type DeliveryHandler,
   type RequestHandler,
-} from '@coterie/sdk/host';
-import type { Handler } from '@coterie/sdk/internal';
+} from '@coterie/contract/host';
+import type { Handler } from '@coterie/contract/internal';
 import type { Guard } from './guard.js';
 import type { Participation } from './participation.js';
 import type { RingFollower } from './ring-follower.js';

@@ -1,5 +1,5 @@
-import { CoterieError, type NodeId, type Storage } from '@coterie/sdk';
-import { attempt } from '@coterie/sdk/internal';
+import { CoterieError, type NodeId, type Storage } from '@coterie/contract';
+import { attempt } from '@coterie/contract/internal';
 
 /** See the SDK's `DurableStores`. */
 const STORE = /^(.+?)(?:_(\d+))?\.store$/;

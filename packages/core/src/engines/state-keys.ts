@@ -1,4 +1,4 @@
-import { value, type Database, type Logger, type Timer, type Timers } from '@coterie/sdk';
+import { value, type Database, type Logger, type Timer, type Timers } from '@coterie/contract';
 import type { ClusterState } from './cluster-state.js';
 import { RETIRED, type Inventory } from './inventory.js';
 import type { Participation, Problem } from './participation.js';

@@ -1,4 +1,4 @@
-import type { ManifestService } from '@coterie/sdk/manifest';
+import type { ManifestService } from '@coterie/contract/manifest';
 
 /** The versions of its messages that an engine speaks, both ends included. */
 export type WireRange = ManifestService['wire'];

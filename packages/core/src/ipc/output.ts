@@ -1,5 +1,5 @@
-import { BEHIND, EVENT_QUEUE_LIMIT } from '@coterie/sdk';
-import { type BlockPool, type ByteStream, WriteBuffer } from '@coterie/sdk/internal';
+import { BEHIND, EVENT_QUEUE_LIMIT } from '@coterie/contract';
+import { type BlockPool, type ByteStream, WriteBuffer } from '@coterie/contract/internal';
 
 /**
  * The frames that wait for one peer. They are written into the block from which they are sent, once in each turn of

@@ -7,7 +7,7 @@ import {
   type Logger,
   type NodeId,
   type Peer,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 import {
   ERROR_AT,
   EVENT,
@@ -22,8 +22,8 @@ import {
   SIZE_AT,
   STREAM_VERSION,
   Welcome,
-} from '@coterie/sdk/client';
-import type { BlockPool, ByteStream, ByteStreamEvents } from '@coterie/sdk/internal';
+} from '@coterie/contract/client';
+import type { BlockPool, ByteStream, ByteStreamEvents } from '@coterie/contract/internal';
 import { Output } from './output.js';
 
 /** Characters of the reason for a refusal. */

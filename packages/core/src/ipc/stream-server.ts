@@ -7,8 +7,8 @@ import type {
   PeerCredentials,
   Timer,
   Timers,
-} from '@coterie/sdk';
-import { BlockPool, type ByteStream, type StreamListener } from '@coterie/sdk/internal';
+} from '@coterie/contract';
+import { BlockPool, type ByteStream, type StreamListener } from '@coterie/contract/internal';
 import { StreamConnection, type ConnectionHost } from './stream-connection.js';
 
 /** Milliseconds that a program has for its handshake. */

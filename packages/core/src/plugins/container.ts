@@ -1,6 +1,6 @@
 import 'reflect-metadata';
-import { CoterieError, type Injectable, type Token } from '@coterie/sdk';
-import { injectedParameters, type InjectedParameter } from '@coterie/sdk/host';
+import { CoterieError, type Injectable, type Token } from '@coterie/contract';
+import { injectedParameters, type InjectedParameter } from '@coterie/contract/host';
 import {
   container as globalContainer,
   inject,

@@ -1,6 +1,6 @@
 import { isAbsolute, join, relative, resolve } from 'node:path';
 import { compileSchema, totemSchemaFor, type SectionSchema } from '@coterie/config';
-import type { Manifest } from '@coterie/sdk/manifest';
+import type { Manifest } from '@coterie/contract/manifest';
 import { installedPackages, type InstalledPackage, type ListedPackage } from './installed.js';
 import { parseJson } from './json.js';
 import { readManifest } from './manifest.js';

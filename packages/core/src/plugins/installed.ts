@@ -1,5 +1,5 @@
 import { dirname, join, resolve } from 'node:path';
-import { attempt } from '@coterie/sdk/internal';
+import { attempt } from '@coterie/contract/internal';
 import { objectOrEmpty, parseJson } from './json.js';
 import type { PackageFiles, PluginProblem } from './plugin-package.js';
 

@@ -1,5 +1,5 @@
-import { CoterieError, type Clock, type Plugin, type Timers } from '@coterie/sdk';
-import { engineIdentity } from '@coterie/sdk/host';
+import { CoterieError, type Clock, type Plugin, type Timers } from '@coterie/contract';
+import { engineIdentity } from '@coterie/contract/host';
 import { parameterProblems } from './parameters.js';
 import type { LoadedPlugin, PluginPackage, PluginProblem } from './plugin-package.js';
 import { describeThrown } from './thrown.js';

@@ -1,5 +1,5 @@
 import { coreSchemas } from '@coterie/config';
-import { validateManifest, type Manifest } from '@coterie/sdk/manifest';
+import { validateManifest, type Manifest } from '@coterie/contract/manifest';
 import Range from 'semver/classes/range.js';
 import validRange from 'semver/ranges/valid.js';
 import { objectOrEmpty } from './json.js';

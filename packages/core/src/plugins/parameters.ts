@@ -1,5 +1,5 @@
-import { type Injectable } from '@coterie/sdk';
-import { injectedParameters } from '@coterie/sdk/host';
+import { type Injectable } from '@coterie/contract';
+import { injectedParameters } from '@coterie/contract/host';
 import type { PluginProblem } from './plugin-package.js';
 
 /**

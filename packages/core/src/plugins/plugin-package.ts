@@ -1,6 +1,6 @@
 import type { SectionSchema } from '@coterie/config';
-import type { ErrorCode, Plugin } from '@coterie/sdk';
-import type { Manifest } from '@coterie/sdk/manifest';
+import type { ErrorCode, Plugin } from '@coterie/contract';
+import type { Manifest } from '@coterie/contract/manifest';
 
 /** An installed package with a manifest. None of its code has run. */
 export interface PluginPackage {

@@ -1,5 +1,5 @@
-import { describeError, value, type DatabaseValue } from '@coterie/sdk';
-import type { Manifest } from '@coterie/sdk/manifest';
+import { describeError, value, type DatabaseValue } from '@coterie/contract';
+import type { Manifest } from '@coterie/contract/manifest';
 import type { PluginPlan } from './plan.js';
 import type { PluginProblem, PluginPackage } from './plugin-package.js';
 

@@ -1,4 +1,4 @@
-import { EVENT_QUEUE_LIMIT } from '@coterie/sdk';
+import { EVENT_QUEUE_LIMIT } from '@coterie/contract';
 
 /** Bytes that a program may leave unread without a share of the {@link Reserve}. */
 export const OWN_BACKLOG = 128 * 1024;

@@ -14,8 +14,8 @@ import {
   type ObservedEngine,
   type Timer,
   type Timers,
-} from '@coterie/sdk';
-import { type RequestHandler } from '@coterie/sdk/host';
+} from '@coterie/contract';
+import { type RequestHandler } from '@coterie/contract/host';
 import type { HandlerWatch } from '../engines/handler-watch.js';
 import type { ClusterState } from '../engines/cluster-state.js';
 import { SESSIONS_ENDED } from '../engines/engine-sessions.js';

@@ -7,7 +7,7 @@ import {
   type Codec,
   type Connection,
   type Observations,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 import type { Answerable } from '../engines/callers.js';
 import { Backlog, OWN_BACKLOG, type Borrower, type Reserve } from './backlog.js';
 import { Pace } from './pace.js';

@@ -1,5 +1,5 @@
 import type { CounterRegistry, EngineTraffic, Traffic } from '@coterie/observe';
-import type { Codec, Counter, EngineIdentity, Logger, NodeId } from '@coterie/sdk';
+import type { Codec, Counter, EngineIdentity, Logger, NodeId } from '@coterie/contract';
 import type { Deliver, Totem } from '@coterie/totem';
 import type { HandlerWatch } from '../engines/handler-watch.js';
 import type { MessageSender } from '../engines/engine-cluster.js';

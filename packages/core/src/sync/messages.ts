@@ -1,4 +1,4 @@
-import type { RingId } from '@coterie/sdk';
+import type { RingId } from '@coterie/contract';
 import { writeRingId } from '@coterie/totem/internal';
 import type { StableLine } from './stable-messages.js';
 import type { WireOffer } from './wire.js';

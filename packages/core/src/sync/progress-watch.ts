@@ -7,7 +7,7 @@ import {
   type RingStall,
   type Timer,
   type Timers,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 import type { Obstacle, Totem, TotemSettings } from '@coterie/totem';
 import type { ClusterState } from '../engines/cluster-state.js';
 import { describeStall, type Wait } from './stall-text.js';

@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 
 /**
  * This node's part in the synchronisation of one service. If the node does not have the service, there is nothing to

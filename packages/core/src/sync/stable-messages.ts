@@ -1,4 +1,4 @@
-import { sameRing, type NodeId, type RingId } from '@coterie/sdk';
+import { sameRing, type NodeId, type RingId } from '@coterie/contract';
 import type { Configuration, Totem } from '@coterie/totem';
 
 /** Gets true if every member of the message's ring has it, and false if the ring ended before a member knew that. */

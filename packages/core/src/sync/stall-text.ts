@@ -1,4 +1,4 @@
-import type { NodeId, RingStall } from '@coterie/sdk';
+import type { NodeId, RingStall } from '@coterie/contract';
 
 /** What a ring waits for. */
 export interface Wait {

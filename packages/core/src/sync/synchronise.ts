@@ -1,4 +1,11 @@
-import { formatRing, sameRing, type Logger, type NodeId, type RingId, type SyncView } from '@coterie/sdk';
+import {
+  formatRing,
+  sameRing,
+  type Logger,
+  type NodeId,
+  type RingId,
+  type SyncView,
+} from '@coterie/contract';
 import type { Configuration, Totem } from '@coterie/totem';
 import type { Inventory } from '../engines/inventory.js';
 import type { RunningEngine } from '../engines/running-engine.js';

@@ -1,4 +1,4 @@
-import { value, type Database, type NodeId } from '@coterie/sdk';
+import { value, type Database, type NodeId } from '@coterie/contract';
 
 const PREFIX = 'runtime.ring.token.';
 const COROSYNC = 'runtime.ring.corosync';

@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import type { WireRange } from '../engines/wire-range.js';
 
 /** The versions that an engine of a node speaks. `active`: it has taken part until now, so its state counts. */

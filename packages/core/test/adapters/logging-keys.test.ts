@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Logging } from '@coterie/platform';
-import type { Database } from '@coterie/sdk';
+import type { Database } from '@coterie/contract';
 import { followLogging } from '../../dist/adapters/logging-keys.js';
 
 describe('a change of a logging key by a client', () => {

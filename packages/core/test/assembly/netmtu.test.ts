@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { definePlugin, value, type TransportClass, type TransportContext } from '@coterie/sdk';
+import { definePlugin, value, type TransportClass, type TransportContext } from '@coterie/contract';
 import { ManualTime } from '@coterie/test-support';
 import { settleNetmtu } from '../../dist/assembly/netmtu.js';
 import type { LoadedPlugin } from '../../dist/plugins/plugin-package.js';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { empty, type Cluster } from '@coterie/sdk';
+import { empty, type Cluster } from '@coterie/contract';
 import { EngineOutbox } from '../../dist/engines/engine-outbox.js';
 import type { Participation } from '../../dist/engines/participation.js';
 

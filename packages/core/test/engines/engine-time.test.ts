@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Cluster, Outbox } from '@coterie/sdk';
+import type { Cluster, Outbox } from '@coterie/contract';
 import { ManualTime, RecordedLog } from '@coterie/test-support';
 import { EngineTime } from '../../dist/engines/engine-time.js';
 import { Guard } from '../../dist/engines/guard.js';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Timer, Timers } from '@coterie/sdk';
+import type { Timer, Timers } from '@coterie/contract';
 import { ManualTime, RecordedLog } from '@coterie/test-support';
 import { Guard } from '../../dist/engines/guard.js';
 import { EngineTimers } from '../../dist/engines/engine-timers.js';

@@ -10,8 +10,8 @@ import {
   value,
   type Engine,
   type Plugin,
-} from '@coterie/sdk';
-import type { Manifest } from '@coterie/sdk/manifest';
+} from '@coterie/contract';
+import type { Manifest } from '@coterie/contract/manifest';
 import { ManualTime, RecordedLog } from '@coterie/test-support';
 import {
   Executive,

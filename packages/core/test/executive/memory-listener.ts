@@ -1,4 +1,4 @@
-import type { ByteStream, ByteStreamEvents, StreamListener } from '@coterie/sdk/internal';
+import type { ByteStream, ByteStreamEvents, StreamListener } from '@coterie/contract/internal';
 
 /** A program connected without a socket. */
 export class MemoryProgram {

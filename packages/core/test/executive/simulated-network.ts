@@ -9,7 +9,7 @@ import {
   type Slab,
   type Transport,
   type TransportEvents,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 import type { ManualTime } from '@coterie/test-support';
 import { EventQueue, SimulatedNetwork as Network, Prng } from '@coterie/testkit/simulation';
 

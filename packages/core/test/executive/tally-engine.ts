@@ -15,7 +15,7 @@ import {
   type NodeId,
   type SyncView,
   type Synchroniser,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 
 const Amount = struct({ amount: u32 });
 const State = struct({ total: u32 });

@@ -12,8 +12,8 @@ import {
   type Member,
   type Plugin,
   type Transport,
-} from '@coterie/sdk';
-import type { Manifest } from '@coterie/sdk/manifest';
+} from '@coterie/contract';
+import type { Manifest } from '@coterie/contract/manifest';
 import { ManualTime, RecordedLog } from '@coterie/test-support';
 import { Executive, StoredRingId, planReload } from '../../dist/index.js';
 import { keyFile, loaded, nodelist } from '../../../config/dist-test/files.js';

@@ -13,7 +13,7 @@ import {
   type Connection,
   type Peer,
   type PeerCredentials,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 import { UnixListener } from '@coterie/platform';
 import { ManualTime, RecordedLog, until } from '@coterie/test-support';
 import { StreamServer } from '../../dist/ipc/stream-server.js';

@@ -7,7 +7,7 @@ import {
   type Injectable,
   type PluginDefinition,
   type Token,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 import { container as globalContainer } from 'tsyringe';
 import { PluginContainers, type Ports } from '../../dist/plugins/container.js';
 import type { LoadedPlugin } from '../../dist/plugins/plugin-package.js';

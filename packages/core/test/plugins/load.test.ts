@@ -8,7 +8,7 @@ import {
   type Injectable,
   type Timers,
   type Transport,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 import { loadPlugins, START_TIMEOUT } from '../../dist/plugins/load.js';
 import { planPlugins } from '../../dist/plugins/plan.js';
 import { fakeFiles, manifest, project, sdk, type Json } from './packages.js';

@@ -165,7 +165,7 @@ describe('the program coteried', function () {
     await daemon.says('ready for clients');
     daemon.child.kill('SIGTERM');
     assert.equal(await daemon.ended(), 0, daemon.output);
-    for (const name of ['sdk', 'config', 'engine-cfg', 'engine-quorum'])
+    for (const name of ['contract', 'config', 'engine-cfg', 'engine-quorum'])
       assert.ok(daemon.output.includes(`/${name}/dist/validators.cjs\n`), name);
     assert.doesNotMatch(daemon.output, /\/ajv\/dist\/(?!runtime\/)/);
   });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { ConnectionKeys, MemoryDatabase } from '@coterie/observe';
-import { BEHIND, CsError, value, type DatabaseValue, type Peer } from '@coterie/sdk';
-import { engineIdentity } from '@coterie/sdk/host';
+import { BEHIND, CsError, value, type DatabaseValue, type Peer } from '@coterie/contract';
+import { engineIdentity } from '@coterie/contract/host';
 import { ManualTime, RecordedLog } from '@coterie/test-support';
 import { LocalClientRouter } from '../../dist/routing/client-router.js';
 import { ClusterState } from '../../dist/engines/cluster-state.js';

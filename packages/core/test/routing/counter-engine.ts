@@ -10,7 +10,7 @@ import {
   type Engine,
   type Infer,
   type NodeId,
-} from '@coterie/sdk';
+} from '@coterie/contract';
 
 export const Number32 = struct({ value: u32 });
 export const Text = struct({ bytes: rest });

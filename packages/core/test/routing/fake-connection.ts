@@ -1,4 +1,4 @@
-import type { Connection, Peer } from '@coterie/sdk';
+import type { Connection, Peer } from '@coterie/contract';
 
 export interface Frame {
   readonly kind: 'response' | 'event';

@@ -1,4 +1,4 @@
-import type { NodeId, RingId, SyncView, Synchroniser } from '@coterie/sdk';
+import type { NodeId, RingId, SyncView, Synchroniser } from '@coterie/contract';
 import { RecordedLog } from '@coterie/test-support';
 import type { Deliver, Totem } from '@coterie/totem';
 import { Guard } from '../../dist/engines/guard.js';

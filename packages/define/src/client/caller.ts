@@ -1,12 +1,13 @@
-import { attempt } from '../../diagnostics/attempt.js';
-import { copyError } from '../../client/copy-error.js';
-import { withEffect } from '../../client/effect.js';
-import { ReconnectPolicy, failureOf } from '../../client/reconnect-policy.js';
-import { RECONNECT_DELAY_MS } from '../../client/retry.js';
-import { ServiceError } from '../../client/service-error.js';
-import { CoterieError } from '../../diagnostics/coterie-error.js';
-import { CsError } from '../../diagnostics/cs-error.js';
-import type { Timer } from '../../ports/runtime.js';
+import { attempt, CoterieError, CsError, type Timer } from '@coterie/contract';
+import {
+  copyError,
+  isBusy,
+  isLost,
+  RECONNECT_DELAY_MS,
+  ReconnectPolicy,
+  ServiceError,
+  withEffect,
+} from '@coterie/contract/client';
 import { Calls, type Call, type ClientOptions } from './calls.js';
 import type { EngineDescription } from '../definition/spec.js';
 import type { ClientHost, Link } from './host.js';
@@ -400,7 +401,7 @@ export class Caller {
     this.link = undefined;
     this.subscriptions.live.connected(undefined);
     this.phase = 'idle';
-    const isTransient = failureOf(reason) !== undefined;
+    const isTransient = isBusy(reason) || isLost(reason);
     if (!this.policy.retries(reason, now)) {
       this.fail(reason);
       this.subscriptions.end(reason);

@@ -1,5 +1,5 @@
-import { withEffect } from '../../client/effect.js';
-import { CoterieError } from '../../diagnostics/coterie-error.js';
+import { CoterieError } from '@coterie/contract';
+import { withEffect } from '@coterie/contract/client';
 import type { Identity } from '../definition/identity.js';
 import { readValue } from '../wire/values.js';
 import { decodeAnswer, type Failure } from '../wire/index.js';

@@ -1,5 +1,5 @@
-import { withEffect } from '../../client/effect.js';
-import { CoterieError } from '../../diagnostics/coterie-error.js';
+import { CoterieError } from '@coterie/contract';
+import { withEffect } from '@coterie/contract/client';
 import { Caller } from './caller.js';
 import type { CallOptions, ClientOptions } from './calls.js';
 import type { EngineDefinition, EngineDescription, EventTypes, PayloadOf } from '../definition/spec.js';

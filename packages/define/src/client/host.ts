@@ -1,5 +1,4 @@
-import type { Codec } from '../../codec/codec.js';
-import type { Timers } from '../../ports/runtime.js';
+import type { Codec, Timers } from '@coterie/contract';
 import type { QueryOutcome } from '../wire/index.js';
 
 /** One connection to an engine. */

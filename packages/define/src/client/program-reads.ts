@@ -1,7 +1,5 @@
-import { connect, type DaemonOptions } from '../../client/connect.js';
-import type { Connection } from '../../client/connection.js';
-import { empty } from '../../codec/scalars.js';
-import type { Timers } from '../../ports/runtime.js';
+import { empty, type Timers } from '@coterie/contract';
+import { connect, type Connection, type DaemonOptions } from '@coterie/contract/client';
 import type { LocalReads } from './host.js';
 import { isDebuggerAttached } from '../handlers/time-limit/debugger.js';
 import { handlerLimitMs, type Version } from '../definition/version.js';

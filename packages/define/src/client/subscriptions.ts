@@ -1,4 +1,4 @@
-import { EventQueue } from '../../client/event-queue.js';
+import { EventQueue } from '@coterie/contract/client';
 import { LiveQueries } from './live-queries.js';
 import { readValue } from '../wire/values.js';
 

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import type { Timer, Timers } from '../../ports/runtime.js';
+import type { Timer, Timers } from '@coterie/contract';
 import type { ClientHost, LocalReads } from './host.js';
 
 const MAX_TIMER_MS = 2 ** 31 - 1;

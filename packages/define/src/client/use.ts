@@ -1,9 +1,5 @@
-import { connect, type DaemonOptions } from '../../client/connect.js';
-import type { Connection } from '../../client/connection.js';
-import { ServiceError } from '../../client/service-error.js';
-import { empty } from '../../codec/scalars.js';
-import { CoterieError } from '../../diagnostics/coterie-error.js';
-import { CsError } from '../../diagnostics/cs-error.js';
+import { CoterieError, CsError, empty } from '@coterie/contract';
+import { connect, type Connection, type DaemonOptions, ServiceError } from '@coterie/contract/client';
 import { clientOn, type EngineClient, type UseOptions } from './client.js';
 import { serviceOf, versionsOf } from '../definition/identify.js';
 import type { EngineDescription } from '../definition/spec.js';

@@ -1,4 +1,4 @@
-import { token } from '../../ports/token.js';
+import { token } from '@coterie/contract';
 
 /** The limits of one action. */
 export interface ActionOptions {

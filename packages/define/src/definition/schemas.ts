@@ -1,4 +1,4 @@
-import { attempt } from '../../diagnostics/attempt.js';
+import { attempt } from '@coterie/contract';
 import type { ArgumentSchema, EngineDescription } from './spec.js';
 import { droppedField } from './dropped-fields.js';
 import { compileSchema } from './json-schemas.js';

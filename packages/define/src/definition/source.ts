@@ -1,13 +1,6 @@
 import { isAbsolute } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { token } from '../../ports/token.js';
 import type { EngineSource, Version } from './version.js';
-
-/**
- * Offered by a host that may import its engines' modules again: a daemon, or the thread of a member. In the
- * thread of a program, such a module may be the program itself.
- */
-export const ImportableEngines = token<true>('ImportableEngines');
 
 const DEFINED = Symbol.for('@coterie/sdk/defined@1');
 const MAX_CALLERS = 10;

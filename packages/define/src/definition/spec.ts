@@ -1,6 +1,4 @@
-import type { FailurePolicy } from '../../plugin/engine.js';
-import type { Injectable, Plugin } from '../../plugin/plugin.js';
-import type { Token } from '../../ports/token.js';
+import type { FailurePolicy, Injectable, Plugin, Token } from '@coterie/contract';
 import type { ActionOptions } from './action.js';
 import type { ReadonlyTablesOf, RowsOf, TablesOf } from './table.js';
 import type { Exposure } from './exposure.js';

@@ -1,5 +1,4 @@
-import { attempt } from '../../diagnostics/attempt.js';
-import { CoterieError } from '../../diagnostics/coterie-error.js';
+import { attempt, CoterieError } from '@coterie/contract';
 import { cancelTimer, setActionId } from '../storage/action-rows.js';
 import { InvalidCallError, LimitError } from '../wire/limit-error.js';
 import type { WriteSet } from '../storage/write-set.js';

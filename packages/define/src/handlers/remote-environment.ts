@@ -1,4 +1,5 @@
-import { Logger, loggerOf } from '../../ports/runtime.js';
+import { Logger } from '@coterie/contract';
+import { loggerOf } from '@coterie/contract/host';
 import { describe, type HandlerEnvironment } from './invocation.js';
 import type { Report } from './query-job.js';
 

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { attempt } from '../../diagnostics/attempt.js';
+import { attempt } from '@coterie/contract';
 import { describe } from './invocation.js';
 import { InvalidCallError } from '../wire/limit-error.js';
 import { encodeKey } from '../storage/keys.js';

@@ -1,5 +1,5 @@
-import type { TimeLimit, TimeLimits } from '../../ports/time-limits.js';
-import { claimingStrayErrors } from '../../diagnostics/stray-errors.js';
+import { claimingStrayErrors } from '@coterie/contract/host';
+import type { TimeLimit, TimeLimits } from './time-limit/port.js';
 import type { SettingValues } from '../definition/spec.js';
 import { effectsContext, invoke, type Invocation, type HandlerEnvironment } from './invocation.js';
 import { DEFAULT_MAX_BYTES, type QuotaSource } from '../storage/quota.js';

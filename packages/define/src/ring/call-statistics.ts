@@ -1,4 +1,4 @@
-import type { Counter } from '../../ports/runtime.js';
+import type { Counter } from '@coterie/contract';
 import type { Ports } from './ports.js';
 import type { Version } from '../definition/version.js';
 

@@ -1,5 +1,4 @@
-import { keyOf } from '../../plugin/by-session.js';
-import type { Session } from '../../ports/sessions.js';
+import { BySession, type Session } from '@coterie/contract';
 import { WINDOW, failure, isSuccess, type CallBatch, type Step } from '../wire/index.js';
 
 /** How long the members remember a disconnected caller, and how many such callers at most. */
@@ -48,7 +47,7 @@ export class Callers {
    */
   changed: ((id: string, moved: boolean) => void) | undefined;
   private readonly present = new Map<string, CallerRecord>();
-  private readonly bySession = new Map<string, CallerRecord>();
+  private readonly bySession = new BySession<CallerRecord>();
   /** The disconnected callers, in the order in which they left. */
   private readonly absent = new Map<string, CallerRecord>();
   private absentSize = 0;
@@ -75,7 +74,7 @@ export class Callers {
   }
 
   of(session: Session): CallerRecord | undefined {
-    return this.bySession.get(keyOf(session));
+    return this.bySession.get(session);
   }
 
   get(id: string): CallerRecord | undefined {
@@ -137,7 +136,7 @@ export class Callers {
   end(session: Session, now: number): string | undefined {
     const record = this.of(session);
     if (record === undefined) return undefined;
-    this.bySession.delete(keyOf(session));
+    this.bySession.delete(session);
     this.present.delete(record.id);
     this.add({ ...record, session: undefined, left: now });
     this.gone.push(record.id);
@@ -184,7 +183,7 @@ export class Callers {
       this.absentSize += record.size;
     } else {
       this.present.set(record.id, record);
-      this.bySession.set(keyOf(record.session), record);
+      this.bySession.set(record.session, record);
     }
   }
 }

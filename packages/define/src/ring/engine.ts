@@ -1,12 +1,19 @@
-import { empty, f64 } from '../../codec/scalars.js';
-import { CsError } from '../../diagnostics/cs-error.js';
-import { Delivery, Request, type Engine } from '../../plugin/engine.js';
-import type { Client } from '../../ports/clients.js';
-import type { Cluster } from '../../ports/cluster.js';
-import type { Session } from '../../ports/sessions.js';
-import type { StateSynchroniser } from '../../replication/durably.js';
-import { sameRing, type NodeId, type ViewChange } from '../../ring.js';
-import { Alarm } from '../../time/alarm.js';
+import {
+  type Client,
+  type Cluster,
+  CsError,
+  Delivery,
+  empty,
+  type Engine,
+  f64,
+  type NodeId,
+  Request,
+  sameRing,
+  type Session,
+  type StateSynchroniser,
+  type ViewChange,
+} from '@coterie/contract';
+import { Alarm } from '@coterie/contract/host';
 import { EngineClock } from './clock/engine-clock.js';
 import { MAX_SKEW_MS } from './clock/majority.js';
 import { reportOf } from './clock/report.js';

@@ -1,5 +1,4 @@
-import type { Counter, Timer } from '../../ports/runtime.js';
-import { reportProblem } from '../../diagnostics/problems.js';
+import { type Counter, reportProblem, type Timer } from '@coterie/contract';
 import { describe, type HandlerEnvironment } from '../handlers/invocation.js';
 import { isOutOfRoom } from '../wire/limit-error.js';
 import type { Ports } from './ports.js';

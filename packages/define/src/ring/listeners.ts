@@ -1,4 +1,4 @@
-import type { Client } from '../../ports/clients.js';
+import type { Client } from '@coterie/contract';
 import type { Emitted } from '../handlers/invocation.js';
 import { EventBatch, EventId, Missed, inBatches } from '../wire/index.js';
 

@@ -1,6 +1,12 @@
-import type { Cluster, SyncDelivery, SyncView } from '../../ports/cluster.js';
-import { on } from '../../replication/sync-delivery.js';
-import { sameRing, type NodeId, type RingId } from '../../ring.js';
+import {
+  type Cluster,
+  type NodeId,
+  type RingId,
+  sameRing,
+  type SyncDelivery,
+  type SyncView,
+} from '@coterie/contract';
+import { syncDelivery } from '@coterie/contract/host';
 import type { EngineClock } from './clock/engine-clock.js';
 import type { Capacity } from '../storage/quota.js';
 import { speakersOf } from './ports.js';
@@ -15,7 +21,7 @@ const HOPELESS_FACTOR = 1.25;
  * SDK from before tables announce nothing.
  */
 export class Peers {
-  readonly delivery: SyncDelivery = on(MessageId.hello, Hello, ({ ring, code, clock }, from) => {
+  readonly delivery: SyncDelivery = syncDelivery(MessageId.hello, Hello, ({ ring, code, clock }, from) => {
     if (this.ring === undefined || !sameRing(ring, this.ring)) return;
     this.summaryByNode.set(from, code);
     this.summaries = [...this.summaryByNode.values()];

@@ -1,20 +1,23 @@
-import type { Audit } from '../../ports/audit.js';
-import { Cluster } from '../../ports/cluster.js';
-import { Config } from '../../ports/config.js';
-import { Database } from '../../ports/database.js';
-import { ClientRouter } from '../../ports/front-end.js';
-import { NodeMemory } from '../../ports/node-memory.js';
-import { Outbox } from '../../ports/outbox.js';
-import { Clock, Counters, Logger, Random, Timers } from '../../ports/runtime.js';
-import { Sessions } from '../../ports/sessions.js';
-import { Stability } from '../../ports/stability.js';
-import { TimeLimits, type TimeLimit } from '../../ports/time-limits.js';
-import type { TokenOutbox } from '../../ports/token-hook.js';
-import { token } from '../../ports/token.js';
-import type { NodeId } from '../../ring.js';
+import {
+  ClientRouter,
+  Clock,
+  Cluster,
+  Config,
+  Counters,
+  Database,
+  Logger,
+  type NodeId,
+  Outbox,
+  Random,
+  Sessions,
+  Stability,
+  Timers,
+  token,
+} from '@coterie/contract';
+import { type Audit, ImportableEngines, NodeMemory, type TokenOutbox } from '@coterie/contract/host';
+import { TimeLimits, type TimeLimit } from '../handlers/time-limit/port.js';
 import { ActionFakes } from '../definition/action.js';
 import type { Injected } from '../definition/spec.js';
-import { ImportableEngines } from '../definition/source.js';
 import { RealTimeLimit } from '../handlers/time-limit/time-limit.js';
 
 /**

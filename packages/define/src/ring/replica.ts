@@ -1,7 +1,5 @@
-import type { SyncDelivery } from '../../ports/cluster.js';
-import type { MemoryUser } from '../../ports/node-memory.js';
-import type { StateSynchroniser } from '../../replication/durably.js';
-import { replicateEntries } from '../../replication/replicate-entries.js';
+import { replicateEntries, type StateSynchroniser, type SyncDelivery } from '@coterie/contract';
+import type { MemoryUser } from '@coterie/contract/host';
 import type { EngineClock } from './clock/engine-clock.js';
 import { unusable, type HandlerEnvironment } from '../handlers/invocation.js';
 import { capacityOf } from '../storage/memory-model.js';

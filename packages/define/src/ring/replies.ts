@@ -1,4 +1,4 @@
-import type { Client } from '../../ports/clients.js';
+import type { Client } from '@coterie/contract';
 import { Again, AnswerBatch, EventId, callsIn, inBatches, type CallBatch } from '../wire/index.js';
 
 /** Tells the client that these calls have certainly changed nothing. It then resends all unanswered calls. */

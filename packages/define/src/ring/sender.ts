@@ -1,6 +1,4 @@
-import { CsError } from '../../diagnostics/cs-error.js';
-import type { Client } from '../../ports/clients.js';
-import { sameRing, type RingId } from '../../ring.js';
+import { type Client, CsError, type RingId, sameRing } from '@coterie/contract';
 import type { EngineClock } from './clock/engine-clock.js';
 import type { Form, StepSender } from './form.js';
 import { tokenTrigger, type Ports } from './ports.js';

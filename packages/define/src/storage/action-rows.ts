@@ -1,4 +1,4 @@
-import type { NodeId } from '../../ring.js';
+import type { NodeId } from '@coterie/contract';
 import { encodePart } from './keys.js';
 import { Prefix, type Keyspace } from './keyspace.js';
 import type { WriteSet } from './write-set.js';

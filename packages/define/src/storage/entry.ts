@@ -1,4 +1,4 @@
-import type { Codec } from '../../codec/codec.js';
+import type { Codec } from '@coterie/contract';
 import { bufferOf } from '../wire/layout.js';
 import { StoredText } from './memory/stored-text.js';
 

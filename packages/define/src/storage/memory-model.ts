@@ -1,4 +1,4 @@
-import type { MemoryLimits } from '../../ports/node-memory.js';
+import type { MemoryLimits } from '@coterie/contract/host';
 
 /* How much memory a node needs for a byte of its pages: docs/transactions.md. */
 

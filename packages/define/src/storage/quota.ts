@@ -1,5 +1,5 @@
-import type { MemoryUser } from '../../ports/node-memory.js';
-import type { NodeId } from '../../ring.js';
+import type { NodeId } from '@coterie/contract';
+import type { MemoryUser } from '@coterie/contract/host';
 import { LimitError } from '../wire/limit-error.js';
 import type { PagedStore } from './paged-store.js';
 import type { WriteSet } from './write-set.js';

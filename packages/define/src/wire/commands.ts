@@ -1,4 +1,4 @@
-import { attempt } from '../../diagnostics/attempt.js';
+import { attempt } from '@coterie/contract';
 import { isFailure } from './answers.js';
 import { hasIdentity, identityIn, withIdentity, withoutIdentity } from './identities.js';
 

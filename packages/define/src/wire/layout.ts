@@ -1,6 +1,4 @@
-import type { Codec, Infer } from '../../codec/codec.js';
-import { safeU64 } from '../../codec/scalars.js';
-import { struct } from '../../codec/struct.js';
+import { type Codec, type Infer, safeU64, struct } from '@coterie/contract';
 
 /** Caches a Buffer for each view: messages arrive in a few blocks of pooled memory. */
 const buffers = new WeakMap<DataView, Buffer>();

@@ -1,8 +1,4 @@
-import type { Infer } from '../../codec/codec.js';
-import { list } from '../../codec/list.js';
-import { safeU64, u32 } from '../../codec/scalars.js';
-import { struct } from '../../codec/struct.js';
-import type { RingId } from '../../ring.js';
+import { type Infer, list, type RingId, safeU64, struct, u32 } from '@coterie/contract';
 import { named, withText } from './layout.js';
 
 /* The messages between members, other than steps. */

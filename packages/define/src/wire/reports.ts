@@ -1,4 +1,4 @@
-import type { NodeId } from '../../ring.js';
+import type { NodeId } from '@coterie/contract';
 
 /* The JSON that operators' tools exchange with an engine. */
 

@@ -1,4 +1,4 @@
-import type { Codec } from '../../codec/codec.js';
+import type { Codec } from '@coterie/contract';
 import { writeLine, type Pair } from '../storage/keyspace.js';
 import { Signal, Slots, named, slots } from './layout.js';
 

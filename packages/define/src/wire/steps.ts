@@ -1,7 +1,4 @@
-import type { Infer } from '../../codec/codec.js';
-import { safeU64, u32 } from '../../codec/scalars.js';
-import { struct } from '../../codec/struct.js';
-import { Session } from '../../ports/sessions.js';
+import { type Infer, safeU64, Session, struct, u32 } from '@coterie/contract';
 import { named, withText } from './layout.js';
 import type { Attach, CallBatch } from './requests.js';
 

@@ -2,7 +2,7 @@ import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process'
 import { writeFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { attempt } from '../../diagnostics/attempt.js';
+import { attempt } from '@coterie/contract';
 import type { EngineSource } from '../definition/version.js';
 
 /**

@@ -3,13 +3,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { systemTimers } from '../../dist/define/client/system-host.js';
-import { versionsOf } from '../../dist/define/definition/identify.js';
-import type { Report } from '../../dist/define/handlers/query-job.js';
-import { Arena } from '../../dist/define/storage/memory/arena.js';
-import type { QueryOutcome } from '../../dist/define/wire/index.js';
-import { writeValue } from '../../dist/define/wire/values.js';
-import { QueryThread } from '../../dist/define/workers/queries/query-thread.js';
+import { systemTimers } from '../../dist/client/system-host.js';
+import { versionsOf } from '../../dist/definition/identify.js';
+import type { Report } from '../../dist/handlers/query-job.js';
+import { Arena } from '../../dist/storage/memory/arena.js';
+import type { QueryOutcome } from '../../dist/wire/index.js';
+import { writeValue } from '../../dist/wire/values.js';
+import { QueryThread } from '../../dist/workers/queries/query-thread.js';
 import { stuck } from './stuck-engine.js';
 
 describe('query threads that are all stuck in native code', function () {

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { defineEngine, table } from '../../dist/define/index.js';
+import { defineEngine, table } from '../../dist/index.js';
 
 export const stuck = defineEngine({
   name: 'stuck',

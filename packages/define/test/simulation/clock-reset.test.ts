@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { CsError, empty, f64, type Codec } from '@coterie/sdk';
 import { defineEngine, table, type ClockReport, type EngineDescription } from '@coterie/sdk/define';
 import type { SimulatedCluster } from '@coterie/testkit';
-import { JsonResponse, RequestId } from '../../../sdk/dist/define/wire/index.js';
+import { JsonResponse, RequestId } from '../../dist/wire/index.js';
 import {
   DAY,
   HOUR,

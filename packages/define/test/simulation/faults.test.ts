@@ -3,7 +3,7 @@ import { mayHaveTakenEffect } from '@coterie/sdk/client';
 import { defineEngine } from '@coterie/sdk/define';
 import { Prng } from '@coterie/testkit';
 import { agreed, ledger, ledgerOf, started } from '../defined-engines.js';
-import { strike } from './define-strike.js';
+import { strike } from './strike.js';
 
 const SEEDS = Number(process.env['COTERIE_SEEDS'] ?? 6);
 const durableLedger = ledgerOf(true);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mayHaveTakenEffect } from '@coterie/sdk/client';
 import { Prng } from '@coterie/testkit';
 import { logged, started } from '../defined-engines.js';
-import { strike } from './define-strike.js';
+import { strike } from './strike.js';
 import { ACCOUNTS, bankOf, checkSerialisable, type Bug, type Operation, type Seen } from './tables-bank.js';
 
 const SEEDS = Number(process.env['COTERIE_SEEDS'] ?? 6);

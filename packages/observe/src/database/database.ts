@@ -5,8 +5,8 @@ import {
   type Database,
   type DatabaseChange,
   type DatabaseValue,
-} from '@coterie/sdk';
-import { checkValue, isDatabaseKey, sameValue, stepped } from '@coterie/sdk/internal';
+} from '@coterie/contract';
+import { checkValue, isDatabaseKey, sameValue, stepped } from '@coterie/contract/internal';
 import { readOnlyKeys, readOnlyPrefixes } from './read-only.js';
 import { SortedKeys } from './sorted-keys.js';
 

@@ -1,4 +1,4 @@
-import type { NodeId, RingId } from '@coterie/sdk';
+import type { NodeId, RingId } from '@coterie/contract';
 
 /**
  * Time and place of an event. The time is in milliseconds, of the machine (CLOCK_MONOTONIC) or of a simulation.

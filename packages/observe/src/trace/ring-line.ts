@@ -1,4 +1,4 @@
-import { formatRing } from '@coterie/sdk';
+import { formatRing } from '@coterie/contract';
 import type { Origin, RingEvent, RingHappening } from './ring-event.js';
 
 /**

@@ -1,5 +1,5 @@
 import { fstatSync } from 'node:fs';
-import { attempt } from '@coterie/sdk/internal';
+import { attempt } from '@coterie/contract/internal';
 
 /** Whether systemd's journal reads what this process writes to an open file, see JOURNAL_STREAM in systemd.exec(5). */
 export function isJournal(file: number, environment: NodeJS.ProcessEnv = process.env): boolean {

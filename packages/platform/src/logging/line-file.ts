@@ -1,5 +1,5 @@
 import { closeSync, constants, open, openSync, write, writeSync } from 'node:fs';
-import { attempt } from '@coterie/sdk/internal';
+import { attempt } from '@coterie/contract/internal';
 
 /** The largest number of characters that wait. Further lines are left out. */
 const ROOM = 4 * 1024 * 1024;

@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import type { LoggingSettings } from '@coterie/config';
-import { oneLine } from '@coterie/sdk/internal';
+import { oneLine } from '@coterie/contract/internal';
 
 /** Listed here, because Intl takes 8 MB of memory to name them. */
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];

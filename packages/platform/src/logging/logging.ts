@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import type { LoggingSettings, LogLevel, SubsystemLogging } from '@coterie/config';
-import { CoterieError, type Logger } from '@coterie/sdk';
-import { makeFolderSync } from '@coterie/sdk/internal';
+import { CoterieError, type Logger } from '@coterie/contract';
+import { makeFolderSync } from '@coterie/contract/internal';
 import { RecentLines } from './recent-lines.js';
 import { systemClock } from '../clock.js';
 import { isJournal } from './journal.js';

@@ -1,4 +1,4 @@
-import type { Clock, KeptLines, LinePage, LinesWanted } from '@coterie/sdk';
+import type { Clock, KeptLines, LinePage, LinesWanted } from '@coterie/contract';
 
 /** The characters that are kept. */
 const ROOM = 512 * 1024;

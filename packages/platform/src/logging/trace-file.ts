@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { TORN, hashPacket, ringDetails, traceLine, type RingHappening } from '@coterie/observe';
-import { CoterieError, type Clock, type Logger, type NodeId, type View } from '@coterie/sdk';
+import { CoterieError, type Clock, type Logger, type NodeId, type View } from '@coterie/contract';
 import type { Configuration as RingConfiguration } from '@coterie/totem';
 import { LineFile, isOfDisk } from './line-file.js';
 

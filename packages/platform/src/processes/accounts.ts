@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { attempt } from '@coterie/sdk/internal';
+import { attempt } from '@coterie/contract/internal';
 
 /**
  * The daemon blocks while it looks for an account: at most for so many milliseconds, which is well below the

@@ -1,6 +1,6 @@
 import { getSystemErrorName } from 'node:util';
-import type { Logger } from '@coterie/sdk';
-import { loadNative } from '@coterie/sdk/native';
+import type { Logger } from '@coterie/contract';
+import { loadNative } from '@coterie/contract/native';
 
 /** An export of native/addon.cc. */
 interface Addon {

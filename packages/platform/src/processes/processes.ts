@@ -1,5 +1,5 @@
-import type { Processes } from '@coterie/sdk';
-import { SystemProcesses } from '@coterie/sdk/client';
+import type { Processes } from '@coterie/contract';
+import { SystemProcesses } from '@coterie/contract/client';
 import { accountOf } from './accounts.js';
 import { atFirstPriority } from './priority.js';
 

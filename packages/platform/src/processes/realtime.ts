@@ -1,6 +1,6 @@
 import { getPriority } from 'node:os';
 import { getSystemErrorName } from 'node:util';
-import { loadNative } from '@coterie/sdk/native';
+import { loadNative } from '@coterie/contract/native';
 import type { IdleVisits } from './idle-visits.js';
 
 /** The exports of native/addon.cc. */

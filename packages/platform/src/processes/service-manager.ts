@@ -1,5 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import type { Logger } from '@coterie/sdk';
+import type { Logger } from '@coterie/contract';
 
 /** Reports the state of the daemon to the program that supervises it. */
 export interface ServiceManager {

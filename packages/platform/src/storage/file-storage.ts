@@ -10,8 +10,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { CoterieError, type Storage, type ErrorCode } from '@coterie/sdk';
-import { makeFolderSync } from '@coterie/sdk/internal';
+import { CoterieError, type Storage, type ErrorCode } from '@coterie/contract';
+import { makeFolderSync } from '@coterie/contract/internal';
 import { KeptFile } from './kept-file.js';
 import { SECTOR } from './sector.js';
 import { WriteSlots } from './write-slots.js';

@@ -1,4 +1,4 @@
-import type { Logger, Storage } from '@coterie/sdk';
+import type { Logger, Storage } from '@coterie/contract';
 import type { RingIdStore } from '@coterie/totem';
 import { LAST_RING_SEQUENCE, ringIdBytes, type StoredRingId } from './ring-id-store.js';
 

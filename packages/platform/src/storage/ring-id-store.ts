@@ -1,4 +1,4 @@
-import { CoterieError, type Logger, type NodeId, type Storage } from '@coterie/sdk';
+import { CoterieError, type Logger, type NodeId, type Storage } from '@coterie/contract';
 import type { RingIdStore } from '@coterie/totem';
 
 /**

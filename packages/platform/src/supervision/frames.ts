@@ -4,6 +4,7 @@ import { pathToFileURL } from 'node:url';
 /** The folder with the packages of Coterie, in a clone or in node_modules. */
 const PACKAGES = join(import.meta.dirname, '../../..') + sep;
 const OWN = /^([\w-]+)[\\/](dist|src)[\\/]/;
+const SDK = ['sdk', 'contract', 'define'];
 
 /** The lines of a stack trace that name a call, the innermost first. */
 export function framesOf(error: unknown): string[] {
@@ -30,7 +31,7 @@ export function originOf(frame: string): 'node' | 'sdk' | 'executive' | 'foreign
   if (/[( ]node:/.test(frame)) return 'node';
   const own = OWN.exec(below(PACKAGES, frame) ?? '')?.[1];
   if (own === undefined) return 'foreign';
-  return own === 'sdk' ? 'sdk' : 'executive';
+  return SDK.includes(own) ? 'sdk' : 'executive';
 }
 
 /**

@@ -2,19 +2,17 @@ import type { AsyncLocalStorage } from 'node:async_hooks';
 import { readlinkSync } from 'node:fs';
 import { sep } from 'node:path';
 import { Worker, threadId } from 'node:worker_threads';
-import { CoterieError, type Logger } from '@coterie/sdk';
+import { CoterieError, type Logger } from '@coterie/contract';
+import { codeOrigin, type CodeOrigin, refuseExit } from '@coterie/contract/host';
 import {
-  LOOP,
-  type CodeOrigin,
+  attempt,
   type Enclose,
   type Handler,
+  LOOP,
   type Supervised,
   type Supervisor,
-  attempt,
-  codeOrigin,
-  refuseExit,
-} from '@coterie/sdk/internal';
-import type { Manifest } from '@coterie/sdk/manifest';
+} from '@coterie/contract/internal';
+import type { Manifest } from '@coterie/contract/manifest';
 import '../errors.js';
 import { below, currentFrames, framesOf, isExecutiveAlone, originOf } from './frames.js';
 import { BEAT, ENTRY, HOOK, LIMIT, type Interrupted, type WatchdogData } from './watchdog-protocol.js';

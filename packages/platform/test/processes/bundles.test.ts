@@ -118,7 +118,7 @@ describe('The bundles of the packages', function () {
     const program = `useBundles();
       const { defineEngine } = await import('@coterie/sdk/define');
       try { defineEngine({}); } catch ({ stack }) { console.log(stack); }`;
-    const place = BEST === 'bundle' ? 'bundle' : 'define';
-    assert.match(output(program, packages), new RegExp(`at defineEngine \\(.*/sdk/dist/${place}/`));
+    const place = BEST === 'bundle' ? 'bundle/' : 'define-engine';
+    assert.match(output(program, packages), new RegExp(`at defineEngine \\(.*/define/dist/${place}`));
   });
 });

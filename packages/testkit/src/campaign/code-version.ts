@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { attempt } from '@coterie/sdk/internal';
+import { attempt } from '@coterie/contract/internal';
 
 /** Which code a campaign ran on. */
 export interface CodeVersion {

@@ -1,5 +1,5 @@
+import type { ActionFakes } from '@coterie/define/internal';
 import type { ActionContext } from '@coterie/sdk/define';
-import type { ActionFakes } from '@coterie/sdk/internal';
 
 /** Runs in place of an action. It gets the same context and arguments, and may throw. */
 // As the handlers of a definition.

@@ -1,4 +1,4 @@
-import type { Enclose, Supervised, Supervisor } from '@coterie/sdk/internal';
+import type { Enclose, Supervised, Supervisor } from '@coterie/contract/internal';
 
 /** What differs between real members, although they run the same handler with the same message. */
 const SOURCES: readonly (readonly [owner: object, key: string, name: string])[] = [
@@ -12,7 +12,7 @@ const SOURCES: readonly (readonly [owner: object, key: string, name: string])[] 
 
 /** Frames of Node, of libraries, of Coterie in a clone, and of the test that awaits the cluster. */
 const NOT_THE_AUTHORS =
-  /^ *at async |[( ]node:|node_modules|[\\/]packages[\\/](sdk|core|observe|totem|testkit)[\\/](src|dist)[\\/]|<anonymous>\)$/;
+  /^ *at async |[( ]node:|node_modules|[\\/]packages[\\/](contract|define|core|observe|totem|testkit)[\\/](src|dist)[\\/]|<anonymous>\)$/;
 
 /** Gets the uses of the handler that is running. Undefined: none is. */
 let notice: ((name: string) => void) | undefined;

@@ -6,6 +6,7 @@ import {
   type Ending,
   type RingObserver,
 } from '@coterie/core';
+import { ActionFakes, StaleReads, TimeLimits } from '@coterie/define/internal';
 import { HistoryPages, HistoryStore, recording } from '@coterie/engine-history/internal';
 import { hashPacket } from '@coterie/observe';
 import {
@@ -20,8 +21,7 @@ import {
   type StoreRecord,
   type View,
 } from '@coterie/sdk';
-import { loggerOf } from '@coterie/sdk/internal';
-import { ActionFakes, NodeMemory, StaleReads, TimeLimits, type MemoryLimits } from '@coterie/sdk/internal';
+import { loggerOf, type MemoryLimits, NodeMemory } from '@coterie/sdk/host';
 import type { RingIdStore, RingState } from '@coterie/totem';
 import type { Coverage } from '../trace/coverage.js';
 import type { Happening } from '../trace/event.js';

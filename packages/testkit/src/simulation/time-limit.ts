@@ -1,4 +1,4 @@
-import { runTerminable, threadCpuMs, timeLimitExceeded, type TimeLimit } from '@coterie/sdk/internal';
+import { runTerminable, threadCpuMs, type TimeLimit, timeLimitExceeded } from '@coterie/define/internal';
 import type { Prng } from './prng.js';
 
 /** One overrun may be a garbage collection or the compilation of a schema. */

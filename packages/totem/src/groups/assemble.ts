@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import type { DropReason } from '../wire/drop-reason.js';
 import { MAX_ASSEMBLY_SIZE, PG_HEADER_SIZE } from './layout.js';
 

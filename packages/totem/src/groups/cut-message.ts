@@ -1,4 +1,4 @@
-import type { SlabPool } from '@coterie/sdk';
+import type { SlabPool } from '@coterie/contract';
 import { PacketArena } from '../packets/packet-arena.js';
 import { PacketRef, type PacketQueue } from '../packets/packet-queue.js';
 import { MCAST_SIZE, setSafe } from '../wire/mcast.js';

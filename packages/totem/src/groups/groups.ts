@@ -1,5 +1,5 @@
-import { CoterieError } from '@coterie/sdk';
-import type { NodeId } from '@coterie/sdk';
+import { CoterieError } from '@coterie/contract';
+import type { NodeId } from '@coterie/contract';
 import type { Deliver } from '../evs.js';
 import type { DropReason } from '../wire/drop-reason.js';
 

@@ -1,5 +1,5 @@
-import { CoterieError } from '@coterie/sdk';
-import type { Slab, SlabPool } from '@coterie/sdk';
+import { CoterieError } from '@coterie/contract';
+import type { Slab, SlabPool } from '@coterie/contract';
 import { MCAST_SIZE, setSafe, wantsSafe } from '../wire/mcast.js';
 import { MAX_MESSAGE_SIZE, PG_HEADER_SIZE } from './layout.js';
 import { PacketRef, type PacketQueue } from '../packets/packet-queue.js';

@@ -1,4 +1,4 @@
-import type { NodeId, SlabPool } from '@coterie/sdk';
+import type { NodeId, SlabPool } from '@coterie/contract';
 import type { Deliver } from '../evs.js';
 import type { GroupLayer } from '../packets/group-layer.js';
 import { PacketQueue, PacketRef } from '../packets/packet-queue.js';

@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import type { PacketQueue } from './packet-queue.js';
 
 /** The process-group layer as the ring sees it: it has the packets to send, and takes the received ones. */

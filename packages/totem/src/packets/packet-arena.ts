@@ -1,4 +1,4 @@
-import type { Slab, SlabPool } from '@coterie/sdk';
+import type { Slab, SlabPool } from '@coterie/contract';
 
 /** Memory for the packets that the ring itself builds (tokens, joins, recovery). They lie one behind the other in slabs of a pool. */
 export class PacketArena {

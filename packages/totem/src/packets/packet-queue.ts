@@ -1,4 +1,4 @@
-import type { Slab } from '@coterie/sdk';
+import type { Slab } from '@coterie/contract';
 
 /** A packet: `length` bytes at `offset` of a slab. One object is made once and filled again and again. */
 export class PacketRef {

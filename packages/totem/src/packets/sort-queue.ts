@@ -1,4 +1,4 @@
-import type { Slab } from '@coterie/sdk';
+import type { Slab } from '@coterie/contract';
 import type { PacketRef } from './packet-queue.js';
 import { seqLt } from '../wire/sequence.js';
 

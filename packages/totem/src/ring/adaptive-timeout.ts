@@ -1,4 +1,4 @@
-import type { Clock } from '@coterie/sdk';
+import type { Clock } from '@coterie/contract';
 import type { TotemSettings } from '../settings.js';
 import type { CommitToken } from '../wire/commit-token.js';
 import { LocalHealth, PAUSE_WINDOW_MS } from './local-health.js';

@@ -1,4 +1,4 @@
-import type { NodeId, RingId } from '@coterie/sdk';
+import type { NodeId, RingId } from '@coterie/contract';
 import type { CommitToken } from '../wire/commit-token.js';
 import { commitTokenSize, encodeCommitToken } from '../wire/commit-token.js';
 import { seqLt } from '../wire/sequence.js';

@@ -1,5 +1,5 @@
 import { FailureTimeout, tokenLossTimeout } from './failure-timeout.js';
-import type { GatherReason, NodeId, RingId, Slab, SlabPool, Timer } from '@coterie/sdk';
+import type { GatherReason, NodeId, RingId, Slab, SlabPool, Timer } from '@coterie/contract';
 import type { RingState, TotemUpcalls } from '../evs.js';
 import type { GroupLayer } from '../packets/group-layer.js';
 import { PacketArena } from '../packets/packet-arena.js';

@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import { decodeDirectAck, DIRECT_ACK_SIZE, DirectAck, encodeDirectAck } from '../wire/direct-ack.js';
 import { decodeMergeDetect } from '../wire/merge-detect.js';
 import { seqLt } from '../wire/sequence.js';

@@ -1,4 +1,4 @@
-import type { NodeId, RingId, Timer } from '@coterie/sdk';
+import type { NodeId, RingId, Timer } from '@coterie/contract';
 import { DISK_NOTICE_SIZE, encodeDiskNotice } from '../wire/disk-notice.js';
 import { MAX_NODES } from '../wire/header.js';
 import type { RingContext } from './context.js';

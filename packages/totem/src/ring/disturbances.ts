@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import { MAX_NODES } from '../wire/header.js';
 
 /** Token timeouts until a node that was left out is retried: at first, and at most. */

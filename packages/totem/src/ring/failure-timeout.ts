@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import type { TotemSettings } from '../settings.js';
 import type { CommitToken } from '../wire/commit-token.js';
 import { AdaptiveTimeout, lengthened } from './adaptive-timeout.js';

@@ -1,4 +1,4 @@
-import type { GatherReason } from '@coterie/sdk';
+import type { GatherReason } from '@coterie/contract';
 
 /** Why a node begins to look for a new ring, in the words of the log (totemsrp: the codes of gather_from). */
 export const gatherReasons = {

@@ -1,4 +1,4 @@
-import type { GatherReason, NodeId } from '@coterie/sdk';
+import type { GatherReason, NodeId } from '@coterie/contract';
 import { MAX_NODES } from '../wire/header.js';
 import type { Join } from '../wire/join.js';
 import { createCommitToken, proposeRing } from './commit.js';

@@ -1,4 +1,4 @@
-import type { Clock, NodeId } from '@coterie/sdk';
+import type { Clock, NodeId } from '@coterie/contract';
 import type { NodeSet } from './node-set.js';
 
 /** So many messages in a row come over other members before a connection counts as broken: single packets get lost anywhere. */

@@ -1,4 +1,4 @@
-import type { Timer } from '@coterie/sdk';
+import type { Timer } from '@coterie/contract';
 import type { RingContext } from './context.js';
 
 /** Warns in the log that the token is late, while it can still come (corosync: token_warning). */

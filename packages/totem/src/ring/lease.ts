@@ -1,4 +1,4 @@
-import type { NodeId, QuorumForecast, RingId, Timer } from '@coterie/sdk';
+import type { NodeId, QuorumForecast, RingId, Timer } from '@coterie/contract';
 import type { RingContext } from './context.js';
 import { isSubset, union, without, type NodeSet } from './node-set.js';
 import { Silence } from './silence.js';

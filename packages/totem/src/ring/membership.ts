@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import type { CommitToken } from '../wire/commit-token.js';
 import { decodeCommitToken } from '../wire/commit-token.js';
 import type { Join } from '../wire/join.js';

@@ -1,4 +1,4 @@
-import type { NodeId, Slab } from '@coterie/sdk';
+import type { NodeId, Slab } from '@coterie/contract';
 import { decodeGapReport } from '../wire/gap-report.js';
 import { MAX_NODES } from '../wire/header.js';
 import { decodeMcastHeader, MCAST_ENCAPSULATED } from '../wire/mcast.js';

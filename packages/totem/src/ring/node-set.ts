@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 
 /** A set of node ids, in ascending order. */
 export type NodeSet = readonly NodeId[];

@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import type { TotemSettings } from '../settings.js';
 import { MAX_NODES } from '../wire/header.js';
 import type { RingContext } from './context.js';

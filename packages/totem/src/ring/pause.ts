@@ -1,4 +1,4 @@
-import type { Timer } from '@coterie/sdk';
+import type { Timer } from '@coterie/contract';
 import type { RingContext } from './context.js';
 
 const SAMPLES_PER_TOKEN = 5;

@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import type { RingContext } from './context.js';
 import type { NodeSet } from './node-set.js';
 import { union } from './node-set.js';

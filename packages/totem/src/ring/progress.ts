@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import type { Obstacle } from '../totem.js';
 import { encodeGapReport, GAP_REPORT_SIZE, type GapReport } from '../wire/gap-report.js';
 import type { OrfToken } from '../wire/orf-token.js';

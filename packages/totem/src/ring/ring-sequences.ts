@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import { MAX_NODES } from '../wire/header.js';
 
 /** The sequence of a new ring is higher by this than the highest one heard of (Totem §6.2). */

@@ -1,5 +1,5 @@
-import { CoterieError } from '@coterie/sdk';
-import type { GatherRequest, NodeId, PacketBatch, SlabPool } from '@coterie/sdk';
+import { CoterieError } from '@coterie/contract';
+import type { GatherRequest, NodeId, PacketBatch, SlabPool } from '@coterie/contract';
 import '../errors.js';
 import type { TotemUpcalls } from '../evs.js';
 import type { GroupLayer } from '../packets/group-layer.js';

@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import { MAX_NODES } from '../wire/header.js';
 import type { Join } from '../wire/join.js';
 import type { RingContext } from './context.js';

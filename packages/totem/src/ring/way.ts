@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import type { NodeSet } from './node-set.js';
 
 /** A connection in one direction. */

@@ -1,4 +1,4 @@
-import type { Timer } from '@coterie/sdk';
+import type { Timer } from '@coterie/contract';
 import type { RingContext } from './context.js';
 import { union, without, type NodeSet } from './node-set.js';
 import { broadcastLeave } from './send-join.js';

@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import type { DropReason } from './drop-reason.js';
 import { MAX_NODES, PacketType, headerNodeId, writeHeader } from './header.js';
 import { RING_ID_SIZE, readRingSequence, writeRing } from './ring-id.js';

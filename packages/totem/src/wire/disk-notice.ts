@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import { encodeHoldCancel, HOLD_CANCEL_SIZE } from './hold-cancel.js';
 
 /**

@@ -1,4 +1,4 @@
-import type { NodeId } from '@coterie/sdk';
+import type { NodeId } from '@coterie/contract';
 import type { DropReason } from './drop-reason.js';
 
 /** The size in bytes of the header that begins every packet. */
@@ -14,7 +14,7 @@ export const PacketType = {
 } as const;
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
 
-export { MAX_NODES } from '@coterie/sdk';
+export { MAX_NODES } from '@coterie/contract';
 
 const MAGIC = 0xc070;
 const MAGIC_SWAPPED = 0x70c0;

@@ -1,4 +1,4 @@
-import type { NodeId, RingId } from '@coterie/sdk';
+import type { NodeId, RingId } from '@coterie/contract';
 import type { DropReason } from './drop-reason.js';
 import { PacketType, checkHeader, headerNodeId, writeHeader } from './header.js';
 import { readRingSequence, writeRing, writeRingId } from './ring-id.js';

@@ -1,4 +1,4 @@
-import type { NodeId, RingId } from '@coterie/sdk';
+import type { NodeId, RingId } from '@coterie/contract';
 
 /** The size in bytes of a ring id on the wire: representative u32, sequence u64. */
 export const RING_ID_SIZE = 12;

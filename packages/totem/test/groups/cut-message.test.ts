@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { SlabPool } from '@coterie/sdk';
+import { SlabPool } from '@coterie/contract';
 import { MCAST_SIZE, PacketRef, ProcessGroups } from '@coterie/totem/internal';
 
 const NET_MTU = 400;

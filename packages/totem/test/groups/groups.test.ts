@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { CoterieError } from '@coterie/sdk';
+import { CoterieError } from '@coterie/contract';
 import { Groups, encodeGroupPrefix } from '@coterie/totem/internal';
 import type { DropReason } from '@coterie/totem/internal';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { SlabPool } from '@coterie/sdk';
+import { SlabPool } from '@coterie/contract';
 import { Assembler, MCAST_SIZE, Packer, PacketQueue, PacketRef } from '@coterie/totem/internal';
 
 const PREFIX = Uint8Array.of(1);

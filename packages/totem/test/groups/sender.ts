@@ -1,4 +1,4 @@
-import { SlabPool } from '@coterie/sdk';
+import { SlabPool } from '@coterie/contract';
 import {
   MCAST_SIZE,
   PG_HEADER_SIZE,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { Slab, SlabPool } from '@coterie/sdk';
+import { Slab, SlabPool } from '@coterie/contract';
 import { PacketQueue, PacketRef } from '@coterie/totem/internal';
 
 /** Counts the slabs that are released. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { SlabPool, type Slab } from '@coterie/sdk';
+import { SlabPool, type Slab } from '@coterie/contract';
 import { PacketRef, SORT_QUEUE_SIZE, SortQueue } from '@coterie/totem/internal';
 
 /** Counts the slabs that are released. */

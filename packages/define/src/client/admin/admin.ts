@@ -1,5 +1,4 @@
-import { connect, type DaemonOptions } from '../../../client/connect.js';
-import type { Connection } from '../../../client/connection.js';
+import { connect, type Connection, type DaemonOptions } from '@coterie/contract/client';
 import type { ClientBase } from '../client.js';
 import { serviceOf } from '../../definition/identify.js';
 import type { InspectedPage, PageRequest } from './inspector.js';

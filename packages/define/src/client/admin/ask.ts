@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Connection } from '../../../client/connection.js';
-import { ServiceError } from '../../../client/service-error.js';
-import { CsError } from '../../../diagnostics/cs-error.js';
+import { CsError } from '@coterie/contract';
+import { type Connection, ServiceError } from '@coterie/contract/client';
 import { errorOf } from '../calls.js';
 import { readValue } from '../../wire/values.js';
 import {

@@ -1,8 +1,5 @@
-import { connect, type DaemonOptions } from '../../../client/connect.js';
-import type { Connection } from '../../../client/connection.js';
-import { ServiceError } from '../../../client/service-error.js';
-import { empty, f64 } from '../../../codec/scalars.js';
-import { CsError } from '../../../diagnostics/cs-error.js';
+import { CsError, empty, f64 } from '@coterie/contract';
+import { connect, type Connection, type DaemonOptions, ServiceError } from '@coterie/contract/client';
 import type { ActionFailure } from '../../storage/action-rows.js';
 import type { ClockReport } from '../../wire/reports.js';
 import { serviceOf } from '../../definition/identify.js';

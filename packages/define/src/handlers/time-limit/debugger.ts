@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
-import { attempt } from '../../../diagnostics/attempt.js';
+import { attempt } from '@coterie/contract';
 
 const PORT_KEY = '@coterie/sdk/inspector-port';
 const RECHECK_MS = 1000;

@@ -1,4 +1,4 @@
-import { token } from './token.js';
+import { token } from '@coterie/contract';
 
 /**
  * Stops endless loops in an author's handlers. A termination runs no `finally`, so the work may change only what its caller

@@ -1,4 +1,4 @@
-import type { TimeLimit } from '../../../ports/time-limits.js';
+import type { TimeLimit } from './port.js';
 import { isDebuggerAttached } from './debugger.js';
 import { runTerminable, timeLimitExceeded } from './terminable.js';
 import { threadCpuMs } from './thread-cpu.js';

@@ -1,5 +1,4 @@
-import { Complaints } from '../../../diagnostics/complaints.js';
-import { reportProblem } from '../../../diagnostics/problems.js';
+import { Complaints, reportProblem } from '@coterie/contract';
 import type { EngineDescription } from '../../definition/spec.js';
 import type { Ports } from '../ports.js';
 import { isDebuggerAttached } from '../../handlers/time-limit/debugger.js';

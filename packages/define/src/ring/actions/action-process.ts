@@ -1,7 +1,6 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { attempt } from '../../../diagnostics/attempt.js';
-import type { Timer, Timers } from '../../../ports/runtime.js';
+import { attempt, type Timer, type Timers } from '@coterie/contract';
 import type { EngineDescription } from '../../definition/spec.js';
 import type { ClientHost } from '../../client/host.js';
 import { spawnChild } from '../../workers/child.js';

@@ -1,4 +1,4 @@
-import { Complaints } from '../../../diagnostics/complaints.js';
+import { Complaints } from '@coterie/contract';
 import type { CallStatistics } from '../call-statistics.js';
 import type { SettingValues } from '../../definition/spec.js';
 import type { Ports } from '../ports.js';

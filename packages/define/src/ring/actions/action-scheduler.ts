@@ -1,4 +1,4 @@
-import type { Cluster } from '../../../ports/cluster.js';
+import type { Cluster } from '@coterie/contract';
 import type { Keyspace } from '../../storage/keyspace.js';
 import type { Batch } from '../tables/batch.js';
 import { firstTimerOf, type AgreedTimer } from '../../storage/timer-queue.js';

@@ -1,9 +1,12 @@
-import { ERROR_AT, ID_AT, REQUEST_HEADER, RESPONSE_HEADER, SIZE_AT } from '../../../client/frames.js';
-import { ServiceError } from '../../../client/service-error.js';
-import type { Codec } from '../../../codec/codec.js';
-import { CoterieError } from '../../../diagnostics/coterie-error.js';
-import type { Client } from '../../../ports/clients.js';
-import type { Connection } from '../../../ports/front-end.js';
+import { type Client, type Codec, type Connection, CoterieError } from '@coterie/contract';
+import {
+  ERROR_AT,
+  ID_AT,
+  REQUEST_HEADER,
+  RESPONSE_HEADER,
+  ServiceError,
+  SIZE_AT,
+} from '@coterie/contract/client';
 import type { ClientHost, Link, LinkListener } from '../../client/host.js';
 import { randomId, type Ports } from '../ports.js';
 

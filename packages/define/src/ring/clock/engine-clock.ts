@@ -1,6 +1,5 @@
-import type { Timer } from '../../../ports/runtime.js';
-import type { NodeId } from '../../../ring.js';
-import { AgreedClock } from '../../../time/agreed-clock.js';
+import type { NodeId, Timer } from '@coterie/contract';
+import { AgreedClock } from '@coterie/contract/host';
 import { speakersOf, type Ports } from '../ports.js';
 import { LATEST_TIME, type ClockSummary } from '../../wire/index.js';
 import { MAX_SKEW_MS, nearestIn } from './majority.js';

@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../ring.js';
+import type { NodeId } from '@coterie/contract';
 import type { Ports } from '../ports.js';
 import { MAX_SKEW_MS } from './majority.js';
 

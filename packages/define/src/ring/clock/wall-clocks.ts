@@ -1,7 +1,5 @@
-import type { SyncDelivery } from '../../../ports/cluster.js';
-import type { Timer } from '../../../ports/runtime.js';
-import { on } from '../../../replication/sync-delivery.js';
-import { sameRing, type NodeId } from '../../../ring.js';
+import { type NodeId, sameRing, type SyncDelivery, type Timer } from '@coterie/contract';
+import { syncDelivery } from '@coterie/contract/host';
 import { speakersOf, type Ports } from '../ports.js';
 import { LATEST_TIME, MessageId, WallReading } from '../../wire/index.js';
 import { majorityRange, type TimeRange } from './majority.js';
@@ -17,7 +15,7 @@ const POLL_TIMEOUT_MS = 2000;
  * A delay makes a clock look behind, and never ahead.
  */
 export class WallClocks {
-  readonly delivery: SyncDelivery = on(MessageId.wall, WallReading, (reading, from) =>
+  readonly delivery: SyncDelivery = syncDelivery(MessageId.wall, WallReading, (reading, from) =>
     this.receive(reading, from),
   );
   /** Each member's wall clock minus this node's monotonic clock. */

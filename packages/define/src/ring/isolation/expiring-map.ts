@@ -1,4 +1,4 @@
-import type { Clock } from '../../../ports/runtime.js';
+import type { Clock } from '@coterie/contract';
 
 /** A map whose entries expire. Beyond `maxSize`, the oldest entries are evicted. */
 export class ExpiringMap<V> {

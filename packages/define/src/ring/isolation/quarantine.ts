@@ -1,7 +1,5 @@
-import type { SyncDelivery } from '../../../ports/cluster.js';
-import type { Timer } from '../../../ports/runtime.js';
-import { reportProblem } from '../../../diagnostics/problems.js';
-import { on } from '../../../replication/sync-delivery.js';
+import { reportProblem, type SyncDelivery, type Timer } from '@coterie/contract';
+import { syncDelivery } from '@coterie/contract/host';
 import type { Ports } from '../ports.js';
 import { MessageId, Quarantined } from '../../wire/index.js';
 import { ExpiringMap } from './expiring-map.js';
@@ -16,8 +14,10 @@ const REFRESH_MS = 60_000;
  * first, whatever its arguments.
  */
 export class Quarantine {
-  readonly delivery: SyncDelivery = on(MessageId.quarantined, Quarantined, ({ text, remainingMs }) =>
-    this.keep(text, Math.min(remainingMs, QUARANTINE_MS)),
+  readonly delivery: SyncDelivery = syncDelivery(
+    MessageId.quarantined,
+    Quarantined,
+    ({ text, remainingMs }) => this.keep(text, Math.min(remainingMs, QUARANTINE_MS)),
   );
   private readonly names: ExpiringMap<true>;
   private readonly refresh: Timer;

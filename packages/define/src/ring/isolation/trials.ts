@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Timer } from '../../../ports/runtime.js';
+import type { Timer } from '@coterie/contract';
 import { nameOf } from '../../handlers/invocation.js';
 import { LimitError } from '../../wire/limit-error.js';
 import type { Ports } from '../ports.js';

@@ -1,4 +1,4 @@
-import type { Problem } from '../../../diagnostics/problems.js';
+import type { Problem } from '@coterie/contract';
 import { MAX_VALUE_BYTES } from '../../wire/values.js';
 import type { Limit, Quota } from '../../storage/quota.js';
 

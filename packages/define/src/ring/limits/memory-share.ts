@@ -1,5 +1,5 @@
-import { CoterieError } from '../../../diagnostics/coterie-error.js';
-import type { MemoryUser, NodeMemory } from '../../../ports/node-memory.js';
+import { CoterieError } from '@coterie/contract';
+import type { MemoryUser, NodeMemory } from '@coterie/contract/host';
 import type { PagedStore } from '../../storage/paged-store.js';
 import { canHold, inMib } from '../../storage/memory-model.js';
 import { usageOf } from '../../storage/usage.js';

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Client } from '../../../ports/clients.js';
-import type { Timer } from '../../../ports/runtime.js';
+import type { Client, Timer } from '@coterie/contract';
 import { invalid } from '../../handlers/invocation.js';
 import type { Ports } from '../ports.js';
 import type { Watcher } from '../queries.js';

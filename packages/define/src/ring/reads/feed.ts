@@ -1,6 +1,5 @@
 import { BroadcastChannel } from 'node:worker_threads';
-import type { Client } from '../../../ports/clients.js';
-import type { Timer, Timers } from '../../../ports/runtime.js';
+import type { Client, Timer, Timers } from '@coterie/contract';
 import type { PagedStore } from '../../storage/paged-store.js';
 import type { Hold } from '../../storage/memory/versions.js';
 import type { Version } from '../../definition/version.js';

@@ -1,4 +1,4 @@
-import { reportProblem } from '../../../diagnostics/problems.js';
+import { reportProblem } from '@coterie/contract';
 import type { SettingValues } from '../../definition/spec.js';
 import { resolve, type HandlerEnvironment } from '../../handlers/invocation.js';
 import type { Trials } from '../isolation/trials.js';

@@ -1,5 +1,5 @@
-import type { Timer } from '../../../ports/runtime.js';
-import type { TimeLimit } from '../../../ports/time-limits.js';
+import type { Timer } from '@coterie/contract';
+import type { TimeLimit } from '../../handlers/time-limit/port.js';
 import type { HandlerEnvironment } from '../../handlers/invocation.js';
 import { timeLimitOf, type Ports } from '../ports.js';
 import type { Version } from '../../definition/version.js';

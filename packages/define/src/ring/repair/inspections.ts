@@ -1,8 +1,4 @@
-import { attempt } from '../../../diagnostics/attempt.js';
-import { CsError } from '../../../diagnostics/cs-error.js';
-import { isAdministrator } from '../../../system/is-administrator.js';
-import type { Client } from '../../../ports/clients.js';
-import type { Cluster } from '../../../ports/cluster.js';
+import { attempt, type Client, type Cluster, CsError, isAdministrator } from '@coterie/contract';
 import { failed } from '../../handlers/invocation.js';
 import { InvalidCallError } from '../../wire/limit-error.js';
 import type { Replica } from '../replica.js';

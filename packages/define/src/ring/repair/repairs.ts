@@ -1,6 +1,5 @@
 import { inspect } from 'node:util';
-import { isAdministrator } from '../../../system/is-administrator.js';
-import type { Client } from '../../../ports/clients.js';
+import { type Client, isAdministrator } from '@coterie/contract';
 import { invalid, resolve } from '../../handlers/invocation.js';
 import { enforce, type Trials } from '../isolation/trials.js';
 import { InvalidCallError } from '../../wire/limit-error.js';

@@ -1,4 +1,4 @@
-import type { Client } from '../../../ports/clients.js';
+import type { Client } from '@coterie/contract';
 import type { SettingValues } from '../../definition/spec.js';
 import type { Applied, Form, StepSender } from '../form.js';
 import type { Ports } from '../ports.js';

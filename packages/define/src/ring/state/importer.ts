@@ -1,5 +1,4 @@
-import type { Timer } from '../../../ports/runtime.js';
-import type { NodeId } from '../../../ring.js';
+import type { NodeId, Timer } from '@coterie/contract';
 import { describe, failed, invalid, synchronous } from '../../handlers/invocation.js';
 import { notOnAllNodes, type Peers } from '../peers.js';
 import { timeLimitOf, type Ports } from '../ports.js';

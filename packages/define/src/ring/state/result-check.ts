@@ -1,6 +1,5 @@
-import type { SyncDelivery } from '../../../ports/cluster.js';
-import { on } from '../../../replication/sync-delivery.js';
-import { sameRing, type NodeId } from '../../../ring.js';
+import { type NodeId, sameRing, type SyncDelivery } from '@coterie/contract';
+import { syncDelivery } from '@coterie/contract/host';
 import { auditOf, type Ports } from '../ports.js';
 import { MessageId, Results, failure } from '../../wire/index.js';
 
@@ -22,7 +21,7 @@ export interface CheckedResult {
  * answered.
  */
 export class ResultCheck {
-  readonly delivery: SyncDelivery = on(MessageId.results, Results, (message, from) =>
+  readonly delivery: SyncDelivery = syncDelivery(MessageId.results, Results, (message, from) =>
     this.receive(message, from),
   );
   /** This node's results, by the number of the step on this ring. */

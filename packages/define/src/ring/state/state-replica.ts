@@ -1,4 +1,4 @@
-import type { Timer } from '../../../ports/runtime.js';
+import type { Timer } from '@coterie/contract';
 import { describe, unusable, type HandlerEnvironment } from '../../handlers/invocation.js';
 import { auditOf, type Ports } from '../ports.js';
 import { EntryKind, textEntry } from '../../storage/entry.js';

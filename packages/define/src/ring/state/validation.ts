@@ -1,4 +1,4 @@
-import { attempt } from '../../../diagnostics/attempt.js';
+import { attempt } from '@coterie/contract';
 import { invalid, resolve } from '../../handlers/invocation.js';
 import { writeValue } from '../../wire/values.js';
 import type { Version } from '../../definition/version.js';

@@ -1,4 +1,4 @@
-import type { Clock } from '../../../ports/runtime.js';
+import type { Clock } from '@coterie/contract';
 import type { Emitted } from '../../handlers/invocation.js';
 import { LimitError } from '../../wire/limit-error.js';
 import { Quota, SHORT_ANSWER_CHARS } from '../../storage/quota.js';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { attempt } from '../../../diagnostics/attempt.js';
+import { attempt } from '@coterie/contract';
 import { readValue, writeValue } from '../../wire/values.js';
 
 export const DIGEST_CHARS = 22;

@@ -1,5 +1,4 @@
-import type { Client } from '../../../ports/clients.js';
-import type { Session } from '../../../ports/sessions.js';
+import type { Client, Session } from '@coterie/contract';
 import { MAX_UNREAD_CHARS, unreadChars, type CallerRecord } from '../callers.js';
 import { refuse } from '../replies.js';
 import { encodePart } from '../../storage/keys.js';

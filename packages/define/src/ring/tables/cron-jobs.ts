@@ -1,4 +1,4 @@
-import { attempt } from '../../../diagnostics/attempt.js';
+import { attempt } from '@coterie/contract';
 import { moveTimer } from '../../storage/action-rows.js';
 import { scheduleOf } from '../../definition/cron.js';
 import { schedule } from '../../handlers/invocation.js';

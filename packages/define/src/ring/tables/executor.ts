@@ -1,6 +1,4 @@
-import type { Client } from '../../../ports/clients.js';
-import type { Counter, Timer } from '../../../ports/runtime.js';
-import type { NodeId } from '../../../ring.js';
+import type { Client, Counter, NodeId, Timer } from '@coterie/contract';
 import type { ActionRunner, Attempt } from '../actions/action-runner.js';
 import { ActionScheduler, type ActionPlan } from '../actions/action-scheduler.js';
 import type { CallStatistics } from '../call-statistics.js';

@@ -1,5 +1,4 @@
-import type { Client } from '../../../ports/clients.js';
-import type { NodeId } from '../../../ring.js';
+import type { Client, NodeId } from '@coterie/contract';
 import { ActionPool } from '../actions/action-pool.js';
 import { ActionRunner } from '../actions/action-runner.js';
 import { Loopback } from '../actions/loopback.js';

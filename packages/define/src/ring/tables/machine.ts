@@ -1,5 +1,4 @@
-import { attempt } from '../../../diagnostics/attempt.js';
-import type { Session } from '../../../ports/sessions.js';
+import { attempt, type Session } from '@coterie/contract';
 import type { Callers } from '../callers.js';
 import type { SettingValues } from '../../definition/spec.js';
 import { decodeKey, encodePart } from '../../storage/keys.js';

@@ -1,4 +1,4 @@
-import { attempt } from '../../../diagnostics/attempt.js';
+import { attempt } from '@coterie/contract';
 import { authOf, failed, invalid, nameOf, resolve } from '../../handlers/invocation.js';
 import { enforce, type Trials } from '../isolation/trials.js';
 import type { Peers } from '../peers.js';

@@ -1,5 +1,4 @@
-import type { Clock } from '../../../ports/runtime.js';
-import type { NodeId } from '../../../ring.js';
+import type { Clock, NodeId } from '@coterie/contract';
 import { cancelTimer, failureOf, moveTimer } from '../../storage/action-rows.js';
 import { invoke, resolve, synchronous, type Invocation } from '../../handlers/invocation.js';
 import type { Trials } from '../isolation/trials.js';

@@ -1,5 +1,4 @@
-import type { Timer } from '../../../ports/runtime.js';
-import { reportProblem, type Problem } from '../../../diagnostics/problems.js';
+import { type Problem, reportProblem, type Timer } from '@coterie/contract';
 import type { Ports } from '../ports.js';
 import type { Replica } from '../replica.js';
 import { tasksOf, titleOf } from './backfills.js';

@@ -1,5 +1,4 @@
-import type { Timer } from '../../../ports/runtime.js';
-import { reportProblem } from '../../../diagnostics/problems.js';
+import { reportProblem, type Timer } from '@coterie/contract';
 import { fullProblem } from '../limits/full-problem.js';
 import type { Ports } from '../ports.js';
 import type { Replica } from '../replica.js';

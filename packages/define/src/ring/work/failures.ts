@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../ring.js';
+import type { NodeId } from '@coterie/contract';
 import { failureOf, moveTimer, setFailure } from '../../storage/action-rows.js';
 import { Prefix, type Keyspace } from '../../storage/keyspace.js';
 import type { Batch } from '../tables/batch.js';

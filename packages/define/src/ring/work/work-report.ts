@@ -1,5 +1,4 @@
-import type { Timer } from '../../../ports/runtime.js';
-import { reportProblem, type Problem } from '../../../diagnostics/problems.js';
+import { type Problem, reportProblem, type Timer } from '@coterie/contract';
 import type { ActionFailure } from '../../storage/action-rows.js';
 import type { Peers } from '../peers.js';
 import type { Ports } from '../ports.js';

@@ -2,7 +2,7 @@
 import { readSync, writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
-import { codeOrigin, refuseExit } from '../../../diagnostics/stray-errors.js';
+import { codeOrigin, refuseExit } from '@coterie/contract/host';
 import { sourceOfChild } from '../child.js';
 import { importVersion } from '../../definition/source.js';
 import { SystemHost } from '../../client/system-host.js';

@@ -1,4 +1,4 @@
-import { claimingStrayErrors } from '../../../diagnostics/stray-errors.js';
+import { claimingStrayErrors } from '@coterie/contract/host';
 import { explain } from '../../handlers/explain.js';
 import { isTerminal } from '../../definition/terminal-error.js';
 import type { ActionFunction } from '../../definition/action.js';

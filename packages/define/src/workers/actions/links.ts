@@ -1,8 +1,5 @@
-import { ServiceError } from '../../../client/service-error.js';
-import { raw } from '../../../codec/bytes.js';
-import type { Codec } from '../../../codec/codec.js';
-import { CoterieError } from '../../../diagnostics/coterie-error.js';
-import type { ErrorCode } from '../../../diagnostics/errors.js';
+import { type Codec, CoterieError, type ErrorCode, raw } from '@coterie/contract';
+import { ServiceError } from '@coterie/contract/client';
 import type { ClientHost, Link, LinkListener } from '../../client/host.js';
 import type { LinkEvent, LinkRequest } from './protocol.js';
 

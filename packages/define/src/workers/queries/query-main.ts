@@ -2,8 +2,8 @@
 import { readlinkSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
-import { attempt } from '../../../diagnostics/attempt.js';
-import { refuseExit } from '../../../diagnostics/stray-errors.js';
+import { attempt } from '@coterie/contract';
+import { refuseExit } from '@coterie/contract/host';
 import { describe } from '../../handlers/invocation.js';
 import { importVersion } from '../../definition/source.js';
 import { Arena } from '../../storage/memory/arena.js';

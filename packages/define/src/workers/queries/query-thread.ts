@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads';
-import type { Timer, Timers } from '../../../ports/runtime.js';
+import type { Timer, Timers } from '@coterie/contract';
 import { describe } from '../../handlers/invocation.js';
 import { LimitError } from '../../wire/limit-error.js';
 import type { Arena } from '../../storage/memory/arena.js';

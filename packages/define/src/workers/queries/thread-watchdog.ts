@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { attempt } from '../../../diagnostics/attempt.js';
-import type { Timer, Timers } from '../../../ports/runtime.js';
+import { attempt, type Timer, type Timers } from '@coterie/contract';
 import { EXCEEDED_SHARE, MAX_BLOCKED_FACTOR } from '../../handlers/time-limit/time-limit.js';
 import { FINISHED, RUNNING, THREAD_ID } from './protocol.js';
 

@@ -1,9 +1,8 @@
 /** The trial process: it runs jobs that may end a process, on data that it reads from its node, and forgets their effects. */
 import { readSync, writeSync } from 'node:fs';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
-import { attempt } from '../../../diagnostics/attempt.js';
-import { Logger, loggerOf } from '../../../ports/runtime.js';
-import { refuseExit } from '../../../diagnostics/stray-errors.js';
+import { attempt, Logger } from '@coterie/contract';
+import { loggerOf, refuseExit } from '@coterie/contract/host';
 import { resolve } from '../../handlers/invocation.js';
 import { successor, type Keyspace, type Pair } from '../../storage/keyspace.js';
 import { readCatalog } from '../../definition/catalog.js';
