@@ -213,7 +213,7 @@ export default defineConfig({
       rules: { 'import/no-cycle': ['error', { ignoreTypes: true }] },
     },
     {
-      files: ['packages/{contract,define,core,platform}/src/**/*.ts'],
+      files: ['packages/{contract,define,core,platform,cli}/src/**/*.ts'],
       rules: { 'import/no-cycle': ['error', { ignoreTypes: false }] },
     },
     {
@@ -255,6 +255,13 @@ export default defineConfig({
       files: [`packages/contract/src/${library}/**/*.ts`],
       rules: imports(outsideOwnPackage, onlyOurs(arrows.contract), noOtherLibrary(library)),
     })),
+    {
+      files: ['packages/contract/src/portable/**/*.ts'],
+      rules: imports({
+        regex: '^(?:[^.]|\\.\\.)',
+        message: 'This folder also runs in browsers, and imports only its own files.',
+      }),
+    },
     ...Object.entries(defineLayers).map(([layer, allowed]) => ({
       files: [`packages/define/src/${layer}/**/*.ts`],
       rules: imports(

@@ -15,6 +15,8 @@ const BY_PATH = {
   member: ['worker.js', 'seat-here.js', 'plugin.js'],
 };
 
+await inlinePortable();
+
 for (const name of readdirSync(join(root, 'packages'))) {
   const dist = join(root, 'packages', name, 'dist');
   const [built, json] = [join(dist, '.tsbuildinfo'), join(dist, '../package.json')];
@@ -26,6 +28,21 @@ for (const name of readdirSync(join(root, 'packages'))) {
   rmSync(join(dist, 'bundle'), { recursive: true, force: true });
   // Written last: without the list, the bundle is not used.
   writeFileSync(list, JSON.stringify(await bundle(dist, entries)));
+}
+
+/** Pages load the folder of the HTTP client as it is, so it gets a copy of what it takes from the SDK. */
+async function inlinePortable() {
+  const [contract, http] = ['contract', 'http'].map((name) => join(root, 'packages', name, 'dist'));
+  const file = join(http, 'client/portable.js');
+  if (timeOf(file) > Math.max(...[contract, http].map((dist) => timeOf(join(dist, '.tsbuildinfo'))))) return;
+  rmSync(join(http, 'bundle'), { recursive: true, force: true });
+  const { build } = await import('rolldown');
+  await build({
+    cwd: contract,
+    input: 'portable/index.js',
+    tsconfig: false,
+    output: { file, comments: false },
+  });
 }
 
 function timeOf(file) {

@@ -72,6 +72,7 @@ const layers: readonly (readonly [folder: string, allowed: string[], refused: st
   ],
   ['contract/src/client', ['../ports/a'], ['../replication/a', '../host', '../index']],
   ['contract/src/replication', ['../ports/a'], ['../client/a', '../history/a', '../internal']],
+  ['contract/src/portable', ['./a'], ['../ports/a', 'node:fs']],
   ['define/src/ring', ['../client/a', '../handlers/a', '../workers/a'], ['../internal']],
   ['define/src/client', ['../handlers/a', '../wire/a'], ['../ring/a', '../define-engine']],
   ['define/src/workers', ['../handlers/a'], ['../ring/a']],
@@ -113,6 +114,7 @@ const cycles = [
   ['engine-cpg', 'import'],
   ['totem', 'import'],
   ['core', 'import type'],
+  ['cli', 'import type'],
 ] as const;
 
 describe('Lint', function () {

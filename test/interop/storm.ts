@@ -1,3 +1,4 @@
+import { Prng } from '@coterie/testkit/simulation';
 import type { Cluster } from './cluster.js';
 import type { Scenario } from './scenarios.js';
 import { delay, now } from './until.js';
@@ -17,12 +18,12 @@ export function storm(seconds: number, seed: number): Scenario {
   return {
     title: `forms one ring after ${seconds} s of overlapping faults (seed ${seed})`,
     async run(cluster) {
-      const random = generator(seed);
+      const random = new Prng(seed);
       const end = now() + 1000 * seconds;
       cluster.load(...LOAD);
       while (now() < end) {
         await strike(cluster, random);
-        await delay(random() * 2 * cluster.token);
+        await delay(random.next() * 2 * cluster.token);
       }
       await cluster.hosts.heal();
       for (const node of cluster.nodes) {
@@ -39,9 +40,9 @@ export function storm(seconds: number, seed: number): Scenario {
 }
 
 /** Causes a fault, or ends one. */
-async function strike(cluster: Cluster, random: () => number): Promise<void> {
-  const node = cluster.nodes[Math.floor(random() * cluster.nodes.length)]!;
-  const kind = Math.floor(random() * 8);
+async function strike(cluster: Cluster, random: Prng): Promise<void> {
+  const node = random.pick(cluster.nodes);
+  const kind = random.below(8);
   if (!node.running) return start(cluster, node.id);
   switch (kind) {
     case 0:
@@ -55,7 +56,7 @@ async function strike(cluster: Cluster, random: () => number): Promise<void> {
     case 3:
       return node.resume();
     case 4:
-      return cluster.hosts.lose(node.id, 0.5 * random());
+      return cluster.hosts.lose(node.id, 0.5 * random.next());
     case 5:
       return cluster.hosts.partition(...sides(cluster, random));
     default:
@@ -69,19 +70,8 @@ async function start(cluster: Cluster, id: number): Promise<void> {
   cluster.node(id).client.send(...LOAD);
 }
 
-function sides(cluster: Cluster, random: () => number): [number[], number[]] {
+function sides(cluster: Cluster, random: Prng): [number[], number[]] {
   const all = cluster.nodes.map((node) => node.id);
-  const one = all.filter(() => random() < 0.5);
+  const one = all.filter(() => random.next() < 0.5);
   return [one, all.filter((id) => !one.includes(id))];
-}
-
-/** Returns a generator of numbers from 0 to 1: mulberry32. */
-function generator(seed: number): () => number {
-  let state = seed;
-  return () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), state | 1);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-  };
 }

@@ -8,5 +8,6 @@ export { explainErrors } from './explain-errors.js';
 export { unlessHung, type Probe } from './hang.js';
 export { interruption } from './interruption.js';
 export { readerGone } from './output.js';
-export { columns, paint, printable } from './paint.js';
+export { columns, paint } from './paint.js';
+export { printable } from '@coterie/sdk/portable';
 export { divideAtDashes, launchCode } from './program-line.js';

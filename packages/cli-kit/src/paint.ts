@@ -34,14 +34,3 @@ export function columns(rows: readonly (readonly string[])[], indent = '  ', num
     return `${indent}${cells.join('  ')}`.trimEnd();
   });
 }
-
-/**
- * Escapes control characters and bidirectional overrides, so that untrusted names and messages cannot control the
- * terminal.
- */
-export function printable(text: string): string {
-  return text.replace(/[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g, (char) => {
-    const code = char.charCodeAt(0).toString(16);
-    return code.length > 2 ? `\\u${code}` : `\\x${code.padStart(2, '0')}`;
-  });
-}

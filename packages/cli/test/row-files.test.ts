@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { LineError } from '../dist/data/json-values.js';
 import { rowBatches, type NumberedRow } from '../dist/data/row-batches.js';
 import { SeenValues } from '../dist/data/seen-values.js';
-import { toTypedJson } from '../dist/data/typed-json.js';
+import { toRowJson } from '../dist/data/row-json.js';
 
 async function read(file: string | Buffer, chunkBytes = 65_536): Promise<NumberedRow[]> {
   const bytes = Buffer.from(file);
@@ -35,7 +35,7 @@ describe('a file of rows', () => {
       ],
       collections: [new Map([[new Date(1), new Set([{ $: 'Date', v: undefined }])]])],
     };
-    const line = toTypedJson({ key: [new Date(0), Infinity], row, shape: 2 });
+    const line = toRowJson({ key: [new Date(0), Infinity], row, shape: 2 });
     assert.match(line, /^[ -~]+$/);
     assert.deepEqual(await read(line), [{ line: 1, key: [new Date(0), Infinity], row, shape: 2 }]);
   });

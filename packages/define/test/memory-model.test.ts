@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Prng } from '@coterie/testkit/simulation';
 import { canHold, capacityOf } from '../dist/storage/memory-model.js';
 import { DEFAULT_MAX_BYTES, Quota } from '../dist/storage/quota.js';
 import { writeLine } from '../dist/storage/keyspace.js';
@@ -44,12 +45,11 @@ describe('the memory of a node', () => {
 describe('the tally of a store', () => {
   it('has the bytes of the bookkeeping, also after a load', () => {
     const store = new PagedStore();
-    let seed = 1;
-    const below = (bound: number): number => (seed = (seed * 48_271) % 0x7fff_ffff) % bound;
+    const random = new Prng(1);
     const write = (): string =>
       writeLine(
-        'acefkr'[below(6)]! + below(300),
-        below(3) === 0 ? undefined : 'xxxxé€'[below(6)]!.repeat(below(99)),
+        'acefkr'[random.below(6)]! + random.below(300),
+        random.below(3) === 0 ? undefined : 'xxxxé€'[random.below(6)]!.repeat(random.below(99)),
       );
     for (let round = 0; round < 3000; round++) store.apply([write(), write()]);
     const bytesOf = (prefixes: string): number =>

@@ -13,10 +13,7 @@ import { Snapshot } from '../dist/storage/snapshot.js';
 import { StoredText } from '../dist/storage/memory/stored-text.js';
 import type { Hold } from '../dist/storage/memory/versions.js';
 import type { Client } from '@coterie/sdk';
-
-function seeded(seed: number): (bound: number) => number {
-  return (bound) => (seed = (seed * 48_271) % 0x7fff_ffff) % bound;
-}
+import { Prng } from '@coterie/testkit/simulation';
 
 function drained(cursor: Cursor): Pair[] {
   const pairs: Pair[] = [];
@@ -26,7 +23,7 @@ function drained(cursor: Cursor): Pair[] {
 
 describe('the allocator of an arena', () => {
   it('gives no byte to two blocks, and reuses freed ones for other sizes', () => {
-    const below = seeded(1);
+    const random = new Prng(1);
     const arena = new Arena();
     const allocator = new Allocator(arena);
     const blocks: { readonly address: number; readonly bytes: Buffer; readonly mark: number }[] = [];
@@ -37,8 +34,8 @@ describe('the allocator of an arena', () => {
     };
     for (const largest of [40, 700, 9000, 300, 5000])
       for (let step = 0; step < 3000; step++) {
-        while (allocator.usedBytes > 200_000) free(below(blocks.length));
-        const size = below(largest);
+        while (allocator.usedBytes > 200_000) free(random.below(blocks.length));
+        const size = random.below(largest);
         const address = allocator.allocate(size);
         const bytes = arena
           .chunkOf(address)
@@ -54,24 +51,25 @@ describe('the allocator of an arena', () => {
 describe('a snapshot of a store', () => {
   for (const seed of [1, 2])
     it(`stays as it was while it is held, whichever others are released, seed ${seed}`, () => {
-      const below = seeded(seed);
+      const random = new Prng(seed);
       // The order of these differs between UTF-8 and UTF-16.
-      const key = (): string => `k${below(1500)}${['', '\x01', 'é', '\ue000', '😀'][below(5)]}`;
+      const key = (): string => `k${random.below(1500)}${['', '\x01', 'é', '\ue000', '😀'][random.below(5)]}`;
       const [store, model] = [new PagedStore(), new Map<string, string>()];
       const held: { readonly hold: Hold; readonly pairs: Pair[] }[] = [];
       for (let round = 0; round < 400; round++) {
-        const writes = Array.from({ length: 1 + below(40) }, () => {
+        const writes = Array.from({ length: 1 + random.below(40) }, () => {
           const name = round >= 300 ? (store.seek(key(), 'l')?.[0] ?? key()) : key();
-          const value = round >= 300 || below(5) === 0 ? undefined : `${round}€`.repeat(below(120));
+          const value =
+            round >= 300 || random.below(5) === 0 ? undefined : `${round}€`.repeat(random.below(120));
           if (value === undefined) model.delete(name);
           else model.set(name, value);
           return writeLine(name, value);
         });
         store.apply(writes);
-        if (below(8) === 0)
+        if (random.below(8) === 0)
           held.push({ hold: store.hold(), pairs: [...model].sort(([a], [b]) => (a < b ? -1 : 1)) });
         if (held.length < 6) continue;
-        const { hold, pairs } = held.splice(below(held.length), 1)[0]!;
+        const { hold, pairs } = held.splice(random.below(held.length), 1)[0]!;
         const snapshot = new Snapshot(store.versions.arena, hold.root);
         const [from, to] = [key(), key()].sort() as [string, string];
         const within = pairs.filter(([name]) => name >= from && name < to);

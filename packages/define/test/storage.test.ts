@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
+import { Prng } from '@coterie/testkit/simulation';
 import fc from 'fast-check';
 import { droppedField } from '../dist/definition/dropped-fields.js';
 import { drain, flatten, unflatten } from '../dist/ring/state/snapshot.js';
@@ -18,10 +19,6 @@ const text = fc.string({
   maxLength: 4,
 });
 const order = <T>(a: T, b: T): number => (a < b ? -1 : Number(a > b));
-
-function seeded(seed: number): (bound: number) => number {
-  return (bound) => (seed = (seed * 48_271) % 0x7fff_ffff) % bound;
-}
 
 describe('the keys of tables', () => {
   it('keep their order and value, through UTF-8 and in one line', () => {
@@ -59,8 +56,8 @@ describe('the store of tables', () => {
 
   for (const seed of [1, 2, 3])
     it(`behaves as a sorted map, and a copy from its disk goes on exactly as it does, seed ${seed}`, () => {
-      const below = seeded(seed);
-      const key = (): string => `k${below(seed * 300)}`;
+      const random = new Prng(seed);
+      const key = (): string => `k${random.below(seed * 300)}`;
       const [store, model, disk] = [new PagedStore(), new Map<string, string>(), new Map<string, string>()];
       let [copy, lead] = [new PagedStore(), 0];
       store.changed = (name, entry) => (
@@ -70,12 +67,13 @@ describe('the store of tables', () => {
       for (let round = 0; round < 600; round++) {
         const writes = new WriteSet(store);
         const range = [key(), key()] as const;
-        for (let left = below(20); left >= 0; left--) {
-          const name = below(4) === 0 ? (writes.seek(...range, below(2) === 0)?.[0] ?? key()) : key();
+        for (let left = random.below(20); left >= 0; left--) {
+          const name =
+            random.below(4) === 0 ? (writes.seek(...range, random.below(2) === 0)?.[0] ?? key()) : key();
           const value =
-            below(10) < (round % 300 < 200 ? 2 : 9)
+            random.below(10) < (round % 300 < 200 ? 2 : 9)
               ? undefined
-              : `${round}é`.repeat(below(100) === 0 ? 3000 : below(40));
+              : `${round}é`.repeat(random.below(100) === 0 ? 3000 : random.below(40));
           writes.set(name, value);
           if (value === undefined) model.delete(name);
           else model.set(name, value);

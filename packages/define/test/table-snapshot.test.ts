@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Prng } from '@coterie/testkit/simulation';
 import { StoreSnapshot } from '../dist/storage/store-snapshot.js';
 import { rowsOf } from '../dist/client/admin/table-snapshot.js';
 import { PagedStore } from '../dist/storage/paged-store.js';
@@ -8,14 +9,13 @@ describe('a snapshot of a table', () => {
   it('has the rows of its moment, from pages and the log, whatever is written while it is read', async () => {
     const store = new PagedStore();
     const run = database(store);
-    let seed = 1;
-    const below = (bound: number): number => (seed = (seed * 48_271) % 0x7fff_ffff) % bound;
+    const random = new Prng(1);
     const write = (): void =>
       run((rows) => {
         for (let n = 0; n < 20; n++) {
-          const note = 'é😀'.repeat(below(400) === 0 ? 30_000 : below(40));
-          if (below(4) === 0) rows.delete(below(3000));
-          else rows.set(below(3000), { owner: 'a', at: below(9), note } as Row);
+          const note = 'é😀'.repeat(random.below(400) === 0 ? 30_000 : random.below(40));
+          if (random.below(4) === 0) rows.delete(random.below(3000));
+          else rows.set(random.below(3000), { owner: 'a', at: random.below(9), note } as Row);
         }
       });
     for (let n = 0; n < 300; n++) write();

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { CsError, value, type Codec } from '@coterie/sdk';
 import { type FakeClient, type Frame } from '@coterie/test-support';
+import { Prng } from '@coterie/testkit/simulation';
 import * as lib from '../dist/client-wire.js';
 import { MapRequest } from '../dist/client-wire.js';
 import { FakeNode } from './ports.js';
@@ -16,32 +17,23 @@ interface Expected {
   position: number;
 }
 
-/** Lehmer's generator, which gives the same numbers in every run. */
-function numbers(seed: number): (bound: number) => number {
-  let state = seed;
-  return (bound) => {
-    state = (state * 48271) % 2147483647;
-    return state % bound;
-  };
-}
-
 describe('iterators of confdb', () => {
   it('yield each key that still exists, while four clients set and delete keys (I1)', () => {
     const node = new FakeNode();
     const { database } = node;
     const clients = [1, 2, 3, 4].map(() => ({ client: node.connect(0), iterators: [] as Expected[] }));
-    const below = numbers(7);
+    const random = new Prng(7);
     const ask = <T>(client: FakeClient, id: number, codec: Codec<T>, request: T): Frame => {
       node.request(client, id, codec, request);
       return client.answer();
     };
     for (let i = 0; i < OPERATIONS; i++) {
-      const { client, iterators } = clients[below(4)]!;
-      const key = `app.${below(KEYS)}`;
-      const chosen = iterators[below(Math.max(1, iterators.length))];
-      switch (below(6)) {
+      const { client, iterators } = clients[random.below(4)]!;
+      const key = `app.${random.below(KEYS)}`;
+      const chosen = iterators[random.below(Math.max(1, iterators.length))];
+      switch (random.below(6)) {
         case 0:
-          database.set(key, value.u8(below(256)));
+          database.set(key, value.u8(random.below(256)));
           break;
         case 1:
           ask(client, MapRequest.delete, lib.Key, { key });

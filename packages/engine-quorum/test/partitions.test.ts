@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { value, type DatabaseValue, type NodeId } from '@coterie/sdk';
+import { Prng } from '@coterie/testkit/simulation';
 import { Lab } from './lab.js';
 
 type Settings = Readonly<Record<string, DatabaseValue>>;
@@ -106,12 +107,12 @@ describe('partitions', () => {
   for (const settings of [{}, { wait_for_all: on }]) {
     it(`is safe through random splits, merges and restarts: ${Object.keys(settings).join() || 'plain'}`, () => {
       for (let seed = 1; seed <= 60; seed++) {
-        const random = randomness(seed);
-        const n = 2 + random(6);
+        const random = new Prng(seed);
+        const n = 2 + random.below(6);
         const lab = cluster(n, settings);
         for (let step = 0; step < 8; step++) {
-          const sides = scatter(n, 1 + random(3), random);
-          for (let id = 1; id <= n; id++) if (random(8) === 0) lab.boot(id);
+          const sides = scatter(n, 1 + random.below(3), random);
+          for (let id = 1; id <= n; id++) if (random.below(8) === 0) lab.boot(id);
           lab.form(...sides);
           assert.ok(quorateSides(lab, sides) <= 1, `seed ${seed}, step ${step}: ${sides.join(' | ')}`);
         }
@@ -120,17 +121,8 @@ describe('partitions', () => {
   }
 });
 
-function scatter(n: number, parts: number, random: (bound: number) => number): NodeId[][] {
+function scatter(n: number, parts: number, random: Prng): NodeId[][] {
   const sides: NodeId[][] = Array.from({ length: parts }, () => []);
-  for (let id = 1; id <= n; id++) sides[random(parts)]?.push(id);
+  for (let id = 1; id <= n; id++) sides[random.below(parts)]?.push(id);
   return sides.filter((side) => side.length > 0);
-}
-
-/** Lehmer's generator, which gives the same numbers for the same seed. */
-function randomness(seed: number): (bound: number) => number {
-  let state = (seed * 7919) % 2147483647;
-  return (bound) => {
-    state = (state * 48271) % 2147483647;
-    return state % bound;
-  };
 }

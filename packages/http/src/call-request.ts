@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { checkIdentity, parsePlainJson, type CallOptions, type Identity } from '@coterie/sdk/define';
+import { fromTypedJson } from '@coterie/sdk/portable';
 import { EXPIRES_HEADER, KEY_HEADER, TYPED_JSON, type CallEnvelope } from './client/protocol.js';
-import { fromTypedJson } from './client/typed-json.js';
 import { MAX_BODY_BYTES, PEER_TIMEOUT_MS } from './limits.js';
 import { Refusal, invalidCall } from './problem.js';
 

@@ -1,7 +1,7 @@
 import { STATUS_CODES, type IncomingMessage, type OutgoingHttpHeaders, type ServerResponse } from 'node:http';
 import { toPlainJson } from '@coterie/sdk/define';
+import { toTypedJson } from '@coterie/sdk/portable';
 import { PROBLEM_JSON, TYPED_JSON } from './client/protocol.js';
-import { toTypedJson } from './client/typed-json.js';
 import { MAX_UNREAD_BYTES, MAX_UNREAD_EVENT_BYTES, PEER_TIMEOUT_MS } from './limits.js';
 import { Refusal, problemOf } from './problem.js';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
 import { parsePlainJson } from '@coterie/sdk/define';
+import { fromTypedJson, toTypedJson } from '@coterie/sdk/portable';
 import fc from 'fast-check';
-import { fromTypedJson, toTypedJson } from '../dist/client/typed-json.js';
 
 const key = fc.constantFrom('$', 'v', 'a', 'toJSON');
 

@@ -6,6 +6,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { CoterieError, type NodeId } from '@coterie/sdk';
 import { SOCKET_NAME, connect } from '@coterie/sdk/client';
 import { attempt } from '@coterie/sdk/internal';
+import { onAbort } from '@coterie/sdk/portable';
 import type { MemberConfiguration } from './configuration.js';
 import type { Discovery } from './discovery/discovery.js';
 import { ended } from './ended.js';
@@ -136,7 +137,8 @@ export class NodeHost {
           continue;
         }
         const over = new AbortController();
-        onAbort(signal, () => over.abort(signal.reason), over.signal);
+        const stop = onAbort(signal, () => over.abort(signal.reason));
+        onAbort(over.signal, stop);
         discovery.on('change', () => {
           if (discovery.id === id) return;
           over.abort(
@@ -195,7 +197,8 @@ export class NodeHost {
     const gone = new AbortController();
     const { signal } = gone;
     void secondary.primaryGone.then(() => gone.abort());
-    onAbort(this.leaving.signal, () => secondary.release(), signal);
+    const stop = onAbort(this.leaving.signal, () => secondary.release());
+    onAbort(signal, stop);
     const path = join(folder, SOCKET_NAME);
     const relays = new Relays(path);
     const waitWarning = new WaitWarning(this.log);
@@ -218,10 +221,4 @@ export class NodeHost {
     this.serve = undefined;
     if (!this.leaving.signal.aborted) await relays.hangUp();
   }
-}
-
-/** @param until ends the waiting */
-function onAbort(signal: AbortSignal, then: () => void, until?: AbortSignal): void {
-  if (signal.aborted) then();
-  else signal.addEventListener('abort', then, until && { signal: until });
 }

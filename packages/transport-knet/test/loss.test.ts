@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Prng } from '@coterie/testkit/simulation';
 import { Loss } from '../dist/loss.js';
 import { FakeRing } from './fake-ring.js';
 import type { KnetNode } from './knet-node.js';
@@ -6,9 +7,8 @@ import type { KnetNode } from './knet-node.js';
 /** Drops this share of the packets to node 2. Returns the function that repairs the network. */
 function lose({ network }: FakeRing, share: number, seed: number): () => void {
   const { passes } = network;
-  let state = Math.imul(seed, 0x9e37_79b1) >>> 1;
-  const random = () => (state = (state * 48_271) % 0x7fff_ffff) / 0x7fff_ffff;
-  network.passes = (packet) => !(packet.to === '10.0.0.2' && random() < share) && passes(packet);
+  const random = new Prng(seed);
+  network.passes = (packet) => !(packet.to === '10.0.0.2' && random.chance(share)) && passes(packet);
   return () => void (network.passes = passes);
 }
 

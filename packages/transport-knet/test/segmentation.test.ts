@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Prng } from '@coterie/testkit/simulation';
 import { FakeRing } from './fake-ring.js';
 import { frame, type KnetNode } from './knet-node.js';
 
@@ -59,9 +60,9 @@ describe('segmented sends of knet that vanish', () => {
 
   it('are not blamed for random loss, a small MTU or a cut', async () => {
     const ring = await new FakeRing().settle();
-    let state = 1;
+    const random = new Prng(1);
     const faults: (typeof ring.network.passes)[] = [
-      () => (state = (state * 48_271) % 0x7fff_ffff) > 0.3 * 0x7fff_ffff,
+      () => !random.chance(0.3),
       ({ size }) => size <= 600,
       () => false,
     ];

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Logger } from '@coterie/sdk';
+import { Prng } from '@coterie/testkit/simulation';
 import { Fallback, Mode } from '../dist/fallback.js';
 
 /** A node of a ring, which retransmits the messages that node 3 lacks. */
@@ -162,16 +163,16 @@ describe('the fallback of udp and udpu', () => {
   });
 
   it('says nothing if a third of all packets are lost at random in a window of one packet', () => {
-    let state = 1;
-    const sender = new Sender(() => (state = (state * 48_271) % 0x7fff_ffff) > 0x2aaa_aaaa, 600);
+    const random = new Prng(1);
+    const sender = new Sender(() => !random.chance(1 / 3), 600);
     sender.allowed = 1;
     for (let i = 0; i < 20_000; i++) sender.visit(sender.lacking.length < 10 ? 10 : 0);
     assert.deepEqual(sender.logged, []);
   });
 
   it('says nothing if half of all packets are lost at random', () => {
-    let state = 1;
-    const sender = new Sender(() => (state = (state * 48_271) % 0x7fff_ffff) > 0x3fff_ffff, 600);
+    const random = new Prng(1);
+    const sender = new Sender(() => !random.chance(0.5), 600);
     for (let i = 0; i < 2000; i++) sender.visit(10);
     assert.deepEqual(sender.logged, []);
   });

@@ -21,6 +21,7 @@ export async function formatsOf(build: Build): Promise<Formats> {
   const store = new PagedStore();
   const hash = createHash('sha256');
   store.changed = (key, entry) => void hash.update(JSON.stringify([key, entry?.toString()]));
+  // Not the testkit's generator: the pins have digests of exactly these writes.
   let state = 1;
   const below = (limit: number): number => (state = (state * 48_271) % 0x7fffffff) % limit;
   const key = (n: number): string =>

@@ -1,5 +1,5 @@
 import { Args, DaemonCommand } from '@coterie/cli-kit';
-import { toTypedJson } from '../data/typed-json.js';
+import { toRowJson } from '../data/row-json.js';
 import { VALUES_HELP, noSuchRow, valueOfWord } from '../data/words.js';
 import { TABLE_ARGS, administering, usage } from '../engines/defined-engine.js';
 
@@ -20,7 +20,7 @@ export default class DeleteRow extends DaemonCommand {
       const before = await admin.get(table, key);
       if (before === undefined || !(await admin.delete(table, key)))
         throw usage(noSuchRow(table, args.key, key));
-      this.log(`Deleted. It was: ${toTypedJson(before.row)}`);
+      this.log(`Deleted. It was: ${toRowJson(before.row)}`);
     });
   }
 }

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { DaemonCommand, paint, printable, unlessHung, type Examined } from '@coterie/cli-kit';
+import { DaemonCommand, type Examined, type Finding, paint, printable, unlessHung } from '@coterie/cli-kit';
 import { machineService, outputWritten, withCause } from '@coterie/cli-kit/internal';
 import type { Configuration } from '@coterie/config';
 import type { PluginPlan } from '@coterie/core';
@@ -17,7 +17,7 @@ import { checkCommands, pluginChecks } from '../doctor/plugin-checks.js';
 import { distrustOf } from '../plugins/commands.js';
 import { installedPlugins } from '../plugins/installed.js';
 import { planOf, pluginProject, projectFlag } from '../plugins/project.js';
-import { findings, type Finding } from '../status/findings.js';
+import { findings } from '../status/findings.js';
 import { nodeTable } from '../status/node-table.js';
 import { readStatusKeys } from '../status/read-status-keys.js';
 import { snapshot, type LinkStatus, type Snapshot } from '../status/snapshot.js';

@@ -1,5 +1,5 @@
 import { Args, DaemonCommand, Flags } from '@coterie/cli-kit';
-import { toTypedJson } from '../data/typed-json.js';
+import { toRowJson } from '../data/row-json.js';
 import { VALUES_HELP, noSuchRow, valueOfWord } from '../data/words.js';
 import { TABLE_ARGS, administering, usage } from '../engines/defined-engine.js';
 
@@ -24,7 +24,7 @@ export default class SetRow extends DaemonCommand {
       const before = await admin.get(table, key);
       if (!(await admin.set(table, key, row, { create: flags.create })))
         throw usage(`${noSuchRow(table, args.key, key)}: --create adds it`);
-      this.log(before === undefined ? 'Added.' : `Replaced. It was: ${toTypedJson(before.row)}`);
+      this.log(before === undefined ? 'Added.' : `Replaced. It was: ${toRowJson(before.row)}`);
     });
   }
 }

@@ -1,7 +1,7 @@
-import { DaemonCommand, NOT_QUORATE } from '@coterie/cli-kit';
+import { DaemonCommand, type Finding, NOT_QUORATE } from '@coterie/cli-kit';
 import { readRing } from '@coterie/engine-quorum/internal';
 import { Flags } from '@oclif/core';
-import { findings, type Finding } from '../status/findings.js';
+import { findings } from '../status/findings.js';
 import { readStatusKeys } from '../status/read-status-keys.js';
 import { screen } from '../status/screen.js';
 import { snapshot, type Snapshot } from '../status/snapshot.js';

@@ -1,7 +1,8 @@
 import { parsePlainJson, type TableRow } from '@coterie/sdk/define';
+import { withTypes } from '@coterie/sdk/portable';
 import { LineError, jsonTexts } from './json-values.js';
 import { SeenValues } from './seen-values.js';
-import { toTypedJson, withTypes } from './typed-json.js';
+import { toRowJson } from './row-json.js';
 
 /** A transaction of this size holds the ring for some milliseconds. */
 const BATCH_ROWS = 500;
@@ -19,7 +20,7 @@ export async function* rowBatches(chunks: AsyncIterable<Buffer>): AsyncGenerator
   try {
     for await (const { line, text } of jsonTexts(chunks)) {
       const row = rowOf(line, text);
-      const key = toTypedJson(row.key);
+      const key = toRowJson(row.key);
       const earlier = keys.add(key, line);
       if (earlier !== undefined)
         throw new LineError(line, `the key ${key.slice(0, 200)} is also on line ${earlier}`);

@@ -5,7 +5,7 @@ import type { TableSnapshot } from '@coterie/sdk/define';
 import { usage } from '../engines/defined-engine.js';
 import { failing } from './files.js';
 import { Progress } from './progress.js';
-import { toTypedJson } from './typed-json.js';
+import { toRowJson } from './row-json.js';
 
 /** Returns the number of rows. Undefined: the reader has gone, as `head` does. */
 export async function exportToOutput(snapshot: TableSnapshot): Promise<number | undefined> {
@@ -43,7 +43,7 @@ async function writeLines(
   using progress = new Progress();
   let rows = 0;
   for await (const batch of batches) {
-    await write(batch.map((row) => `${toTypedJson(row)}\n`).join(''));
+    await write(batch.map((row) => `${toRowJson(row)}\n`).join(''));
     if (stopped.aborted) return undefined;
     rows += batch.length;
     if (showsProgress) progress.show(rows, rows / size);

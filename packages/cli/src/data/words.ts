@@ -1,5 +1,5 @@
+import { withTypes } from '@coterie/sdk/portable';
 import { usage } from '../engines/defined-engine.js';
-import { withTypes } from './typed-json.js';
 
 export const VALUES_HELP =
   'A word that is valid JSON is taken as such, and any other as a string: write \'"7"\' for the string 7, and \'{"$":"Date","v":"2030-01-31T12:00Z"}\' for a Date, as in "coterie export".';

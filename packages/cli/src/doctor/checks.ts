@@ -1,7 +1,7 @@
 import { join } from 'node:path';
+import type { Finding } from '@coterie/cli-kit';
 import type { Configuration } from '@coterie/config';
 import type { PluginStatus } from '../status/snapshot.js';
-import type { Finding } from '../status/findings.js';
 import type { Machine } from './machine.js';
 
 /** Bytes of the buffer that a UDP transport wants for each direction. */

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import type { Finding } from '../status/findings.js';
+import type { Finding } from '@coterie/cli-kit';
 import type { NetworkSettings } from './checks.js';
 import type { Machine } from './machine.js';
 

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
+import type { Finding } from '@coterie/cli-kit';
 import type { Configuration } from '@coterie/config';
-import type { Finding } from '../status/findings.js';
 
 /** Compares the key that the configuration names with the one of the running daemon. */
 export async function checkKey(configuration: Configuration, inUse: string): Promise<Finding[]> {

@@ -1,5 +1,5 @@
+import type { Finding } from '@coterie/cli-kit';
 import { roundedDuration } from '../live/duration.js';
-import type { Finding } from './findings.js';
 import type { Snapshot } from './snapshot.js';
 
 /** Names each node with a wrong clock once, and each engine whose time is wrong. */

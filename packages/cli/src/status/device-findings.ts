@@ -1,4 +1,4 @@
-import type { Finding } from './findings.js';
+import type { Finding } from '@coterie/cli-kit';
 import type { Snapshot } from './snapshot.js';
 
 /** Finds a quorum device that does not give this ring its votes. */

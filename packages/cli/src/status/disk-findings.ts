@@ -1,4 +1,4 @@
-import type { Finding } from './findings.js';
+import type { Finding } from '@coterie/cli-kit';
 import { isMember } from './link-findings.js';
 import type { Snapshot } from './snapshot.js';
 

@@ -5,7 +5,7 @@ import { deviceFindings } from './device-findings.js';
 import { diskFindings, waitsForDisk } from './disk-findings.js';
 import { engineFindings } from './engine-findings.js';
 import { isIsolated, linkFindings, nodesWithOtherKey } from './link-findings.js';
-import { pluginFindings } from './plugin-problems.js';
+import { pluginFindings } from './plugin-findings.js';
 import { programFindings } from './program-findings.js';
 import { slowFindings } from './slow-findings.js';
 import type { NodeStatus, Snapshot } from './snapshot.js';
@@ -13,8 +13,6 @@ import { stallFindings } from './stall-findings.js';
 import { starvedFindings } from './starved-findings.js';
 import { explainsSuspension, stateFindings } from './state-findings.js';
 import { versionFindings } from './version-findings.js';
-
-export type { Finding };
 
 /** Finds the problems of a node and its ring, errors first. */
 export function findings(now: Snapshot): Finding[] {

@@ -1,4 +1,4 @@
-import type { Finding } from './findings.js';
+import type { Finding } from '@coterie/cli-kit';
 import type { LinkStatus, NodeStatus, Snapshot } from './snapshot.js';
 
 /** Bytes that a packet carries with the smallest MTU of IPv6, 1280. If a path carries fewer, its MTU is wrong somewhere. */

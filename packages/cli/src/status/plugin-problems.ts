@@ -1,5 +1,5 @@
-import type { Finding } from './findings.js';
-import type { Keys, Snapshot } from './snapshot.js';
+import type { Finding } from '@coterie/cli-kit';
+import type { DatabaseValue } from '@coterie/sdk';
 
 /** What a plugin has reported about this node or a member, or what a member has said about one of its engines. */
 export interface PluginProblem extends Finding {
@@ -17,7 +17,7 @@ const KNOWN_HERE = 'diverged';
 const SUSPENSIONS = ['failed', 'conflict', 'foreign', 'unreadable'];
 const PEER_HINT = 'Run "coterie status" on that node for the remedy. Do not stop another node until then.';
 
-export function pluginProblems(keys: Keys): PluginProblem[] {
+export function pluginProblems(keys: ReadonlyMap<string, DatabaseValue>): PluginProblem[] {
   return [...keys].flatMap(([key, { value }]): PluginProblem[] => {
     const reported = REPORTED.exec(key);
     const [, id, source, kind] = reported ?? OF_PEER.exec(key) ?? [];
@@ -35,23 +35,5 @@ export function pluginProblems(keys: Keys): PluginProblem[] {
     if (kind === 'held' && SUSPENSIONS.some(explains)) return [];
     const verb = kind === 'held' ? 'does not serve: ' : kind === 'failure' ? 'has failed: ' : '';
     return [{ ...about, what: `The engine ${source} ${verb}${what}.`, hint: PEER_HINT }];
-  });
-}
-
-/** Equal problems of several nodes are one finding. It names the nodes, unless all members have it. */
-export function pluginFindings({
-  pluginProblems: all = [],
-  node: own,
-  nodes,
-  corosync = [],
-}: Snapshot): Finding[] {
-  const members = nodes.filter(({ member, nodeId }) => member && !corosync.includes(nodeId)).length;
-  const byText = new Map<string, PluginProblem[]>();
-  for (const problem of all) byText.set(problem.what, [...(byText.get(problem.what) ?? []), problem]);
-  return Array.from(byText.values(), (same) => {
-    const { severity, what, hint } = same[0]!;
-    const ids = same.map(({ node }) => node ?? own ?? 0).sort((a, b) => a - b);
-    const where = `${ids.length === 1 ? 'Node' : 'Nodes'} ${ids.join(' ')}: `;
-    return { severity, what: ids.length >= members ? what : where + what, hint };
   });
 }

@@ -1,4 +1,4 @@
-import type { Finding } from './findings.js';
+import type { Finding } from '@coterie/cli-kit';
 import type { FailingProgram } from './snapshot.js';
 
 /** Names the supervised programs that do not stay up. */

@@ -1,4 +1,4 @@
-import type { Finding } from './findings.js';
+import type { Finding } from '@coterie/cli-kit';
 import type { Snapshot } from './snapshot.js';
 
 /** Milliseconds of a round trip from which a node can be slow. */

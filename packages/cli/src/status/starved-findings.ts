@@ -1,4 +1,4 @@
-import type { Finding } from './findings.js';
+import type { Finding } from '@coterie/cli-kit';
 import type { Snapshot } from './snapshot.js';
 
 /** Names the members that lack CPU time, and says what that has done to the timeouts. */

@@ -1,4 +1,4 @@
-import type { Finding } from './findings.js';
+import type { Finding } from '@coterie/cli-kit';
 import type { Snapshot } from './snapshot.js';
 
 /** By the kind of a problem. Failed and diverged engines have findings of their own. */

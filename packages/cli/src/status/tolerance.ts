@@ -1,7 +1,12 @@
-import type { NodeStatus, RingStatus } from './snapshot.js';
+import type { RingStatus } from '@coterie/engine-quorum/internal';
+
+interface Voter {
+  readonly member: boolean;
+  readonly votes: number | undefined;
+}
 
 /** How many members may fail at once, whichever they are, without a loss of quorum. Undefined: there is none, or no votes. */
-export function toleratedFailures({ votes }: RingStatus, nodes: readonly NodeStatus[]): number | undefined {
+export function toleratedFailures({ votes }: RingStatus, nodes: readonly Voter[]): number | undefined {
   if (!votes?.quorate) return undefined;
   const weights = nodes
     .filter(({ member }) => member)

@@ -7,7 +7,7 @@ import type { Connections } from './connections.js';
 import { mayHaveTakenEffect, withEffect } from './effect.js';
 import { ReconnectPolicy } from './reconnect-policy.js';
 import { isLost, retry } from './retry.js';
-import { unlessAborted } from './unless-aborted.js';
+import { unlessAborted } from '../portable/abort.js';
 
 /** A request that loses so many connections is probably the cause. */
 const MAX_ATTEMPTS = 10;

@@ -4,7 +4,7 @@ import { CoterieError } from '../diagnostics/coterie-error.js';
 import type { NodeId } from '../ring.js';
 import { Call } from './call.js';
 import { withEffect } from './effect.js';
-import { Fifo } from './fifo.js';
+import { Fifo } from '../portable/fifo.js';
 import { EventQueue, type EventQueueOwner } from './event-queue.js';
 import type { FrameReader } from './frame-reader.js';
 import { EVENT, ID_AT, KIND_AT, RESPONSE, RESPONSE_HEADER } from './frames.js';

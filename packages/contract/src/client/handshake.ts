@@ -2,6 +2,7 @@ import { createConnection } from 'node:net';
 import { CsError } from '../diagnostics/cs-error.js';
 import { CoterieError } from '../diagnostics/coterie-error.js';
 import type { Infer } from '../codec/codec.js';
+import { oneLine } from '../portable/escape.js';
 import { FrameReader } from './frame-reader.js';
 import { ERROR_AT, HELLO_ID, Hello, ID_AT, RESPONSE_HEADER, STREAM_VERSION, Welcome } from './frames.js';
 import { type Inflow, SocketInflow, streamInflow } from './inflow.js';
@@ -137,7 +138,7 @@ function readReason(reader: FrameReader): string | undefined {
   const { view, offset, length } = reader;
   const at = view.byteOffset + offset + RESPONSE_HEADER;
   const text = Buffer.from(view.buffer, at, length - RESPONSE_HEADER).toString();
-  return text.replace(/\p{Cc}/gu, ' ');
+  return oneLine(text);
 }
 
 function unreachable(error: NodeJS.ErrnoException, path: string): CoterieError {

@@ -33,5 +33,5 @@ export { ReconnectPolicy } from './reconnect-policy.js';
 export { type RequestNames } from './request-name.js';
 export { isBusy, isLost, RECONNECT_DELAY_MS, retry, type RetryOptions } from './retry.js';
 export { ServiceError, isAnswer, unless } from './service-error.js';
-export { unlessAborted } from './unless-aborted.js';
+export { unlessAborted } from '../portable/abort.js';
 export type { StreamSocket } from './stream-socket.js';

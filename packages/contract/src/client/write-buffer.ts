@@ -1,5 +1,5 @@
 import { type Block, type BlockPool, blockOf } from './block-pool.js';
-import { Fifo } from './fifo.js';
+import { Fifo } from '../portable/fifo.js';
 
 /** A full block costs a system call and wakes the peer. So it has room for this many frames, within this many bytes. */
 const BATCH_FRAMES = 8;

@@ -1,16 +1,31 @@
-const listeners = new WeakMap<AbortSignal, Set<() => void>>();
+interface Listeners {
+  readonly all: Set<() => void>;
+  readonly callAll: () => void;
+}
 
-/** Calls `listener` when the signal aborts, or at once if it has. However many wait for it, the signal gets one listener. */
+const listeners = new WeakMap<AbortSignal, Listeners>();
+
+/**
+ * Calls `listener` when the signal aborts, or at once if it has. However many wait for it, the signal gets one listener.
+ * @returns a function that ends the waiting
+ */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
   if (signal?.aborted === true) listener();
   if (signal === undefined || signal.aborted) return () => undefined;
-  const all = listeners.get(signal) ?? new Set<() => void>();
-  if (!listeners.has(signal)) {
-    listeners.set(signal, all);
-    signal.addEventListener('abort', () => all.forEach((each) => each()), { once: true });
-  }
+  const { all, callAll } = listeners.get(signal) ?? listenersFor(signal);
+  if (all.size === 0) signal.addEventListener('abort', callAll, { once: true });
   all.add(listener);
-  return () => void all.delete(listener);
+  return () => {
+    // Node.js keeps a signal of `AbortSignal.any` alive while it has a listener.
+    if (all.delete(listener) && all.size === 0) signal.removeEventListener('abort', callAll);
+  };
+}
+
+function listenersFor(signal: AbortSignal): Listeners {
+  const all = new Set<() => void>();
+  const made = { all, callAll: () => all.forEach((each) => each()) };
+  listeners.set(signal, made);
+  return made;
 }
 
 /** Runs `work` with a controller that follows `signal`, and that is aborted afterwards. */
@@ -28,11 +43,12 @@ export async function withController<T>(
   }
 }
 
-/** Rejects with the signal's reason as soon as that aborts. */
-export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+/** Rejects with the signal's reason as soon as that aborts. The promise itself goes on, so others may share it. */
+export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return promise;
   return new Promise((resolve, reject) => {
     const stop = onAbort(signal, () => reject(signal.reason as Error));
-    void promise.then(resolve, reject).finally(stop);
+    void Promise.resolve(promise).finally(stop).then(resolve, reject);
   });
 }
 

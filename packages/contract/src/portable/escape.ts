@@ -1,10 +1,25 @@
+/* Untrusted text must not begin a line or control a terminal. */
+
 /** Control characters, line separators, and what changes the direction of text. */
 const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g;
 
-/** For a log. Messages quote peers and callers, whose text must not begin a line or control a terminal. */
+/** For a terminal: writes unprintable characters as `\x1b` or `\u202e`. */
+export function printable(text: string): string {
+  return text.replace(UNPRINTABLE, (character) =>
+    character > '\xff' ? `\\u${hexOf(character, 4)}` : `\\x${hexOf(character, 2)}`,
+  );
+}
+
+/** For a log: as {@link printable}, but a line break is `\n`. */
 export function oneLine(text: string): string {
-  return text.replace(UNPRINTABLE, (character) => {
-    const hex = character.charCodeAt(0).toString(16).padStart(2, '0');
-    return character === '\n' ? '\\n' : hex.length === 2 ? `\\x${hex}` : `\\u${hex}`;
-  });
+  return printable(text.replaceAll('\n', '\\n'));
+}
+
+/** For JSON without indentation, which leaves some of these characters as they are. Its value stays the same. */
+export function printableJson(json: string): string {
+  return json.replace(UNPRINTABLE, (character) => `\\u${hexOf(character, 4)}`);
+}
+
+function hexOf(character: string, digits: number): string {
+  return character.charCodeAt(0).toString(16).padStart(digits, '0');
 }

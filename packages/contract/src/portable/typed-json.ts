@@ -1,67 +1,129 @@
 /* JSON for all plain data: what JSON lacks becomes `{ "$": TYPE, "v": VALUE }`, and so does an object that has the key `$`. */
+import { printableJson } from './escape.js';
 
 const MAX_DEPTH = 100;
 /** Parsing a longer bigint would take more than linear time. */
 const MAX_BIGINT_DIGITS = 10_000;
+/** Without a zone, a time would depend on the machine that reads it. */
+const ISO_TIME = /^([+-]\d\d)?\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d))?$/;
+const NUMBER = /^(NaN|-?Infinity|-?\d+(\.\d+)?(e[+-]?\d+)?)$/;
 
-/** @throws TypeError unless it is plain data */
-export function toTypedJson(value: unknown): string {
-  return JSON.stringify(encode(value, 0));
+/**
+ * @param readable writes for people and other tools: dates as in ISO 8601 instead of milliseconds, numbers beyond the safe
+ * integers as typed values, and nothing that could control a terminal
+ * @throws TypeError unless it is plain data
+ */
+export function toTypedJson(value: unknown, { readable = false } = {}): string {
+  const json = JSON.stringify(encode(value, 0, readable));
+  return readable ? printableJson(json) : json;
 }
 
-/** @throws Error unless {@link toTypedJson} has written the text */
+/** Reads both notations of {@link toTypedJson}. @throws SyntaxError for invalid JSON, and TypeError for a malformed typed value */
 export function fromTypedJson(text: string): unknown {
-  return decode(JSON.parse(text), 0);
+  return decode(JSON.parse(text), 0, false);
 }
 
-function encode(value: unknown, depth: number): unknown {
+/**
+ * As {@link fromTypedJson}, for parsed JSON that a person may have written. So it also refuses further fields in a typed value,
+ * and the key `__proto__`.
+ */
+export function withTypes(json: unknown): unknown {
+  return decode(json, 0, true);
+}
+
+function encode(value: unknown, depth: number, readable: boolean): unknown {
   if (value === undefined) return { $: 'undefined' };
   if (typeof value === 'bigint') return { $: 'bigint', v: `${value}` };
-  if (typeof value === 'number')
-    return Number.isFinite(value) && !Object.is(value, -0)
-      ? value
-      : { $: 'number', v: value === 0 ? '-0' : `${value}` };
+  if (typeof value === 'number') {
+    // Another tool's reader cannot tell whether a large integer has been rounded.
+    const limit = readable ? Number.MAX_SAFE_INTEGER : Number.MAX_VALUE;
+    if (Math.abs(value) <= limit && !Object.is(value, -0)) return value;
+    return { $: 'number', v: value === 0 ? '-0' : `${value}` };
+  }
   if (typeof value === 'string' || typeof value === 'boolean' || value === null) return value;
   if (depth > MAX_DEPTH) throw new TypeError(`a value is cyclic, or more than ${MAX_DEPTH} levels deep`);
-  const part = (item: unknown): unknown => encode(item, depth + 1);
+  const part = (item: unknown): unknown => encode(item, depth + 1, readable);
   if (Array.isArray(value)) return Array.from(value, part);
-  if (value instanceof Date) return { $: 'Date', v: `${value.getTime()}` };
+  if (value instanceof Date) return { $: 'Date', v: (readable && value.toJSON()) || `${value.getTime()}` };
   if (value instanceof Set) return { $: 'Set', v: Array.from(value, part) };
   if (value instanceof Map) return { $: 'Map', v: Array.from(value, (pair) => pair.map(part)) };
-  if (value instanceof Uint8Array) {
-    const v = btoa(Array.from(value, (byte) => String.fromCharCode(byte)).join(''));
-    return { $: value.constructor === Uint8Array ? 'Uint8Array' : 'Buffer', v };
-  }
+  if (value instanceof Uint8Array)
+    return { $: value.constructor === Uint8Array ? 'Uint8Array' : 'Buffer', v: base64Of(value) };
   if (typeof value !== 'object' || ![Object.prototype, null].includes(Object.getPrototypeOf(value) as null))
     throw new TypeError(`an instance of ${(value as object).constructor.name} is not plain data`);
-  const fields = mapFields(value, part);
+  const fields = mapFields(value, part, false);
   return Object.hasOwn(value, '$') ? { $: 'object', v: fields } : fields;
 }
 
-function decode(value: unknown, depth: number): unknown {
+function decode(value: unknown, depth: number, isStrict: boolean): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (depth > MAX_DEPTH + 1) throw new TypeError(`a value is more than ${MAX_DEPTH} levels deep`);
-  const part = (item: unknown): unknown => decode(item, depth + 1);
+  const part = (item: unknown): unknown => decode(item, depth + 1, isStrict);
   if (Array.isArray(value)) return value.map(part);
-  if (!Object.hasOwn(value, '$')) return mapFields(value, part);
-  const { $: type, v } = value as { $: unknown; v: unknown };
+  if (!Object.hasOwn(value, '$')) return mapFields(value, part, isStrict);
+  const { $: type, v, ...others } = value as { $: unknown; v: unknown };
+  if (isStrict && Object.keys(others).length > 0) throw malformed(value, type);
   if (type === 'undefined') return undefined;
   if (Array.isArray(v)) {
     if (type === 'Set') return new Set(v.map(part));
     if (type === 'Map' && v.every((pair) => Array.isArray(pair) && pair.length === 2))
       return new Map((v as [unknown, unknown][]).map(([key, item]) => [part(key), part(item)]));
   } else if (typeof v === 'string') {
-    if (type === 'number' && /^(NaN|-?Infinity|-0)$/.test(v)) return Number(v);
-    if (type === 'bigint' && v.length <= MAX_BIGINT_DIGITS && /^-?\d+$/.test(v)) return BigInt(v);
-    if (type === 'Date' && /^(NaN|-?\d{1,16})$/.test(v)) return new Date(Number(v));
-    // `atob` refuses what is not base64, which a Buffer would skip.
-    if (type === 'Buffer' && typeof Buffer === 'function') return Buffer.from(atob(v), 'latin1');
-    if (type === 'Buffer' || type === 'Uint8Array')
-      return Uint8Array.from(atob(v), (character) => character.charCodeAt(0));
-  } else if (type === 'object' && typeof v === 'object' && v !== null) return mapFields(v, part);
-  throw new TypeError('a typed value is malformed');
+    const leaf = leafOf(type, v);
+    if (leaf !== undefined) return leaf;
+  } else if (type === 'object' && typeof v === 'object' && v !== null) return mapFields(v, part, isStrict);
+  throw malformed(value, type);
 }
 
-function mapFields(value: object, map: (field: unknown) => unknown): object {
-  return Object.fromEntries(Object.entries(value).map(([key, field]) => [key, map(field)]));
+function malformed(value: object, type: unknown): TypeError {
+  const hint =
+    type === 'Date'
+      ? 'write a time with its zone, as "2030-01-31T12:00Z"'
+      : 'write an object with a field "$" as {"$":"object","v":{…}}';
+  return new TypeError(`${JSON.stringify(value).slice(0, 80)} is no typed value: ${hint}`);
+}
+
+function leafOf(type: unknown, text: string): unknown {
+  if (type === 'number' && NUMBER.test(text)) return Number(text);
+  if (type === 'bigint' && text.length <= MAX_BIGINT_DIGITS && /^-?\d+$/.test(text)) return BigInt(text);
+  if (type === 'Date') return dateOf(text);
+  return type === 'Buffer' || type === 'Uint8Array' ? bytesOf(type, text) : undefined;
+}
+
+function dateOf(text: string): Date | undefined {
+  if (/^(NaN|-?\d{1,16})$/.test(text)) return new Date(Number(text));
+  if (!ISO_TIME.test(text) || Number.isNaN(Date.parse(text))) return undefined;
+  // JavaScript takes 30 February for a day in March.
+  const [day] = text.split(/[T ]/) as [string];
+  return new Date(day).toISOString().startsWith(day) ? new Date(text) : undefined;
+}
+
+function base64Of(bytes: Uint8Array): string {
+  return typeof Buffer === 'function'
+    ? Buffer.from(bytes).toString('base64')
+    : btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
+}
+
+/** A browser has no Buffer, and gets a Uint8Array for it. */
+function bytesOf(type: 'Buffer' | 'Uint8Array', base64: string): Uint8Array | undefined {
+  let binary: string;
+  try {
+    // `atob` refuses what is not base64, which a Buffer would skip. Wrong padding loses nothing.
+    binary = atob(base64.replace(/==?$/, ''));
+  } catch {
+    return undefined;
+  }
+  if (typeof Buffer !== 'function') return Uint8Array.from(binary, (character) => character.charCodeAt(0));
+  const bytes = Buffer.from(binary, 'latin1');
+  return type === 'Buffer' ? bytes : new Uint8Array(bytes);
+}
+
+function mapFields(object: object, map: (field: unknown) => unknown, isStrict: boolean): object {
+  // In the copy, a key `__proto__` is an own property too, so the assignment changes no prototype.
+  const fields: Record<string, unknown> = { ...object };
+  for (const key of Object.keys(fields)) {
+    if (isStrict && key === '__proto__') throw new TypeError('the key __proto__ is not plain data');
+    fields[key] = map(fields[key]);
+  }
+  return fields;
 }

@@ -1,63 +1,27 @@
 import { createHash } from 'node:crypto';
+import { LatestValue } from '@coterie/contract/portable';
 import { errorOf } from './calls.js';
 import type { Link } from './host.js';
 import { readValue } from '../wire/values.js';
 import { EventId, RequestId, WatchRequest, WatchResult, decodeAnswer } from '../wire/index.js';
 
-type Step = IteratorResult<unknown, undefined>;
-
 /** A longer result is remembered by its digest, so that many watchers do not hold a copy each. */
 const MAX_REMEMBERED_CHARS = 256;
 
-/** The results of one live query. It keeps only the latest one that was not read. */
-class Results implements AsyncIterableIterator<unknown, undefined> {
-  private unread: { readonly value: string; readonly mark: string } | undefined;
-  private lastRead: string | undefined;
-  private ending: { reason: Error | undefined } | undefined;
-  private readonly readers: (() => void)[] = [];
-
+/** The results of one live query. */
+class Results extends LatestValue<unknown> {
   constructor(
     readonly line: string,
-    private readonly left: () => void,
-  ) {}
+    onEnd: () => void,
+  ) {
+    super(onEnd);
+  }
 
   put(line: string): void {
     const answer = decodeAnswer(line);
     if (answer.kind === 'failure') return this.end(errorOf(answer.failure));
-    const mark = line.length > MAX_REMEMBERED_CHARS ? createHash('sha256').update(line).digest('hex') : line;
-    this.unread = mark === this.lastRead ? undefined : { value: answer.value, mark };
-    for (const wake of this.readers.splice(0)) wake();
-  }
-
-  end(reason: Error | undefined): void {
-    if (this.ending !== undefined) return;
-    this.ending = { reason };
-    this.left();
-    for (const wake of this.readers.splice(0)) wake();
-  }
-
-  async next(): Promise<Step> {
-    while (this.unread === undefined && this.ending === undefined)
-      await new Promise<void>((wake) => this.readers.push(wake));
-    if (this.ending === undefined) {
-      const { value, mark } = this.unread!;
-      this.unread = undefined;
-      this.lastRead = mark;
-      return { done: false, value: readValue(value) };
-    }
-    const { reason } = this.ending;
-    this.ending.reason = undefined;
-    if (reason !== undefined) throw reason;
-    return { done: true, value: undefined };
-  }
-
-  return(): Promise<Step> {
-    this.end(undefined);
-    return Promise.resolve({ done: true, value: undefined });
-  }
-
-  [Symbol.asyncIterator](): this {
-    return this;
+    const key = line.length > MAX_REMEMBERED_CHARS ? createHash('sha256').update(line).digest('hex') : line;
+    this.set(key, () => readValue(answer.value));
   }
 }
 

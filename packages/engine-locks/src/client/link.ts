@@ -1,8 +1,8 @@
 import { CoterieError, CsError, empty, type NodeId } from '@coterie/sdk';
 import { ServiceError, type Connection } from '@coterie/sdk/client';
+import { LatestValue } from '@coterie/sdk/portable';
 import * as wire from '../wire.js';
 import { LockEvent, LockRequest, LostReason, Mode } from '../wire.js';
-import { Feed } from './feed.js';
 import { HeartbeatWatch } from './heartbeat-watch.js';
 import { Lock, type LockMode } from './lock.js';
 
@@ -49,7 +49,7 @@ export class Link {
   private last = 0;
   private readonly waiting = new Map<number, Waiting>();
   private readonly locks = new Map<number, Lock>();
-  private readonly watches = new Map<number, Feed<Leader | undefined>>();
+  private readonly watches = new Map<number, LatestValue<Leader | undefined>>();
   private readonly heartbeats = new HeartbeatWatch(
     () => this.locks.size > 0,
     (terms) => this.giveUp(terms),
@@ -70,7 +70,7 @@ export class Link {
     );
     connection.on(LockEvent.holder, wire.Holder, ({ number, fence, nodeId, pid, mine }) => {
       const leader = { nodeId, pid: pid < 0 ? undefined : pid, fence, mine: mine !== 0 };
-      this.watches.get(number)?.push(fence === 0n ? undefined : leader);
+      this.watches.get(number)?.set(`${fence}`, () => (fence === 0n ? undefined : leader));
     });
     void connection.closed.then((reason) => this.end(reason));
   }
@@ -115,8 +115,7 @@ export class Link {
   /** Who has a lock, from now on. The feed ends with the connection. */
   async watch(name: string, signal: AbortSignal | undefined): Promise<Watch> {
     const number = ++this.last;
-    // Who reads slowly gets the latest holder only.
-    const leaders = new Feed<Leader | undefined>(1);
+    const leaders = new LatestValue<Leader | undefined>();
     this.watches.set(number, leaders);
     const stop = () => {
       leaders.end();

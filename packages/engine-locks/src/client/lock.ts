@@ -1,6 +1,6 @@
 import { CoterieError } from '@coterie/sdk';
+import { AsyncQueue } from '@coterie/sdk/portable';
 import '../errors.js';
-import { Feed } from './feed.js';
 
 /** Several programs can hold a lock as `shared`, or one as `exclusive`. */
 export type LockMode = 'shared' | 'exclusive';
@@ -27,7 +27,7 @@ export interface LockOwner {
 export class Lock implements AsyncDisposable {
   private readonly losing = new AbortController();
   private readonly wishes: Wish[] = [];
-  private readonly feeds = new Set<Feed<Wish>>();
+  private readonly feeds = new Set<AsyncQueue<Wish>>();
   private released: Promise<void> | undefined;
 
   private number: bigint;
@@ -65,8 +65,8 @@ export class Lock implements AsyncDisposable {
    * loop ends when this program no longer holds the lock.
    */
   wanted(): AsyncIterableIterator<Wish, undefined> {
-    const feed = new Feed<Wish>(MOST_WISHES);
-    for (const wish of this.wishes) feed.push(wish);
+    const feed = new AsyncQueue<Wish>();
+    for (const wish of this.wishes) feed.push(wish, MOST_WISHES);
     if (this.released !== undefined || this.signal.aborted) feed.end();
     else this.feeds.add(feed);
     return feed;
@@ -92,7 +92,7 @@ export class Lock implements AsyncDisposable {
   want(wish: Wish): void {
     this.wishes.push(wish);
     if (this.wishes.length > MOST_WISHES) this.wishes.shift();
-    for (const feed of this.feeds) feed.push(wish);
+    for (const feed of this.feeds) feed.push(wish, MOST_WISHES);
   }
 
   /** @internal The program no longer has the lock. */

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { checkIdentity, type Identity } from '@coterie/sdk/define';
+import { oneLine } from '@coterie/sdk/portable';
 import { CALL_TIMEOUT_MS } from '../limits.js';
 import { Refusal } from '../problem.js';
 import type { Origins } from './origins.js';
@@ -86,7 +87,7 @@ export class Authenticator {
   private failed(status: number, error: unknown): Refusal {
     if (performance.now() >= this.warnedAt + WARNING_INTERVAL_MS) {
       this.warnedAt = performance.now();
-      this.warn(`COTERIE_W_HTTP_AUTHENTICATE: ${String(error).replace(/[\p{C}\p{Zl}\p{Zp}]/gu, ' ')}`);
+      this.warn(`COTERIE_W_HTTP_AUTHENTICATE: ${oneLine(String(error))}`);
     }
     return new Refusal(status, 'the credential cannot be checked');
   }

@@ -1,9 +1,9 @@
 import type { Nodes } from './nodes.js';
+import { sleep, withController } from './portable.js';
 import { REFUSED, STREAMS, SUSPECT_HEADER, UNAVAILABLE } from './protocol.js';
 import { randomId } from './random-id.js';
 import { RemoteError, isSuspect, isUnauthorised, unreachable } from './remote-error.js';
 import { SILENCE_MS, errorIn, readEvents, type ServerEvent } from './server-events.js';
-import { sleep, withController } from './signals.js';
 import type { Subscription } from './subscription.js';
 
 /** For one request. A larger subscription has a request of its own. */

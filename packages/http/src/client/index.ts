@@ -1,13 +1,12 @@
 import type { CallOptions, ClientBase, EngineClient, EngineDescription, Identity } from '@coterie/sdk/define';
-import { Inbox } from './inbox.js';
+import { EventInbox, type Inbox, ResultInbox } from './inbox.js';
 import { Nodes, type RemoteOptions } from './nodes.js';
+import { fromTypedJson, onAbort, sleep, toTypedJson } from './portable.js';
 import type { Topic } from './protocol.js';
 import { RemoteCalls } from './remote-calls.js';
 import { RemoteError, aborted, closed } from './remote-error.js';
-import { onAbort, sleep } from './signals.js';
 import { Subscription } from './subscription.js';
 import { Subscriptions } from './subscriptions.js';
-import { fromTypedJson, toTypedJson } from './typed-json.js';
 
 export { RemoteError, type RemoteOptions };
 
@@ -53,11 +52,12 @@ export function remote<D extends EngineDescription = EngineDescription>(
   };
   const subscribe = (topic: Topic, { auth, signal }: CallOptions): Inbox => {
     const placed = new AbortController();
-    const inbox = new Inbox(() => {
+    const left = (): void => {
       stop();
       placed.abort(null);
       subscriptions.remove(subscription);
-    });
+    };
+    const inbox: Inbox = 'event' in topic ? new EventInbox(left) : new ResultInbox(left);
     const subscription = new Subscription(topic, auth, inbox, { answered: () => placed.abort(null), resync });
     const stop =
       'query' in topic ? onAbort(signal, () => inbox.end(aborted(topic.query, signal!))) : () => undefined;

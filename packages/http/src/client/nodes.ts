@@ -1,6 +1,6 @@
+import { sleep, unlessAborted } from './portable.js';
 import { REFUSED, TYPED_JSON, UNAVAILABLE } from './protocol.js';
 import { RemoteError, failureOf } from './remote-error.js';
-import { sleep, unlessAborted } from './signals.js';
 
 export interface RemoteOptions {
   /** The name of the engine. */

@@ -1,12 +1,11 @@
 import type { CallOptions } from '@coterie/sdk/define';
 import { AttemptTimer } from './attempt-timer.js';
 import type { Nodes } from './nodes.js';
+import { fromTypedJson, onAbort, unlessAborted, withController } from './portable.js';
 import { EXPIRES_HEADER, KEY_HEADER, SUSPECT_HEADER, UNAVAILABLE } from './protocol.js';
 import { randomId } from './random-id.js';
 import { RemoteError, aborted, closed, invalid, isSuspect, serialised, unreachable } from './remote-error.js';
-import { onAbort, unlessAborted, withController } from './signals.js';
 import { Slots } from './slots.js';
-import { fromTypedJson } from './typed-json.js';
 
 /** The key of a call outlasts its timeout by so much, for clocks that differ. */
 const EXPIRY_MARGIN_MS = 30_000;

@@ -1,5 +1,5 @@
+import { fromTypedJson, toTypedJson } from './portable.js';
 import { PROBLEM_JSON, REFUSED, UNAVAILABLE, type Problem } from './protocol.js';
-import { fromTypedJson, toTypedJson } from './typed-json.js';
 
 /** By this the SDK knows its errors, so `instanceof CoterieError` holds. */
 const BRAND = Symbol.for('@coterie/sdk/CoterieError@1');

@@ -1,8 +1,7 @@
 import type { Nodes } from './nodes.js';
+import { fromTypedJson, withController } from './portable.js';
 import { EVENT_STREAM, TYPED_JSON, type Problem } from './protocol.js';
 import { errorOf, unreachable, type RemoteError } from './remote-error.js';
-import { withController } from './signals.js';
-import { fromTypedJson } from './typed-json.js';
 
 /** For the first bytes, and beyond the time at which a heartbeat is due. */
 export const SILENCE_MS = 5000;

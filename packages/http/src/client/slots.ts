@@ -1,4 +1,4 @@
-import { unlessAborted } from './signals.js';
+import { unlessAborted } from './portable.js';
 
 /** A semaphore that serves in order. */
 export class Slots {

@@ -36,9 +36,7 @@ export class Subscription {
     if (!this.wasAnswered) this.hooks.answered();
     this.wasAnswered = true;
     this.isSuspect = false;
-    if (kind !== '') return;
-    if (isListener) this.inbox.add(data);
-    else this.inbox.replace(data);
+    if (kind === '') this.inbox.receive(data);
   }
 
   /** The node that had it has stopped answering. */

@@ -1,9 +1,9 @@
 import { Attachment, Unroutable, isOfEarlierRelease } from './attachment.js';
 import type { Nodes } from './nodes.js';
+import { onAbort, withController } from './portable.js';
 import { NEW_STREAM, STREAMS, UNAVAILABLE } from './protocol.js';
 import { RemoteError, isSuspect, isUnauthorised } from './remote-error.js';
 import { SILENCE_MS, readEvents, type ServerEvent } from './server-events.js';
-import { onAbort, withController } from './signals.js';
 import type { Subscription } from './subscription.js';
 import { pageLocks, shareStream, type StreamReader } from './tabs.js';
 

@@ -1,6 +1,6 @@
 import type { StreamAddress } from './attachment.js';
+import { onAbort } from './portable.js';
 import { SILENCE_MS, type ServerEvent } from './server-events.js';
-import { onAbort } from './signals.js';
 
 /** The part of the Web Locks API that is needed here. */
 interface Locks {

@@ -1,7 +1,7 @@
 import type { Identity } from '@coterie/sdk/define';
+import { fromTypedJson } from '@coterie/sdk/portable';
 import { identityOf } from '../call-request.js';
 import type { StreamChange, Topic } from '../client/protocol.js';
-import { fromTypedJson } from '../client/typed-json.js';
 import { MAX_ADDED } from '../limits.js';
 import { Refusal, invalidCall } from '../problem.js';
 

@@ -1,7 +1,7 @@
 import type { Identity, Watchable } from '@coterie/sdk/define';
+import { toTypedJson } from '@coterie/sdk/portable';
 import { permit, type Principal } from '../access/principal.js';
 import type { Topic } from '../client/protocol.js';
-import { toTypedJson } from '../client/typed-json.js';
 import { Refusal } from '../problem.js';
 import type { ServedEngine } from '../served-engine.js';
 import type { Usage } from '../usage.js';

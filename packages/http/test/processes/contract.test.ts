@@ -45,6 +45,17 @@ for (const kind of ['use', 'remote'] as const)
       assert.throws(() => client.sum.watch('a'), { code: 'COTERIE_E_CLIENT_CLOSED' });
     });
 
+    if (kind === 'remote')
+      it('is served the dates of `coterie export` too', async () => {
+        const type = 'application/vnd.coterie+json';
+        const response = await fetch(`${urls[0]}/${counter.name}/echo`, {
+          method: 'POST',
+          headers: { authorization: `Bearer ${FULL}`, 'content-type': type, accept: type },
+          body: '[{"$":"Date","v":"1970-01-01T00:00:01.000Z"}]',
+        });
+        assert.equal(await response.text(), '{"$":"Date","v":"1000"}');
+      });
+
     it('takes the same options', async () => {
       assert.equal(await client.withOptions({ inline: true, linearizable: true }).sum('none'), 0);
       assert.throws(() => client.withOptions({ timout: 1 } as never), TypeError);
