@@ -88,6 +88,19 @@ const outsideOwnPackage = {
 
 const packages = readdirSync(new URL('packages', import.meta.url));
 
+const testFolders = readdirSync(new URL('test', import.meta.url)).filter(
+  (name) => !/^dist-test$|\./.test(name),
+);
+
+/** For the files so many levels below a folder of `test/`. They may still import the types of built packages. */
+function onlyOwnTestFolder(depth) {
+  return {
+    regex: `^(?:\\.\\./){${depth + 1},}(?:test/)?(?:${testFolders.join('|')})/`,
+    message:
+      'Move what several folders of tests need to test/support, and import it as @coterie/test-support.',
+  };
+}
+
 /** @param clients whether the clients of engines are allowed, too */
 function onlyOurs(allowed, clients = false) {
   const refused = packages.filter(
@@ -237,6 +250,10 @@ export default defineConfig({
         ],
       },
     },
+    ...[0, 1, 2, 3].map((depth) => ({
+      files: [`test/*/${'*/'.repeat(depth)}*.{ts,mjs}`],
+      rules: imports(onlyOwnTestFolder(depth)),
+    })),
     ...Object.entries(arrows).map(([name, allowed]) => ({
       files: [`packages/${name}/src/**/*.ts`],
       rules: imports(

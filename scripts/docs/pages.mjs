@@ -1,16 +1,16 @@
-/** Pages, or parts of them, that are made from the sources. `npm run docs` writes them; test/house keeps them up to date. */
+/** Pages, or parts of them, that are made from the sources. `npm run docs` writes them; test/repository keeps them up to date. */
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { catalogue } from '@coterie/metrics';
 import { errors } from '@coterie/sdk';
-import { knownBugsPage } from '../../test/dist-test/known-bugs/page.js';
+import { knownBugsPage } from '../../test/dist-test/simulation/known-bugs/page.js';
 import { apiReports } from '../../docs/tools/api-report.mjs';
 import { fillIn } from './fill-in.mjs';
 import { sections } from './settings.mjs';
 import { simulationParts } from './simulation-parts.mjs';
-import { plantedBugsPage } from '../../test/dist-test/planted/page.js';
-import { scenarioTexts } from '../../test/dist-test/scenarios/scenarios.js';
+import { plantedBugsPage } from '../../test/dist-test/simulation/planted/page.js';
+import { scenarioTexts } from '../../test/dist-test/simulation/scenarios/scenarios.js';
 
 const root = join(import.meta.dirname, '../..');
 const scenarios = await scenarioTexts();
@@ -26,8 +26,8 @@ export function pages() {
       readJson('docs/simulation.json'),
       table,
     ),
-    'test/known-bugs/README.md': knownBugsPage(),
-    'test/planted/README.md': plantedBugsPage(table),
+    'test/simulation/known-bugs/README.md': knownBugsPage(),
+    'test/simulation/planted/README.md': plantedBugsPage(table),
     ...scenarios,
     ...apiReports(),
   };

@@ -11,5 +11,9 @@ process.exitCode = await runNamed({
   ...Object.fromEntries(PLAIN.map((name) => [name, program(name)])),
   // It counts the packets and threads of its namespaces.
   cost: ['unshare', '--map-root-user', '--net', '--pid', '--fork', '--mount-proc', ...program('cost')],
-  infiniband: ['test/infiniband/run', 'node', 'test/dist-test/infiniband/side-by-side.js'],
+  infiniband: [
+    'test/deployment/infiniband/run',
+    'node',
+    'test/dist-test/deployment/infiniband/side-by-side.js',
+  ],
 });

@@ -3,5 +3,5 @@ import { runNamed } from './run-named.mjs';
 
 process.exitCode = await runNamed({
   cluster: ['node', 'test/dist-test/soak/main.js'],
-  infiniband: ['test/infiniband/run', 'node', 'test/dist-test/infiniband/soak.js'],
+  infiniband: ['test/deployment/infiniband/run', 'node', 'test/dist-test/deployment/infiniband/soak.js'],
 });

@@ -1,4 +1,4 @@
-/** Runs the tests of test/infiniband, in emulated machines with soft-RoCE devices that test/infiniband/run starts. */
+/** Runs the tests of test/deployment/infiniband, in emulated machines with soft-RoCE devices that test/deployment/infiniband/run starts. */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ async function runInGuest(environment, total, architecture, names, options = '')
   const reporter = '--reporter scripts/test/reporter.mjs --reporter-option account=/run/out';
   const mocha = `code=0
 for file in ${names.join(' ')}; do
-  node node_modules/mocha/bin/mocha.js --exit ${options} ${reporter}/$file test/dist-test/infiniband/$file.guest.js || code=1
+  node node_modules/mocha/bin/mocha.js --exit ${options} ${reporter}/$file test/dist-test/deployment/infiniband/$file.guest.js || code=1
 done
 exit $code`;
   const out = mkdtempSync(join(tmpdir(), 'coterie-guest-'));
@@ -35,7 +35,7 @@ exit $code`;
     GUEST_OUT: out,
     GUEST_ARCHITECTURE: architecture,
   };
-  const code = await runProgram([join(root, 'test/infiniband/run'), 'bash', '-c', mocha], { env });
+  const code = await runProgram([join(root, 'test/deployment/infiniband/run'), 'bash', '-c', mocha], { env });
   for (const name of names) {
     const account = join(out, name);
     if (existsSync(account)) total.add(JSON.parse(readFileSync(account, 'utf8')));

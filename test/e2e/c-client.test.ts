@@ -5,13 +5,11 @@ import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Server, createServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { describeWith, program } from '@coterie/test-support';
-import type { Cluster } from '../interop/cluster.js';
-import { project } from '../interop/nodes.js';
-import { following, runBeside } from '../interop/twins.js';
-import { until } from '../interop/until.js';
-import { CLibraries } from './c-libraries.js';
-import { endRing, startRing } from './with-ring.js';
+import { describeWith, program, ROOT, untilNone } from '@coterie/test-support';
+import { CLibraries } from '@coterie/test-support/c/libraries';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { following, runBeside } from '@coterie/test-support/cluster/twins';
+import { endRing, startRing } from '@coterie/test-support/cluster/with-ring';
 
 const PATIENCE = 20_000;
 const LARGEST = 4096;
@@ -39,7 +37,7 @@ describeWith(['gcc', 'make', 'setpriv'].map(program), 'libcoterie', function () 
     let failed = false;
 
     before(async () => {
-      cluster = await startRing({ nodes: 1, token: 1000, project: () => join(project, 'examples/daemon') });
+      cluster = await startRing({ nodes: 1, token: 1000, project: () => join(ROOT, 'examples/daemon') });
     });
 
     afterEach(function () {
@@ -56,22 +54,32 @@ describeWith(['gcc', 'make', 'setpriv'].map(program), 'libcoterie', function () 
     });
 
     it('works as its README shows', async () => {
-      const readme = readFileSync(join(project, 'packages/c-client/README.md'), 'utf8');
+      const readme = readFileSync(join(ROOT, 'packages/c-client/README.md'), 'utf8');
       const source = join(libraries.folder, 'add.c');
       writeFileSync(source, /^```c\n([^]*?)^```$/m.exec(readme)![1]!);
       const add = libraries.compileFile(source, 'add', '-lcoterie');
       const program = following(cluster, 1, on(add, '5'));
-      await until('the sum and the change', PATIENCE, () =>
-        /^the sum is (\d+)\nnow it is \1\n$/.test(program.text) ? undefined : program.text,
+      await untilNone(
+        () => (/^the sum is (\d+)\nnow it is \1\n$/.test(program.text) ? undefined : program.text),
+        'the sum and the change',
+        PATIENCE,
       );
       await program.end();
     });
 
     it('tells every thread that the daemon has ended', async () => {
       const program = following(cluster, 1, on(suite, 'lose'));
-      await until('the threads', PATIENCE, () => (program.text === 'waiting\n' ? undefined : program.text));
+      await untilNone(
+        () => (program.text === 'waiting\n' ? undefined : program.text),
+        'the threads',
+        PATIENCE,
+      );
       await cluster.node(1).kill();
-      await until('the end', PATIENCE, () => (program.text === 'waiting\nok\n' ? undefined : program.text));
+      await untilNone(
+        () => (program.text === 'waiting\nok\n' ? undefined : program.text),
+        'the end',
+        PATIENCE,
+      );
       await program.end('');
     });
   });
@@ -138,7 +146,7 @@ describeWith(['gcc', 'make', 'setpriv'].map(program), 'libcoterie', function () 
         const env = { [variable]: join(libraries.folder, variable) };
         const script = `process.getuid = () => ${USER}; import('@coterie/sdk/client').then((sdk) => console.log(sdk.defaultRunDir()))`;
         const runDir = execFileSync(process.execPath, ['-e', script], {
-          cwd: project,
+          cwd: ROOT,
           env,
           encoding: 'utf8',
         }).trim();

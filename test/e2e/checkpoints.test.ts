@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { CheckpointsClient } from '@coterie/engine-checkpoints/client';
 import { CoterieError, u32 } from '@coterie/sdk';
 import { describeWith, program } from '@coterie/test-support';
-import type { Cluster } from '../interop/cluster.js';
-import { endRing, startRing } from './with-ring.js';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { endRing, startRing } from '@coterie/test-support/cluster/with-ring';
 
 const isLost = (error: unknown): boolean =>
   error instanceof CoterieError && error.code === 'COTERIE_E_CLIENT_LOST';

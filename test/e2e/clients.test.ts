@@ -5,12 +5,11 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { HELLO_ID, Hello, REQUEST_HEADER, SOCKET_NAME, STREAM_VERSION } from '@coterie/sdk/client';
 import { CpgClient } from '@coterie/engine-cpg/client';
+import { describeWith, program, untilNone } from '@coterie/test-support';
+import { messages, type Scenario } from '@coterie/test-support/cluster/scenarios';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
+import { hostileFrame, isDeadly, services } from '@coterie/test-support/hostile-input/request-frames';
 import { Prng } from '@coterie/testkit';
-import { describeWith, program } from '@coterie/test-support';
-import { hostileFrame, isDeadly, services } from '../fuzz/targets/request-frames.js';
-import { messages, type Scenario } from '../interop/scenarios.js';
-import { until } from '../interop/until.js';
-import { withRing } from './with-ring.js';
 
 const PATIENCE = 30_000;
 const CPG = 2;
@@ -56,11 +55,19 @@ async function flood(runDir: string): Promise<void> {
   const group = await client.join('flood', { onConfiguration: (event) => (members = event.members.length) });
   deaf.pause();
   deaf.write(Buffer.concat([hello(CPG), frame(JOIN, joining('flood'))]));
-  await until('the joining of the deaf', PATIENCE, () => (members === 2 ? undefined : `${members} members`));
+  await untilNone(
+    () => (members === 2 ? undefined : `${members} members`),
+    'the joining of the deaf',
+    PATIENCE,
+  );
   // These are more bytes than the daemon queues for a client and the socket holds.
   const bulk = Buffer.alloc(1_000_000);
   for (let n = 0; n < 100 && members === 2; n++) await group.send(bulk);
-  await until('the end of the deaf', PATIENCE, () => (members === 1 ? undefined : 'it is still a member'));
+  await untilNone(
+    () => (members === 1 ? undefined : 'it is still a member'),
+    'the end of the deaf',
+    PATIENCE,
+  );
   await client.close();
   deaf.destroy();
 }
@@ -117,11 +124,15 @@ describeWith([program('setpriv')], 'a daemon and its clients', () => {
       }
       // The clients that had joined have left again, so that only the traffic client is a member.
       const client = await CpgClient.connect({ runDir });
-      await until('departures', PATIENCE, async () => {
-        const processes: string[] = [];
-        for await (const { group, pid } of client.groups()) processes.push(`${group}/1:${pid}`);
-        return processes.join() === `interop/${cluster.node(1).client.self}` ? undefined : processes.join();
-      });
+      await untilNone(
+        async () => {
+          const processes: string[] = [];
+          for await (const { group, pid } of client.groups()) processes.push(`${group}/1:${pid}`);
+          return processes.join() === `interop/${cluster.node(1).client.self}` ? undefined : processes.join();
+        },
+        'departures',
+        PATIENCE,
+      );
       await client.close();
       await few.run(cluster);
     });

@@ -5,9 +5,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { use, type EngineClient, type EngineDefinition } from '@coterie/sdk/define';
-import { freeUdpPorts, killAll, launch, temporaryFolder, until } from '@coterie/test-support';
-import { releasedProject } from '../faults/replicas/released.js';
-import { project } from '../interop/nodes.js';
+import { freeUdpPorts, killAll, launch, ROOT, temporaryFolder, until } from '@coterie/test-support';
+import { releasedProject } from '@coterie/test-support/projects/released';
 
 const NODES = [1, 2, 3];
 const PATIENCE = 60_000;
@@ -66,7 +65,7 @@ describe('engines in real processes with wrong clocks', function () {
     folder = temporaryFolder('coterie-clocks-');
     ports = await freeUdpPorts(NODES.length);
     writeFileSync(join(folder, 'clock.cjs'), WRONG_CLOCK);
-    install('current', project);
+    install('current', ROOT);
     engines = (await import(pathToFileURL(join(folder, 'current-engines.mjs')).href)) as typeof engines;
     setClocks([0, 0, 0]);
   });
@@ -139,7 +138,7 @@ describe('engines in real processes with wrong clocks', function () {
 
   async function coterie(node: number, ...args: string[]): Promise<{ code: number; stdout: string }> {
     const env = { ...process.env, COTERIE_RUN_DIR: runDir(node) };
-    return promisify(execFile)(process.execPath, [join(project, 'packages/cli/bin/coterie.js'), ...args], {
+    return promisify(execFile)(process.execPath, [join(ROOT, 'packages/cli/bin/coterie.js'), ...args], {
       env,
     }).then(
       ({ stdout }) => ({ code: 0, stdout }),

@@ -6,11 +6,10 @@ import { CfgClient } from '@coterie/engine-cfg/client';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { CsError, value, type DatabaseChange } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
-import { describeWith, program } from '@coterie/test-support';
-import { Cluster } from '../interop/cluster.js';
-import { until } from '../interop/until.js';
+import { describeWith, program, untilNone } from '@coterie/test-support';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Loopback } from '@coterie/test-support/cluster/loopback';
 import { retry } from './retry.js';
-import { Loopback } from './loopback.js';
 
 const PATIENCE = 30_000;
 const ids = [1, 2, 3];
@@ -45,10 +44,14 @@ describeWith([program('setpriv')], 'the map that three coteried share', function
   /** Changes the map through a node, and tries again while the ring changes. */
   async function change(node: number, act: (map: ConfdbClient) => Promise<unknown>): Promise<void> {
     await using map = await open(node);
-    await until(`a change on node ${node}`, PATIENCE, async () => {
-      const error = await act(map).then(() => undefined, refusal);
-      return error === CsError.TRY_AGAIN ? 'it is to be tried again' : undefined;
-    });
+    await untilNone(
+      async () => {
+        const error = await act(map).then(() => undefined, refusal);
+        return error === CsError.TRY_AGAIN ? 'it is to be tried again' : undefined;
+      },
+      `a change on node ${node}`,
+      PATIENCE,
+    );
   }
 
   async function contents(node: number): Promise<Record<string, unknown>> {
@@ -61,10 +64,14 @@ describeWith([program('setpriv')], 'the map that three coteried share', function
   /** Waits until all nodes have these keys. After a change of the ring, the map synchronises later than the process groups. */
   async function same(expected: Record<string, unknown>): Promise<void> {
     for (const node of ids) {
-      await until(`the map of node ${node}`, PATIENCE, async () => {
-        const has = await contents(node);
-        return isDeepStrictEqual(has, expected) ? undefined : inspect(has, { maxStringLength: 20 });
-      });
+      await untilNone(
+        async () => {
+          const has = await contents(node);
+          return isDeepStrictEqual(has, expected) ? undefined : inspect(has, { maxStringLength: 20 });
+        },
+        `the map of node ${node}`,
+        PATIENCE,
+      );
     }
   }
 
@@ -135,7 +142,7 @@ describeWith([program('setpriv')], 'the map that three coteried share', function
     }
     await cluster.agree(ids, PATIENCE);
     await same({ 'cluster.added': 2n ** 63n, 'cluster.changed': 'after', 'cluster.kept': 'before' });
-    await until('what trackers hear', PATIENCE, () => (heard.length >= 3 ? undefined : heard.join()));
+    await untilNone(() => (heard.length >= 3 ? undefined : heard.join()), 'what trackers hear', PATIENCE);
     stop.abort();
     await hearing;
     assert.deepEqual(heard.sort(), ['add cluster.added', 'delete cluster.deleted', 'modify cluster.changed']);

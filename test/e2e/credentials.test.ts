@@ -2,19 +2,19 @@ import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { value } from '@coterie/sdk';
-import { describeWith, program, root } from '@coterie/test-support';
-import type { Cluster } from '../interop/cluster.js';
-import { withRing } from './with-ring.js';
+import { describeWith, program, root, ROOT } from '@coterie/test-support';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
 
 /** The user `nobody`, and another number for users and groups. */
 const USER = 65_534;
 const OTHER = 65_533;
 
-const coterie = fileURLToPath(new URL('../../../packages/cli/bin/coterie.js', import.meta.url));
+const coterie = join(ROOT, 'packages/cli/bin/coterie.js');
 
 /** Runs Node.js as this user, and returns what it prints. */
 function runAs(uid: number, gid: number, ...args: string[]): Promise<string> {

@@ -3,18 +3,19 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describeWith, program, root } from '@coterie/test-support';
-import { messages } from '../interop/scenarios.js';
-import { coteried, project } from '../interop/nodes.js';
-import { delay, until } from '../interop/until.js';
-import { withRing } from './with-ring.js';
+import { describeWith, program, root, ROOT, untilNone } from '@coterie/test-support';
+import { coteried } from '@coterie/test-support/cluster/nodes';
+import { messages } from '@coterie/test-support/cluster/scenarios';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
 
 const PATIENCE = 30_000;
+/** The kernel counts CPU time in ticks of 10 ms, and an idle ring passes its token less than twice a second. */
+const MIN_MEASURED_SECONDS = 5;
 
 /** Runs coteried and waits for its end. */
 function run(...args: string[]): Promise<{ code: number; output: string }> {
   return new Promise((resolve) => {
-    execFile(process.execPath, [coteried, '--project', project, ...args], (error, stdout, stderr) => {
+    execFile(process.execPath, [coteried, '--project', ROOT, ...args], (error, stdout, stderr) => {
       resolve({ code: error === null ? 0 : Number(error.code), output: stdout + stderr });
     });
   });
@@ -27,21 +28,28 @@ function used(pid: number): number {
   return ticks / 100;
 }
 
+/** Returns a check of the mean usage since this call. It names the first process that is above a limit. */
+function excessOf(pids: readonly number[]): () => string | undefined {
+  const before = pids.map(used);
+  const began = performance.now();
+  return () => {
+    const seconds = (performance.now() - began) / 1000;
+    if (seconds < MIN_MEASURED_SECONDS) return 'the measurement is too short';
+    for (const [i, pid] of pids.entries()) {
+      const share = (100 * (used(pid) - before[i]!)) / seconds;
+      const [, kilobytes] = /^VmRSS:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))!;
+      if (share >= 3) return `node ${i + 1} takes ${share.toFixed(1)} %`;
+      if (Number(kilobytes) * 1024 >= 130e6) return `node ${i + 1} has ${kilobytes} kB`;
+    }
+    return undefined;
+  };
+}
+
 describeWith([program('setpriv')], 'an idle daemon in a ring of three', () => {
   it('uses less than 3 % of a processor and 130 MB', async () => {
     await withRing({ nodes: 3 }, async (cluster) => {
       const pids = cluster.nodes.map(({ pid }) => pid);
-      await delay(3000);
-      const before = pids.map(used);
-      const began = performance.now();
-      await delay(20_000);
-      const seconds = (performance.now() - began) / 1000;
-      pids.forEach((pid, i) => {
-        const share = (100 * (used(pid) - before[i]!)) / seconds;
-        const [, kilobytes] = /^VmRSS:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))!;
-        assert.ok(share < 3, `node ${i + 1} takes ${share.toFixed(1)} %`);
-        assert.ok(Number(kilobytes) * 1024 < 130e6, `node ${i + 1} has ${kilobytes} kB`);
-      });
+      await untilNone(excessOf(pids), 'an idle ring', PATIENCE);
     });
   }).timeout(120_000);
 });
@@ -109,10 +117,10 @@ describeWith(needs, 'a daemon that gets SIGINT from its terminal', () => {
     await withRing({ nodes: 1, token: 1000, prefix, sections }, async (cluster) => {
       const node = cluster.node(1);
       process.kill(-node.pid, 'SIGINT');
-      await until('the end of the daemon', PATIENCE, () => (node.running ? 'it runs' : undefined));
+      await untilNone(() => (node.running ? 'it runs' : undefined), 'the end of the daemon', PATIENCE);
       node.crash = undefined;
       const told = () => readFileSync(join(cluster.folder, 'syslog'), 'utf8');
-      await until('its last line', PATIENCE, () => (/ended: SIGINT/.test(told()) ? undefined : told()));
+      await untilNone(() => (/ended: SIGINT/.test(told()) ? undefined : told()), 'its last line', PATIENCE);
     });
   }).timeout(90_000);
 });

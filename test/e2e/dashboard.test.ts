@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { CpgClient } from '@coterie/engine-cpg/client';
 import { value } from '@coterie/sdk';
-import { describeWith, program } from '@coterie/test-support';
+import { describeWith, program, ROOT } from '@coterie/test-support';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { endRing, startRing } from '@coterie/test-support/cluster/with-ring';
+import { RunningProgram } from '@coterie/test-support/members/running-program';
 import type { Browser, Page } from 'playwright-core';
-import type { Cluster } from '../interop/cluster.js';
 import { browser, openBrowser } from './browser.js';
-import { RunningProgram } from './running-program.js';
-import { endRing, startRing } from './with-ring.js';
 
-const coterie = fileURLToPath(new URL('../../../packages/cli/bin/coterie.js', import.meta.url));
+const coterie = join(ROOT, 'packages/cli/bin/coterie.js');
 /** What a page would run if it read the texts of users as HTML. */
 const HOSTILE = '<img src=x onerror="document.title=1"><script>document.title=1</script>\u001b[2J\u202e';
 const SHOWN = HOSTILE.replace('\u001b', '\\x1b').replace('\u202e', '\\u202e');

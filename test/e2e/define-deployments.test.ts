@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { releasedProject } from '../faults/replicas/released.js';
-import { Deployment, NODES } from './deployment.js';
-import { MemberProject } from './member-program.js';
+import { MemberProject } from '@coterie/test-support/members/member-program';
+import { releasedProject } from '@coterie/test-support/projects/released';
+import { RollingMembers, NODES } from './rolling-members.js';
 
 /** Both forms keep their data in `rows`, so that they can share handlers. */
 const FORMS = {
@@ -39,8 +39,8 @@ const SHOP = `${QUERIES},
 
 describe('deployments of defined engines in real processes', function () {
   this.timeout(300_000);
-  let app: Deployment;
-  beforeEach(() => void (app = new Deployment()));
+  let app: RollingMembers;
+  beforeEach(() => void (app = new RollingMembers()));
   afterEach(() => app.remove());
 
   it('tables: a changed rule gives a room to one guest, in a rollout and after kill -9', async () => {

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readlinkSync } from 'node:fs';
 import { CheckpointsClient } from '@coterie/engine-checkpoints/client';
-import { childrenOf, describeWith, program, root } from '@coterie/test-support';
-import { until } from '../interop/until.js';
-import { coterie } from './cli.js';
-import { withRing } from './with-ring.js';
+import { childrenOf, describeWith, program, root, untilNone } from '@coterie/test-support';
+import { coterie } from '@coterie/test-support/cluster/cli';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
 
 const SAM = 'sam {\nprocess {\nname: guest\ncommand: exec sleep 600\nuser: nobody\n}\n}\n';
 
@@ -31,11 +30,15 @@ describeWith([root, program('setpriv')], 'a program that the daemon starts as an
       const before = childrenOf(node.pid);
       assert.equal((await coterie(node, 'sam', 'start', 'guest')).code, 0);
       const started = () => childrenOf(node.pid).filter((pid) => !before.includes(pid));
-      await until('a program without files', 10_000, () => {
-        const [guest] = started();
-        if (guest === undefined || !readlinkSync(`/proc/${guest}/exe`).endsWith('/sleep'))
-          return 'it does not run';
-        return openFiles(guest).join() || undefined;
-      });
+      await untilNone(
+        () => {
+          const [guest] = started();
+          if (guest === undefined || !readlinkSync(`/proc/${guest}/exe`).endsWith('/sleep'))
+            return 'it does not run';
+          return openFiles(guest).join() || undefined;
+        },
+        'a program without files',
+        10_000,
+      );
     })).timeout(60_000);
 });

@@ -6,8 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { describeWith, file, freeUdpPorts, program, root, until } from '@coterie/test-support';
-import { project } from '../interop/nodes.js';
+import { describeWith, file, freeUdpPorts, program, root, ROOT, until } from '@coterie/test-support';
 import type { Commands, ReplicaOptions } from './durable-replica.js';
 import { LoopDisk } from './loop-disk.js';
 
@@ -98,7 +97,7 @@ describe('durable state in real processes', function () {
   }
 
   function coterie(...args: string[]): Promise<{ stdout: string }> {
-    return promisify(execFile)(process.execPath, [join(project, 'packages/cli/bin/coterie.js'), ...args]);
+    return promisify(execFile)(process.execPath, [join(ROOT, 'packages/cli/bin/coterie.js'), ...args]);
   }
 
   it("passes none of its files on to a child of the member's program", async () => {

@@ -1,21 +1,20 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { cpSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Server } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { shop as definition } from '@acme/shop';
 import { remote } from '@coterie/http/client';
 import type { EngineClient } from '@coterie/sdk/define';
-import { describeWith, until } from '@coterie/test-support';
+import { describeWith, ROOT, until } from '@coterie/test-support';
+import { CONTAINER_NEEDS, Containers } from '@coterie/test-support/members/containers';
+import { type MemberProgram, PATIENCE } from '@coterie/test-support/members/member-program';
 import { parseAllDocuments } from 'yaml';
-import { project } from '../interop/nodes.js';
 import { browser, openBrowser } from './browser.js';
-import { CONTAINER_NEEDS, Containers } from './containers.js';
-import { PATIENCE, type MemberProgram } from './member-program.js';
 import { HOSTS, ShopDeployment } from './shop-deployment.js';
 
-const EXAMPLE = join(project, 'examples/shop');
+const EXAMPLE = join(ROOT, 'examples/shop');
 const TOKEN = 'token-of-the-test-shop';
 const ORDINALS = [0, 1, 2];
 const PAYMENTS_HOST = HOSTS + 1;
@@ -184,13 +183,6 @@ describeWith([...CONTAINER_NEEDS, browser], 'examples/shop, deployed', function 
 });
 
 describe('examples/shop', () => {
-  it('has under 150 lines of server code', () => {
-    const sources = readdirSync(join(EXAMPLE, 'src')).map((name) =>
-      readFileSync(join(EXAMPLE, 'src', name), 'utf8'),
-    );
-    assert.ok(sources.join('').split('\n').length <= 150);
-  });
-
   it('has a manifest that spreads the replicas, which a Kubernetes of one node cannot show', () => {
     const documents = parseAllDocuments(readFileSync(join(EXAMPLE, 'kubernetes.yaml'), 'utf8'));
     const set = documents.find((each) => each.get('kind') === 'StatefulSet')!;

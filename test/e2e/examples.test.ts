@@ -5,13 +5,11 @@ import { limiter } from '@acme/limiter';
 import { presence } from '@acme/presence';
 import { queue } from '@acme/queue';
 import { use } from '@coterie/sdk/define';
-import { describeWith, program } from '@coterie/test-support';
-import type { Cluster } from '../interop/cluster.js';
-import { project } from '../interop/nodes.js';
-import { until } from '../interop/until.js';
+import { describeWith, program, ROOT, untilNone } from '@coterie/test-support';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { endRing, startRing } from '@coterie/test-support/cluster/with-ring';
+import { RunningProgram } from '@coterie/test-support/members/running-program';
 import { retry } from './retry.js';
-import { RunningProgram } from './running-program.js';
-import { endRing, startRing } from './with-ring.js';
 
 const PATIENCE = 30_000;
 const HOUR = 3_600_000;
@@ -24,7 +22,7 @@ describeWith([program('setpriv')], 'the examples on a cluster of three', functio
   const programs: RunningProgram[] = [];
 
   before(async () => {
-    cluster = await startRing({ nodes: 3, token: 1000, project: () => join(project, 'examples/daemon') });
+    cluster = await startRing({ nodes: 3, token: 1000, project: () => join(ROOT, 'examples/daemon') });
   });
 
   afterEach(async function () {
@@ -57,10 +55,14 @@ describeWith([program('setpriv')], 'the examples on a cluster of three', functio
     await whole();
     await using restarted = await retry(() => Counter.connect(on(3)));
     // The counters synchronise later than the process groups, for which `whole` waits.
-    await until('the sum on node 3', PATIENCE, async () => {
-      const sum = await restarted.read();
-      return sum === 1065n ? undefined : `it is ${sum}`;
-    });
+    await untilNone(
+      async () => {
+        const sum = await restarted.read();
+        return sum === 1065n ? undefined : `it is ${sum}`;
+      },
+      'the sum on node 3',
+      PATIENCE,
+    );
     for (const counter of counters) await counter.close();
   });
 
@@ -71,8 +73,10 @@ describeWith([program('setpriv')], 'the examples on a cluster of three', functio
 
     assert.equal(await clients[2]!.take('b', 1, 2000), true);
     await cluster.node(3).kill();
-    await until('a new window', PATIENCE, async () =>
-      (await clients[0]!.take('b', 1, HOUR)) ? undefined : 'refused',
+    await untilNone(
+      async () => ((await clients[0]!.take('b', 1, HOUR)) ? undefined : 'refused'),
+      'a new window',
+      PATIENCE,
     );
     await whole();
     assert.equal(await clients[2]!.take('a', 60, HOUR), false);
@@ -88,7 +92,11 @@ describeWith([program('setpriv')], 'the examples on a cluster of three', functio
     const dry = await near.take(HOUR);
     assert.equal(dry?.body, 'dry');
     await cluster.node(3).kill();
-    await until('the job', PATIENCE, async () => ((await near.size()).ready === 1 ? undefined : 'hidden'));
+    await untilNone(
+      async () => ((await near.size()).ready === 1 ? undefined : 'hidden'),
+      'the job',
+      PATIENCE,
+    );
     await assert.rejects(near.done(1), /receipt 1 has expired/);
     await near.done(dry.receipt);
 
@@ -109,9 +117,9 @@ describeWith([program('setpriv')], 'the examples on a cluster of three', functio
     await cat.join('cat');
     assert.deepEqual(await cat.list(), ['ann', 'bob', 'cat']);
     await bob.close();
-    await until('the first event', PATIENCE, () => (left.length === 1 ? undefined : left.join()));
+    await untilNone(() => (left.length === 1 ? undefined : left.join()), 'the first event', PATIENCE);
     await cluster.node(3).kill();
-    await until('two events', PATIENCE, () => (left.length === 2 ? undefined : left.join()));
+    await untilNone(() => (left.length === 2 ? undefined : left.join()), 'two events', PATIENCE);
     assert.deepEqual([left.sort(), await ann.list()], [['bob', 'cat'], ['ann']]);
   });
 
@@ -152,7 +160,7 @@ describeWith([program('setpriv')], 'the examples on a cluster of three', functio
   });
 
   function example(name: string, node: number, ...args: string[]): RunningProgram {
-    const file = join(project, 'examples', name, 'dist/example.js');
+    const file = join(ROOT, 'examples', name, 'dist/example.js');
     const started = new RunningProgram(file, args, { COTERIE_RUN_DIR: cluster.node(node).runDir });
     programs.push(started);
     return started;

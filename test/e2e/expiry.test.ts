@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
 import { CheckpointsClient } from '@coterie/engine-checkpoints/client';
-import { describeWith, program } from '@coterie/test-support';
-import type { Cluster } from '../interop/cluster.js';
-import type { ClusterNode } from '../interop/nodes.js';
-import { delay, now, until } from '../interop/until.js';
-import { withRing } from './with-ring.js';
+import { describeWith, now, program, untilNone } from '@coterie/test-support';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import type { ClusterNode } from '@coterie/test-support/cluster/nodes';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
 
 const PATIENCE = 30_000;
 
@@ -29,7 +29,11 @@ async function lifeAfterRestart(
   const back = now();
   await using client = await CheckpointsClient.connect({ runDir });
   const table = await client.open('sessions', { durable: true });
-  await until('the expiry', PATIENCE, async () => ((await table.get('short')) ? 'it is there' : undefined));
+  await untilNone(
+    async () => ((await table.get('short')) ? 'it is there' : undefined),
+    'the expiry',
+    PATIENCE,
+  );
   const life = now() - back;
   assert.ok(await table.get('long', { fresh: true }));
   return life;

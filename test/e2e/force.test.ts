@@ -4,16 +4,15 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CheckpointsClient } from '@coterie/engine-checkpoints/client';
 import { u32 } from '@coterie/sdk';
-import { describeWith, freeTcpPort, program } from '@coterie/test-support';
-import type { Cluster } from '../interop/cluster.js';
-import { project, type Outcome } from '../interop/nodes.js';
-import { until } from '../interop/until.js';
-import { withRing } from './with-ring.js';
+import { describeWith, freeTcpPort, program, ROOT, untilNone } from '@coterie/test-support';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import type { Outcome } from '@coterie/test-support/cluster/nodes';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
 
 const PATIENCE = 60_000;
 
 function coterie(cluster: Cluster, node: number, ...args: string[]): Promise<Outcome> {
-  const command = [join(project, 'packages/cli/bin/coterie.js'), ...args];
+  const command = [join(ROOT, 'packages/cli/bin/coterie.js'), ...args];
   return new Promise((resolve) => {
     execFile(process.execPath, [...command, '--run-dir', cluster.node(node).runDir], (error, out, err) =>
       resolve({ code: Number(error?.code ?? 0), output: (out + err).replaceAll(/\s+/g, ' ') }),
@@ -54,12 +53,16 @@ describeWith([program('setpriv')], 'Daemons whose state is on a node that is los
 
       await cluster.start(2);
       const readiness = async (): Promise<string> => (await fetch(`http://${address}/readyz?quorate`)).text();
-      await until('a node that waits', PATIENCE, async () => {
-        const answer = await readiness();
-        return /^not ready: \w+ waits for node 3, which may have a later state/.test(answer)
-          ? undefined
-          : answer;
-      });
+      await untilNone(
+        async () => {
+          const answer = await readiness();
+          return /^not ready: \w+ waits for node 3, which may have a later state/.test(answer)
+            ? undefined
+            : answer;
+        },
+        'a node that waits',
+        PATIENCE,
+      );
       assert.match(
         (await coterie(cluster, 2, 'status')).output,
         /Not ready: .*waits for node 3.*coterie force/,

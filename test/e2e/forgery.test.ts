@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
 import { CpgClient } from '@coterie/engine-cpg/client';
-import { describeWith, program } from '@coterie/test-support';
-import { Cluster } from '../interop/cluster.js';
-import { boot, powerFailure, traffic } from '../interop/scenarios.js';
-import { delay, until } from '../interop/until.js';
-import { Loopback } from './loopback.js';
+import { describeWith, program, untilNone } from '@coterie/test-support';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Loopback } from '@coterie/test-support/cluster/loopback';
+import { boot, powerFailure, traffic } from '@coterie/test-support/cluster/scenarios';
 
 const FORGERIES = 100_000;
 /** Forgeries per second from each node to each other node. */
@@ -24,12 +24,16 @@ describeWith([program('setpriv')], 'a ring whose network forges packets', functi
     try {
       await boot([1, 2, 3], 0).run(cluster);
       cluster.load(400, 10_000);
-      await until('so many forgeries', 100_000, async () => {
-        await network.setFaults(() => ({ forgeries: RATE }));
-        await delay(500);
-        mustLive(cluster);
-        return network.forged >= FORGERIES ? undefined : `only ${network.forged} were sent`;
-      });
+      await untilNone(
+        async () => {
+          await network.setFaults(() => ({ forgeries: RATE }));
+          await delay(500);
+          mustLive(cluster);
+          return network.forged >= FORGERIES ? undefined : `only ${network.forged} were sent`;
+        },
+        'so many forgeries',
+        100_000,
+      );
       await network.heal();
       // Forged messages may have added processes to the existing groups that do not exist. So the test looks only at the ring and
       // at a new group.
@@ -57,15 +61,19 @@ async function oneRing(cluster: Cluster): Promise<void> {
     node.client.kill();
     node.startClient();
   }
-  await until('a ring of all', PATIENCE, () => {
-    mustLive(cluster);
-    const rings = cluster.nodes.map(
-      ({ client: { quorum } }) => `${quorum?.ring} of ${quorum?.members.join()}`,
-    );
-    return rings.every((ring) => ring === rings[0] && ring.endsWith(' of 1,2,3'))
-      ? undefined
-      : rings.join('; ');
-  });
+  await untilNone(
+    () => {
+      mustLive(cluster);
+      const rings = cluster.nodes.map(
+        ({ client: { quorum } }) => `${quorum?.ring} of ${quorum?.members.join()}`,
+      );
+      return rings.every((ring) => ring === rings[0] && ring.endsWith(' of 1,2,3'))
+        ? undefined
+        : rings.join('; ');
+    },
+    'a ring of all',
+    PATIENCE,
+  );
 }
 
 /** Checks that the members of a new group on all nodes receive the same messages in the same order. */
@@ -82,13 +90,17 @@ async function groupWorks(cluster: Cluster): Promise<void> {
         }),
       ),
     );
-    await until('members', PATIENCE, () =>
-      members.join() === '3,3,3' ? undefined : `groups have ${members.join()}`,
+    await untilNone(
+      () => (members.join() === '3,3,3' ? undefined : `groups have ${members.join()}`),
+      'members',
+      PATIENCE,
     );
     for (let n = 0; n < 10; n++)
       await Promise.all(groups.map(async (group, i) => group.send(Buffer.from(`${i}.${n}`))));
-    await until('messages', PATIENCE, () =>
-      heard.every(({ length }) => length === 30) ? undefined : 'some lack',
+    await untilNone(
+      () => (heard.every(({ length }) => length === 30) ? undefined : 'some lack'),
+      'messages',
+      PATIENCE,
     );
     assert.deepEqual(heard[1], heard[0]);
     assert.deepEqual(heard[2], heard[0]);

@@ -2,13 +2,12 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { describeWith, program, root } from '@coterie/test-support';
-import type { Cluster } from '../interop/cluster.js';
-import { newKey, readKey, writeKey } from '../interop/keys.js';
-import type { ClusterNode } from '../interop/nodes.js';
-import { until } from '../interop/until.js';
-import { coterie, coterieLine } from './cli.js';
-import { endRing, startRing } from './with-ring.js';
+import { describeWith, program, root, untilNone } from '@coterie/test-support';
+import { coterie, coterieLine } from '@coterie/test-support/cluster/cli';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { newKey, readKey, writeKey } from '@coterie/test-support/cluster/keys';
+import type { ClusterNode } from '@coterie/test-support/cluster/nodes';
+import { endRing, startRing } from '@coterie/test-support/cluster/with-ring';
 
 const PATIENCE = 15_000;
 const needs = [root, ...['setpriv', 'unshare', 'nsenter', 'prlimit'].map(program)];
@@ -45,13 +44,17 @@ describeWith(needs, 'status and doctor', function () {
   }
 
   const logs = (pattern: RegExp) =>
-    until('the log', PATIENCE, () => (pattern.test(node.log()) ? undefined : `it lacks ${pattern}`));
+    untilNone(() => (pattern.test(node.log()) ? undefined : `it lacks ${pattern}`), 'the log', PATIENCE);
 
   const says = (pattern: RegExp) =>
-    until('the status', PATIENCE, async () => {
-      const { output } = await coterie(node, 'status');
-      return pattern.test(output) ? undefined : output;
-    });
+    untilNone(
+      async () => {
+        const { output } = await coterie(node, 'status');
+        return pattern.test(output) ? undefined : output;
+      },
+      'the status',
+      PATIENCE,
+    );
 
   it('say how many further failures the cluster survives', async () => {
     await says(/^All is well\.[^]*survives 1 more node failure\./);

@@ -12,13 +12,13 @@ import {
   freeTcpPort,
   freeUdpPorts,
   program,
+  ROOT,
   temporaryFolder,
   until,
 } from '@coterie/test-support';
+import { RunningProgram } from '@coterie/test-support/members/running-program';
 import type { Browser, Page } from 'playwright-core';
-import { project } from '../interop/nodes.js';
 import { browser, openBrowser } from './browser.js';
-import { RunningProgram } from './running-program.js';
 
 const TOKEN = 'token-of-the-test-shop';
 const PATIENCE_MS = 60_000;
@@ -83,7 +83,7 @@ describeWith([browser, program('nginx')], 'the page of the example shop, behind 
     other.listen(otherPort, '127.0.0.1');
     const members = (await freeUdpPorts(3)).map((port) => `127.0.0.1:${port}`).join(' ');
     start = (at) =>
-      new RunningProgram(join(project, 'examples/shop/dist/shop.js'), [], {
+      new RunningProgram(join(ROOT, 'examples/shop/dist/shop.js'), [], {
         SHOP_MEMBERS: members,
         SHOP_KEY: 'the key of the shop in the test of its page',
         SHOP_TOKEN: TOKEN,

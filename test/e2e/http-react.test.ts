@@ -6,10 +6,9 @@ import type { AddressInfo } from 'node:net';
 import { join as joinPath } from 'node:path';
 import { shop } from '@acme/shop';
 import { join } from '@coterie/member';
-import { describeWith, temporaryFolder } from '@coterie/test-support';
+import { describeWith, ROOT, temporaryFolder } from '@coterie/test-support';
+import { listings } from '@coterie/test-support/manual/manual';
 import { build } from 'rolldown';
-import { listings } from '../house/manual.js';
-import { project } from '../interop/nodes.js';
 import { browser, openBrowser } from './browser.js';
 
 /** `show(name)` renders the result of that query. Strict mode runs each effect twice. */
@@ -28,7 +27,7 @@ const root = createRoot(document.querySelector('main'));
 window.show = (name) => root.render(h(StrictMode, null, h(Boundary, null, name && h(Result, { name }))));`;
 
 async function bundle(folder: string): Promise<string> {
-  symlinkSync(joinPath(project, 'node_modules'), joinPath(folder, 'node_modules'));
+  symlinkSync(joinPath(ROOT, 'node_modules'), joinPath(folder, 'node_modules'));
   writeFileSync(
     joinPath(folder, 'use-live.ts'),
     listings.find(({ file }) => file === 'src/use-live.ts')!.code,

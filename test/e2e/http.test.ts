@@ -8,16 +8,23 @@ import { promisify } from 'node:util';
 import { shop } from '@acme/shop';
 import { remote } from '@coterie/http/client';
 import { use } from '@coterie/sdk/define';
-import { describeWith, freeTcpPort, program, root, temporaryFolder, until } from '@coterie/test-support';
+import {
+  describeWith,
+  freeTcpPort,
+  program,
+  root,
+  ROOT,
+  temporaryFolder,
+  until,
+} from '@coterie/test-support';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { startRing } from '@coterie/test-support/cluster/with-ring';
+import { RunningProgram } from '@coterie/test-support/members/running-program';
+import { DaemonFolder } from '@coterie/test-support/projects/daemon-folder';
 import { SignJWT } from 'jose';
-import { DaemonFolder } from '../author/daemon-folder.js';
-import type { Cluster } from '../interop/cluster.js';
-import { project } from '../interop/nodes.js';
 import { browser, openBrowser } from './browser.js';
-import { RunningProgram } from './running-program.js';
-import { startRing } from './with-ring.js';
 
-const CLI = join(project, 'packages/cli/bin/coterie.js');
+const CLI = join(ROOT, 'packages/cli/bin/coterie.js');
 const TOKEN = 'token-of-the-test-daemon';
 const SECRET = 'a-secret-for-the-jwts-of-the-test';
 const PAGE = 'https://shop.example';
@@ -105,7 +112,7 @@ describeWith(
     });
 
     it('runs the examples of docs/http.md for curl and Python', async () => {
-      const page = readFileSync(join(project, 'docs/http.md'), 'utf8');
+      const page = readFileSync(join(ROOT, 'docs/http.md'), 'utf8');
       const env = { ...process.env, URL: url(1), TOKEN, no_proxy: '*' };
       const block = (language: string): string =>
         new RegExp(`^\`\`\`${language}\\n([^]*?)^\`\`\`$`, 'm').exec(page)![1]!;
@@ -195,7 +202,7 @@ describeWith(
           console.log(await call().then(() => 'answered', ({ code }) => code));`;
       const asReader = ['--reuid', `${READER}`, '--regid', `${READER}`, '--clear-groups', process.execPath];
       const { stdout } = await run('setpriv', [...asReader, '--input-type=module', '-e', script, runDir], {
-        cwd: project,
+        cwd: ROOT,
       });
       assert.equal(stdout, `answered\n${'COTERIE_E_CALL_FORBIDDEN\n'.repeat(2)}`);
     });
@@ -322,8 +329,8 @@ describeWith(
 function packageOfShop(parent: string): string {
   const folder = join(parent, 'shop');
   mkdirSync(folder);
-  symlinkSync(join(project, 'node_modules'), join(parent, 'node_modules'));
-  const source = readFileSync(join(project, 'examples/shop/dist/engine.js'), 'utf8');
+  symlinkSync(join(ROOT, 'node_modules'), join(parent, 'node_modules'));
+  const source = readFileSync(join(ROOT, 'examples/shop/dist/engine.js'), 'utf8');
   writeFileSync(
     join(folder, 'plugin.js'),
     source

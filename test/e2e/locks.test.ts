@@ -6,11 +6,9 @@ import { join } from 'node:path';
 import { CoterieError, CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
 import { LocksClient, type Lock } from '@coterie/engine-locks/client';
-import { describeWith, program } from '@coterie/test-support';
-import type { Cluster } from '../interop/cluster.js';
-import { project } from '../interop/nodes.js';
-import { until } from '../interop/until.js';
-import { endRing, startRing } from './with-ring.js';
+import { describeWith, program, ROOT, untilNone } from '@coterie/test-support';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { endRing, startRing } from '@coterie/test-support/cluster/with-ring';
 
 const PATIENCE = 30_000;
 const NODES = [1, 2, 3];
@@ -47,7 +45,7 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
     let over = false;
     const watched = promise.finally(() => (over = true));
     watched.catch(() => undefined);
-    await until('the promise', PATIENCE, () => (over ? undefined : 'is pending'));
+    await untilNone(() => (over ? undefined : 'is pending'), 'the promise', PATIENCE);
     return watched;
   }
 
@@ -70,10 +68,14 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
     );
     assert.deepEqual(new Set(results), new Set(fences));
     assert.equal(new Set(fences).size, 60);
-    await until('the end', PATIENCE, async () => {
-      const { held, pending } = await all[0]!.query('one');
-      return held.length + pending.length === 0 ? undefined : 'somebody has the lock still';
-    });
+    await untilNone(
+      async () => {
+        const { held, pending } = await all[0]!.query('one');
+        return held.length + pending.length === 0 ? undefined : 'somebody has the lock still';
+      },
+      'the end',
+      PATIENCE,
+    );
   });
 
   it('gives a lock back after an error, and at the end of a block', async () => {
@@ -109,13 +111,17 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
     const controller = new AbortController();
     const waiting = two.acquire('given up', { signal: controller.signal });
     waiting.catch(() => undefined);
-    await until('the request', PATIENCE, async () =>
-      (await two.query('given up')).pending.length === 1 ? undefined : 'has not arrived',
+    await untilNone(
+      async () => ((await two.query('given up')).pending.length === 1 ? undefined : 'has not arrived'),
+      'the request',
+      PATIENCE,
     );
     controller.abort(new RangeError('enough'));
     await assert.rejects(settles(waiting), RangeError);
-    await until('the list', PATIENCE, async () =>
-      (await one.query('given up')).pending.length === 0 ? undefined : 'has the request still',
+    await untilNone(
+      async () => ((await one.query('given up')).pending.length === 0 ? undefined : 'has the request still'),
+      'the list',
+      PATIENCE,
     );
     await held.release();
     await (await settles(one.acquire('given up'))).release();
@@ -151,8 +157,10 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
     const [one, two] = [await connect(1), await connect(2)];
     await one.acquire('kept', { keep: true });
     await one.close();
-    await until('the orphan', PATIENCE, async () =>
-      (await two.query('kept')).held[0]?.orphan ? undefined : 'is not there',
+    await untilNone(
+      async () => ((await two.query('kept')).held[0]?.orphan ? undefined : 'is not there'),
+      'the orphan',
+      PATIENCE,
     );
     await assert.rejects(settles(two.acquire('kept', { keep: true })), isCode('COTERIE_E_LOCK_ORPHAN'));
     const waiting = two.acquire('kept');
@@ -176,8 +184,10 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
     const { value } = await settles(leaders.next());
     assert.deepEqual([value?.nodeId, value?.pid, value?.mine], [1, process.pid, false]);
     const second = lead(two, 2);
-    await until('two candidates', PATIENCE, async () =>
-      (await two.query('scheduler')).pending.length === 1 ? undefined : 'are not there',
+    await untilNone(
+      async () => ((await two.query('scheduler')).pending.length === 1 ? undefined : 'are not there'),
+      'two candidates',
+      PATIENCE,
     );
     await one.close();
     await settles(first);
@@ -187,7 +197,7 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
       if (next.value?.nodeId === 2) break;
       assert.equal(next.value, undefined);
     }
-    await until('the second term', PATIENCE, () => (terms.length === 2 ? undefined : terms.join()));
+    await untilNone(() => (terms.length === 2 ? undefined : terms.join()), 'the second term', PATIENCE);
     assert.deepEqual(terms, [1, 2]);
     const pending = leaders.next();
     ending.abort();
@@ -222,7 +232,7 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
 
   describe('coterie lock', () => {
     function coterie(node: number, ...args: string[]) {
-      const command = join(project, 'packages/cli/bin/coterie.js');
+      const command = join(ROOT, 'packages/cli/bin/coterie.js');
       const child = spawn(process.execPath, [command, 'lock', ...args], {
         env: { ...process.env, COTERIE_RUN_DIR: cluster.node(node).runDir },
         stdio: ['ignore', 'pipe', 'pipe'],
@@ -234,8 +244,10 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
       return run;
     }
     const ended = async (run: ReturnType<typeof coterie>) => {
-      await until('the end', PATIENCE, () =>
-        run.code === undefined ? `it has said: ${run.out}` : undefined,
+      await untilNone(
+        () => (run.code === undefined ? `it has said: ${run.out}` : undefined),
+        'the end',
+        PATIENCE,
       );
       return run.code;
     };
@@ -258,12 +270,14 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
       const file = join(cluster.folder, name);
       const loop = `trap '' TERM; echo $$; while :; do echo first >>"$0"; sleep 0.01; done`;
       const holder = coterie(1, name, '--', 'sh', '-c', loop, file);
-      await until('the holder', PATIENCE, () => (/^\d+\n/.test(holder.out) ? undefined : holder.out));
+      await untilNone(() => (/^\d+\n/.test(holder.out) ? undefined : holder.out), 'the holder', PATIENCE);
       try {
         const next = coterie(2, name, '--', 'sh', '-c', 'echo second >>"$0"; sleep 0.5', file);
         const client = await connect(2);
-        await until('the next holder', PATIENCE, async () =>
-          (await client.query(name)).pending.length === 1 ? undefined : 'does not wait',
+        await untilNone(
+          async () => ((await client.query(name)).pending.length === 1 ? undefined : 'does not wait'),
+          'the next holder',
+          PATIENCE,
         );
         strike(holder);
         assert.equal(await ended(next), 0, next.out);
@@ -306,7 +320,7 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
     it('ends the program and its processes when the lock is lost', async () => {
       const client = await connect(2);
       const run = coterie(1, 'job', '--', 'sh', '-c', 'echo ready; sleep 600 & echo $!; wait');
-      await until('the program', PATIENCE, () => (/ready\n\d+/.test(run.out) ? undefined : run.out));
+      await untilNone(() => (/ready\n\d+/.test(run.out) ? undefined : run.out), 'the program', PATIENCE);
       const sleeper = Number(/ready\n(\d+)/.exec(run.out)![1]);
       const lock = await client.acquire('job', { steal: true });
       assert.equal(await ended(run), 143);
@@ -350,7 +364,7 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
       terms.push(1);
       await once(signal, 'abort');
     });
-    await until('a leader', PATIENCE, () => (terms.length === 1 ? undefined : 'is not there'));
+    await untilNone(() => (terms.length === 1 ? undefined : 'is not there'), 'a leader', PATIENCE);
     const leaders = one.leader('other');
     await leaders.next();
     const next = settles(leaders.next());
@@ -368,7 +382,7 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
     }, isCode('COTERIE_E_CLIENT_ABSENT'));
     await cluster.start(1);
     await cluster.agree(NODES, PATIENCE);
-    await until('a second term', PATIENCE, () => (terms.length === 2 ? undefined : 'has not begun'));
+    await untilNone(() => (terms.length === 2 ? undefined : 'has not begun'), 'a second term', PATIENCE);
     await (await settles(one.acquire('failover'))).release();
     ending.abort();
     await settles(leading);
@@ -379,7 +393,7 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
     const lock = await three.acquire('majority');
     await cluster.node(1).kill();
     await cluster.node(2).kill();
-    await until('the loss', PATIENCE, () => (lock.signal.aborted ? undefined : 'is not told'));
+    await untilNone(() => (lock.signal.aborted ? undefined : 'is not told'), 'the loss', PATIENCE);
     assert.match((lock.signal.reason as Error).message, /lost quorum/);
     await assert.rejects(three.acquire('majority', { ifAvailable: true }), isAnswer(CsError.TRY_AGAIN));
     const waiting = three.acquire('majority');

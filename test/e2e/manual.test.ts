@@ -11,8 +11,8 @@ import {
   program,
   until,
 } from '@coterie/test-support';
-import { ManualProject } from '../house/manual-project.js';
-import { KEY } from './member-program.js';
+import { ManualProject } from '@coterie/test-support/manual/manual-project';
+import { KEY } from '@coterie/test-support/members/member-program';
 
 const TIMEOUT_MS = 60_000;
 const REPLICAS = [0, 1, 2];

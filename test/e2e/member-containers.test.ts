@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { childrenOf, describeWith } from '@coterie/test-support';
-import { CONTAINER_NEEDS, Containers } from './containers.js';
-import { KEY, LEAD, RINGS, joining, type MemberProgram } from './member-program.js';
+import { CONTAINER_NEEDS, Containers } from '@coterie/test-support/members/containers';
+import { joining, KEY, LEAD, type MemberProgram, RINGS } from '@coterie/test-support/members/member-program';
 
 /** Prints its node id and readiness whenever they change. Each line of input is a key to write, and lists the table. */
 const REPLICA = `

@@ -2,8 +2,15 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith, program, root } from '@coterie/test-support';
-import { freePorts } from './loopback.js';
-import { LEAD, MemberProject, RINGS, joining, onPorts, type MemberProgram } from './member-program.js';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import {
+  joining,
+  LEAD,
+  type MemberProgram,
+  MemberProject,
+  onPorts,
+  RINGS,
+} from '@coterie/test-support/members/member-program';
 
 describe('A program with a member ends as it would without one', function () {
   this.timeout(120_000);

@@ -1,8 +1,13 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts } from './loopback.js';
-import { MemberProject, joining, onPorts, type MemberProgram } from './member-program.js';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import {
+  joining,
+  type MemberProgram,
+  MemberProject,
+  onPorts,
+} from '@coterie/test-support/members/member-program';
 
 const EXAMPLES = `import { limiter } from '@acme/limiter';
 import { presence } from '@acme/presence';

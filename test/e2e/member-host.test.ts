@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts } from './loopback.js';
-import { LEAD, MemberProject, RINGS, joining, onPorts, type MemberProgram } from './member-program.js';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import {
+  joining,
+  LEAD,
+  type MemberProgram,
+  MemberProject,
+  onPorts,
+  RINGS,
+} from '@coterie/test-support/members/member-program';
 
 describe('Programs with members on one host', function () {
   this.timeout(180_000);

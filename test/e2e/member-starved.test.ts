@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePorts } from './loopback.js';
-import { MemberProject, RINGS, joining, onPorts, type MemberProgram } from './member-program.js';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import {
+  joining,
+  type MemberProgram,
+  MemberProject,
+  onPorts,
+  RINGS,
+} from '@coterie/test-support/members/member-program';
 
 /** Writes to a table without end, and prints the lengthened token timeout and the starved members when they change. */
 const WORK = `

@@ -2,10 +2,9 @@ import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { describeWith, freeTcpPort, program } from '@coterie/test-support';
-import type { Cluster } from '../interop/cluster.js';
-import { until } from '../interop/until.js';
-import { endRing, startRing } from './with-ring.js';
+import { describeWith, freeTcpPort, program, untilNone } from '@coterie/test-support';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { endRing, startRing } from '@coterie/test-support/cluster/with-ring';
 
 const HOST = '127.0.0.1';
 const PATIENCE = 20_000;
@@ -42,13 +41,17 @@ describeWith([program('setpriv')], 'monitoring of a ring of daemons', function (
     const { folder, nodes } = cluster;
     appendFileSync(join(folder, '1', 'corosync.conf'), `metrics {\n  listen: ${HOST}:${port}\n}\n`);
     process.kill(nodes[0]!.pid, 'SIGHUP');
-    await until('an answer', PATIENCE, async () => {
-      const status = await fetch(`${url}/readyz?quorate`).then(
-        (response) => response.status,
-        (error: unknown) => String(error),
-      );
-      return status === 200 ? undefined : String(status);
-    });
+    await untilNone(
+      async () => {
+        const status = await fetch(`${url}/readyz?quorate`).then(
+          (response) => response.status,
+          (error: unknown) => String(error),
+        );
+        return status === 200 ? undefined : String(status);
+      },
+      'an answer',
+      PATIENCE,
+    );
   });
 
   it('takes at most 400 series from a daemon with all plugins', async () => {
@@ -71,10 +74,14 @@ describeWith([program('setpriv')], 'monitoring of a ring of daemons', function (
     await cluster.exchange(300, 1000);
     for (const client of clients) client.destroy();
     let after = '';
-    await until('an answer', PATIENCE, async () => {
-      after = await metrics().catch(() => '');
-      return after === '' ? 'there is none' : undefined;
-    });
+    await untilNone(
+      async () => {
+        after = await metrics().catch(() => '');
+        return after === '' ? 'there is none' : undefined;
+      },
+      'an answer',
+      PATIENCE,
+    );
     for (const series of ['coterie_membership_duration_seconds_count', 'coterie_stalls_total'])
       assert.equal(valueOf(after, series), valueOf(before, series), series);
     assert.equal(valueOf(after, 'coterie_token_lost_total{state="operational"}'), 0);

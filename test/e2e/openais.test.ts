@@ -3,13 +3,11 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { MOST_OF_A_PROGRAM } from '@coterie/engine-locks/messages';
 import { QuorumClient } from '@coterie/engine-quorum/client';
-import { describeWith, program } from '@coterie/test-support';
-import type { Cluster } from '../interop/cluster.js';
-import { project } from '../interop/nodes.js';
-import { type Following, following, runBeside } from '../interop/twins.js';
-import { until } from '../interop/until.js';
-import { CLibraries } from './c-libraries.js';
-import { endRing, startRing } from './with-ring.js';
+import { describeWith, program, ROOT, untilNone } from '@coterie/test-support';
+import { CLibraries } from '@coterie/test-support/c/libraries';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { type Following, following, runBeside } from '@coterie/test-support/cluster/twins';
+import { endRing, startRing } from '@coterie/test-support/cluster/with-ring';
 
 const PATIENCE = 30_000;
 const NODES = [1, 2, 3];
@@ -56,7 +54,7 @@ describeWith(['gcc', 'make', 'setpriv'].map(program), 'the C libraries with the 
     const hold = (node: number, ...args: string[]) =>
       following(cluster, node, on(node, [suite, 'hold', ...args]));
     const says = (program: Following, text: string) =>
-      until(text, PATIENCE, () => (program.text.includes(text) ? undefined : program.text));
+      untilNone(() => (program.text.includes(text) ? undefined : program.text), text, PATIENCE);
 
     it('does what every call says', async () => {
       assert.equal(await said(1, suite, 'calls'), `limit ${MOST_OF_A_PROGRAM}\nok\n`);
@@ -90,7 +88,7 @@ describeWith(['gcc', 'make', 'setpriv'].map(program), 'the C libraries with the 
       await says(first, 'status 1\n');
       for (const id of [2, 3]) await cluster.node(id).kill();
       await using quorum = await QuorumClient.connect({ runDir: cluster.node(1).runDir });
-      await until('the loss', PATIENCE, async () => ((await quorum.quorate()) ? 'quorate' : undefined));
+      await untilNone(async () => ((await quorum.quorate()) ? 'quorate' : undefined), 'the loss', PATIENCE);
       await first.end('');
       assert.match(first.text, /\nunlock 12\n$/);
       await cluster.start(2, 3);
@@ -137,6 +135,6 @@ function daemonProject(folder: string): string {
   const plugins = ['@coterie/transport-udp', ...engines.map((name) => `@coterie/engine-${name}`)];
   const dependencies = Object.fromEntries(plugins.map((name) => [name, '*']));
   writeFileSync(join(path, 'package.json'), JSON.stringify({ private: true, dependencies }));
-  symlinkSync(join(project, 'node_modules'), join(path, 'node_modules'));
+  symlinkSync(join(ROOT, 'node_modules'), join(path, 'node_modules'));
   return path;
 }

@@ -7,13 +7,11 @@ import { CfgClient } from '@coterie/engine-cfg/client';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
-import { describeWith, program } from '@coterie/test-support';
-import type { Cluster } from '../interop/cluster.js';
-import { project } from '../interop/nodes.js';
-import { until } from '../interop/until.js';
-import { programsIn } from './program-page.js';
-import { RunningProgram } from './running-program.js';
-import { endRing, startRing } from './with-ring.js';
+import { describeWith, program, ROOT, untilNone } from '@coterie/test-support';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { endRing, startRing } from '@coterie/test-support/cluster/with-ring';
+import { programsIn } from '@coterie/test-support/manual/program-page';
+import { RunningProgram } from '@coterie/test-support/members/running-program';
 
 const PATIENCE = 30_000;
 const NODES = [1, 2, 3];
@@ -28,7 +26,7 @@ describeWith([program('setpriv')], 'docs/programs.md', function () {
   let failed = false;
 
   before(async () => {
-    symlinkSync(join(project, 'node_modules'), join(folder, 'node_modules'));
+    symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
     const typed = programsIn('ts');
     for (const [name, text] of [...typed, ...programsIn('js')]) writeFileSync(join(folder, name), text);
     for (const name of both) writeFileSync(join(folder, `${name}.mjs`), typed.get(`${name}.ts`)!);
@@ -74,15 +72,23 @@ describeWith([program('setpriv')], 'docs/programs.md', function () {
   /** Waits until the daemon has answered the only request of a program, which is to track shutdowns. */
   async function tracks(node: number, pid: number): Promise<void> {
     await using stats = await ConfdbClient.connect({ runDir: cluster.node(node).runDir, map: 'stats' });
-    await until(`the request of process ${pid}`, PATIENCE, async () => {
-      const seen: string[] = [];
-      for await (const { key, value } of stats.iterate('stats.ipcs.service1.')) {
-        if (key.startsWith(`stats.ipcs.service1.${pid}.`) && key.endsWith('.responses') && value.value !== 0n)
-          return undefined;
-        seen.push(`${key}=${value.value}`);
-      }
-      return `there is ${seen.join(' ')}`;
-    });
+    await untilNone(
+      async () => {
+        const seen: string[] = [];
+        for await (const { key, value } of stats.iterate('stats.ipcs.service1.')) {
+          if (
+            key.startsWith(`stats.ipcs.service1.${pid}.`) &&
+            key.endsWith('.responses') &&
+            value.value !== 0n
+          )
+            return undefined;
+          seen.push(`${key}=${value.value}`);
+        }
+        return `there is ${seen.join(' ')}`;
+      },
+      `the request of process ${pid}`,
+      PATIENCE,
+    );
   }
 
   it('has programs for CommonJS and with types that print the votes', async () => {
@@ -122,7 +128,7 @@ describeWith([program('setpriv')], 'docs/programs.md', function () {
     const [one, two] = await Promise.all(numbers);
     assert.notEqual(one, two);
     const follows = (each: RunningProgram) => each.lines(/^node \d keeps the accounts$/).at(-1);
-    await until('a leader', PATIENCE, () => (programs.every(follows) ? undefined : 'is not there'));
+    await untilNone(() => (programs.every(follows) ? undefined : 'is not there'), 'a leader', PATIENCE);
     const first = follows(programs[0]!) === 'node 1 keeps the accounts' ? 0 : 1;
     await programs[first]!.says(/^this program keeps the accounts$/);
     programs[first]!.kill();

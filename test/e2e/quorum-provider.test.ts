@@ -13,11 +13,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { QuorumClient } from '@coterie/engine-quorum/client';
-import { describeWith, program } from '@coterie/test-support';
-import { Cluster } from '../interop/cluster.js';
-import { project as repository } from '../interop/nodes.js';
-import { until } from '../interop/until.js';
-import { Loopback } from './loopback.js';
+import { describeWith, program, ROOT, untilNone } from '@coterie/test-support';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Loopback } from '@coterie/test-support/cluster/loopback';
 
 const PATIENCE = 30_000;
 const NAME = 'quorum-beacon';
@@ -37,9 +35,9 @@ const manifest = {
   },
 };
 
-/** Writes a project with the plugins of this repository and the quorum provider of a third party. */
+/** Writes a project with the plugins of this ROOT and the quorum provider of a third party. */
 function writeProject(folder: string): void {
-  const { dependencies } = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8')) as {
+  const { dependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
     dependencies: Record<string, string>;
   };
   writeFileSync(
@@ -48,7 +46,7 @@ function writeProject(folder: string): void {
   );
   const modules = join(folder, 'node_modules');
   mkdirSync(join(modules, NAME), { recursive: true });
-  symlinkSync(join(repository, 'node_modules', '@coterie'), join(modules, '@coterie'));
+  symlinkSync(join(ROOT, 'node_modules', '@coterie'), join(modules, '@coterie'));
   writeFileSync(join(modules, NAME, 'package.json'), JSON.stringify(manifest));
   copyFileSync(fileURLToPath(new URL('beacon.js', import.meta.url)), join(modules, NAME, 'plugin.js'));
 }
@@ -93,14 +91,18 @@ describeWith([program('setpriv')], 'three coteried with a plugin as their quorum
     try {
       for (const node of ids) {
         await using quorum = await quorumOf(node);
-        await until(`the verdict on node ${node}`, PATIENCE, async () => {
-          for await (const { quorate, members } of quorum.watch()) {
-            const expected = node === 1 ? 'true 1' : 'false 2,3';
-            const now = `${quorate} ${members.join()}`;
-            return now === expected ? undefined : now;
-          }
-          return 'nothing';
-        });
+        await untilNone(
+          async () => {
+            for await (const { quorate, members } of quorum.watch()) {
+              const expected = node === 1 ? 'true 1' : 'false 2,3';
+              const now = `${quorate} ${members.join()}`;
+              return now === expected ? undefined : now;
+            }
+            return 'nothing';
+          },
+          `the verdict on node ${node}`,
+          PATIENCE,
+        );
       }
     } finally {
       await network.heal();

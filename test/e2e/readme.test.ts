@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryFolder } from '@coterie/test-support';
-import { ROOT } from '../packaging/installation.js';
-import { Walkthrough } from './walkthrough.js';
+import { ROOT, temporaryFolder } from '@coterie/test-support';
+import { Walkthrough } from '@coterie/test-support/manual/walkthrough';
 
 /** test/faults/readme.test.ts runs the commands of the section after these. */
 describe('The README', function () {
@@ -20,7 +19,7 @@ describe('The README', function () {
     const [clone, page] = [join(folder, 'clone'), join(folder, 'page.md')];
     mkdirSync(clone);
     symlinkSync(join(ROOT, 'node_modules'), join(clone, 'node_modules'));
-    // test/house/listings.test.ts compiles the listing.
+    // test/repository/listings.test.ts compiles the listing.
     writeFileSync(page, sections.replace(/```ts\n[^]*?```/, ''));
     const own = Object.entries(process.env).filter(
       ([name]) => !/^(npm_(package|lifecycle|config_local_prefix)|COTERIE_RUN_DIR)/.test(name),

@@ -3,10 +3,8 @@ import { execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describeWith, program } from '@coterie/test-support';
-import { project } from '../interop/nodes.js';
-import { until } from '../interop/until.js';
-import { withRing } from './with-ring.js';
+import { describeWith, program, ROOT, untilNone } from '@coterie/test-support';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
 
 const PATIENCE = 30_000;
 
@@ -48,7 +46,7 @@ const examples: Record<string, readonly Example[]> = {
 
 /** Returns the code blocks in the README of a package. Each is a module. */
 function blocksOf(name: string): string[] {
-  const page = readFileSync(join(project, 'packages', name, 'README.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'packages', name, 'README.md'), 'utf8');
   return Array.from(page.matchAll(/^```ts\n([^]*?)^```$/gm), ([, code]) => code!);
 }
 
@@ -58,7 +56,7 @@ describeWith([program('setpriv')], 'the examples in the READMEs of the engines',
 
   before(() => {
     folder = mkdtempSync(join(tmpdir(), 'coterie-readmes-'));
-    symlinkSync(join(project, 'node_modules'), join(folder, 'node_modules'));
+    symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
     for (const name of Object.keys(examples))
       blocksOf(name).forEach((code, i) => writeFileSync(join(folder, `${name}-${i}.ts`), code));
     const compilerOptions = {
@@ -99,12 +97,16 @@ async function mustDo(file: string, runDir: string, { prints, ends }: Example): 
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (chunk: Buffer) => (text += chunk.toString()));
   try {
-    await until(`what ${file} prints`, PATIENCE, () => {
-      if (child.exitCode !== null && child.exitCode !== 0) throw new Error(`${file} failed: ${text}`);
-      const missing = prints.find((line) => !line.test(text));
-      if (missing !== undefined) return `no ${String(missing)} in ${text}`;
-      return ends && child.exitCode === null ? 'it still runs' : undefined;
-    });
+    await untilNone(
+      () => {
+        if (child.exitCode !== null && child.exitCode !== 0) throw new Error(`${file} failed: ${text}`);
+        const missing = prints.find((line) => !line.test(text));
+        if (missing !== undefined) return `no ${String(missing)} in ${text}`;
+        return ends && child.exitCode === null ? 'it still runs' : undefined;
+      },
+      `what ${file} prints`,
+      PATIENCE,
+    );
   } finally {
     child.kill('SIGKILL');
   }

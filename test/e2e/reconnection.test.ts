@@ -10,7 +10,7 @@ import { QuorumClient } from '@coterie/engine-quorum/client';
 import { SamClient } from '@coterie/engine-sam/client';
 import { u32 } from '@coterie/sdk';
 import { describeWith, freeUdpPorts, program, until } from '@coterie/test-support';
-import { withRing } from './with-ring.js';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
 
 const REPLICA = fileURLToPath(new URL('./table-replica.js', import.meta.url));
 

@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { ROOT } from '../packaging/installation.js';
+import { ROOT } from '@coterie/test-support';
 import { LocalRegistry } from './registry.js';
 
 const run = promisify(execFile);

@@ -3,9 +3,8 @@ import { execFile } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { EngineAdmin, type Watchable } from '@coterie/sdk/define';
-import { describeWith, program, until } from '@coterie/test-support';
-import { Deployment, NAME, NODES, PATIENCE_MS, TOKEN } from '../containment/deployment.js';
-import { project } from '../interop/nodes.js';
+import { describeWith, program, ROOT, until } from '@coterie/test-support';
+import { Deployment, NAME, NODES, PATIENCE_MS, TOKEN } from '@coterie/test-support/members/deployment';
 
 const MIGRATION = `migrations: [{
   up: ({ mail, ...rest }) => ({ ...rest, email: mail }),
@@ -41,7 +40,7 @@ const SECOND = sourceOf('people', 'email', `storedAs: 'users', ${MIGRATION}`);
 /** Runs a line of bash in the deployment's folder, and returns what it prints. */
 function shell(deployment: Deployment, line: string): Promise<string> {
   const coterie = `coterie() { "$NODE" "$CLI" "$@"; }; set -o pipefail; ${line}`;
-  const CLI = join(project, 'packages/cli/bin/coterie.js');
+  const CLI = join(ROOT, 'packages/cli/bin/coterie.js');
   const env = { ...process.env, NODE: process.execPath, CLI, COTERIE_RUN_DIR: deployment.runDir(1) };
   return new Promise((resolve) =>
     execFile('bash', ['-c', coterie], { cwd: deployment.folder, env }, (error, out, err) =>

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import * as today from '@coterie/sdk/define';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import { cluster } from '@coterie/testkit';
-import { releasedProject } from '../faults/replicas/released.js';
 
 type User = Record<string, unknown>;
 

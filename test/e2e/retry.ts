@@ -1,6 +1,7 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
-import { delay, now } from '../interop/until.js';
+import { now } from '@coterie/test-support';
 
 const PATIENCE = 30_000;
 

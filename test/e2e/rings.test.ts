@@ -1,6 +1,7 @@
 import { describeWith, program } from '@coterie/test-support';
-import { describeTrials } from '../interop/describe-trials.js';
-import type { ClusterPlan } from '../interop/cluster.js';
+import type { ClusterPlan } from '@coterie/test-support/cluster/cluster';
+import { describeTrials } from '@coterie/test-support/cluster/describe-trials';
+import { Loopback } from '@coterie/test-support/cluster/loopback';
 import {
   boot,
   crash,
@@ -12,11 +13,10 @@ import {
   partition,
   pause,
   powerFailure,
-  traffic,
   type Scenario,
-} from '../interop/scenarios.js';
-import { Trial } from '../interop/trial.js';
-import { Loopback } from './loopback.js';
+  traffic,
+} from '@coterie/test-support/cluster/scenarios';
+import { Trial } from '@coterie/test-support/cluster/trial';
 
 /** Milliseconds of the token timeout. It is short, so that the tests wait less. */
 const TOKEN = 1000;

@@ -1,8 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeEngine, use, type ClientBase } from '@coterie/sdk/define';
-import { freePorts } from './loopback.js';
-import { KEY, MemberProject, onPorts, type MemberProgram } from './member-program.js';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import {
+  KEY,
+  type MemberProgram,
+  MemberProject,
+  onPorts,
+} from '@coterie/test-support/members/member-program';
 
 export const NODES = [1, 2, 3];
 const TIMEOUT_MS = 120_000;
@@ -16,7 +21,7 @@ const object = (fields) => ({ '~standard': { validate: (given) => ({
 `;
 
 /** Three members in real processes, with default settings, each with the code of the durable engine `app` that it was given last. */
-export class Deployment {
+export class RollingMembers {
   private readonly project = new MemberProject();
   private readonly programs = new Map<number, MemberProgram>();
   private readonly clients: ClientBase[] = [];

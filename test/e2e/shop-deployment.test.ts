@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeWith, until } from '@coterie/test-support';
-import { CONTAINER_NEEDS, Containers } from './containers.js';
-import { PATIENCE } from './member-program.js';
+import { CONTAINER_NEEDS, Containers } from '@coterie/test-support/members/containers';
+import { PATIENCE } from '@coterie/test-support/members/member-program';
 import { HOSTS, ShopDeployment, type Pod } from './shop-deployment.js';
 
 describeWith(CONTAINER_NEEDS, 'a shop on checkpoint tables, deployed and under load', function () {

@@ -2,10 +2,9 @@ import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from '@coterie/test-support';
-import { project } from '../interop/nodes.js';
-import type { Containers } from './containers.js';
-import { KEY, PATIENCE, type MemberProgram } from './member-program.js';
+import { ROOT, until } from '@coterie/test-support';
+import type { Containers } from '@coterie/test-support/members/containers';
+import { KEY, type MemberProgram, PATIENCE } from '@coterie/test-support/members/member-program';
 
 export const HOSTS = 7;
 const CUSTOMERS = 3;
@@ -76,7 +75,7 @@ export class Pod {
   }
 }
 
-/** Replicas of the shop in network namespaces, for faults that test/kubernetes cannot inject, and customers who order at the ready ones. */
+/** Replicas of the shop in network namespaces, for faults that test/deployment/kubernetes cannot inject, and customers who order at the ready ones. */
 export class ShopDeployment {
   /** By ordinal. */
   readonly pods = new Map<number, Pod>();
@@ -91,7 +90,7 @@ export class ShopDeployment {
   /** @param program what new pods run */
   constructor(
     private readonly site: Containers,
-    public program = join(project, 'test/dist-test/e2e/checkpoints-shop.js'),
+    public program = join(ROOT, 'test/support/dist/members/checkpoints-shop.js'),
     private readonly environment: Readonly<Record<string, string>> = {},
   ) {}
 

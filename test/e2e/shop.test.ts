@@ -2,10 +2,9 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { project } from '../interop/nodes.js';
-import { until } from '../interop/until.js';
-import { freePorts } from './loopback.js';
-import { RunningProgram } from './running-program.js';
+import { ROOT, untilNone } from '@coterie/test-support';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import { RunningProgram } from '@coterie/test-support/members/running-program';
 
 const PATIENCE = 30_000;
 
@@ -27,7 +26,7 @@ describe('the example shop', function () {
         PORT: `${port}`,
       };
       replicas.push(
-        new RunningProgram(join(project, 'test/dist-test/e2e/checkpoints-shop.js'), [], settings),
+        new RunningProgram(join(ROOT, 'test/support/dist/members/checkpoints-shop.js'), [], settings),
       );
     }
   });
@@ -40,11 +39,15 @@ describe('the example shop', function () {
 
   it('answers at each replica', async () => {
     for (const port of ports)
-      await until(`an answer at port ${port}`, PATIENCE, async () => {
-        const answer = await fetch(`http://127.0.0.1:${port}/readyz`).catch(String);
-        if (typeof answer === 'string') return answer;
-        return answer.ok ? undefined : answer.text();
-      });
+      await untilNone(
+        async () => {
+          const answer = await fetch(`http://127.0.0.1:${port}/readyz`).catch(String);
+          if (typeof answer === 'string') return answer;
+          return answer.ok ? undefined : answer.text();
+        },
+        `an answer at port ${port}`,
+        PATIENCE,
+      );
   });
 
   it('bills what any replica has sold, also when the one that billed is gone', async () => {
@@ -64,7 +67,11 @@ describe('the example shop', function () {
   async function biller(among: readonly number[]): Promise<number> {
     const bills = (): number | undefined =>
       among.find((replica) => replicas[replica]!.lines(/ bills$/).length > 0);
-    await until('somebody who bills', PATIENCE, () => (bills() === undefined ? 'nobody does' : undefined));
+    await untilNone(
+      () => (bills() === undefined ? 'nobody does' : undefined),
+      'somebody who bills',
+      PATIENCE,
+    );
     return bills()!;
   }
 
@@ -75,11 +82,15 @@ describe('the example shop', function () {
 
   async function billed(replica: number, item: string, by: number): Promise<void> {
     const node = Number(replicas[by]!.lines(/ bills$/)[0]!.split(' ')[1]);
-    await until(`the bill for ${item}`, PATIENCE, async () => {
-      const answer = await fetch(`http://127.0.0.1:${ports[replica]}`);
-      const orders = (await answer.json()) as { item: string; billedBy?: number }[];
-      const found = orders.find((each) => each.item === item && each.billedBy === node);
-      return found === undefined ? JSON.stringify(orders) : undefined;
-    });
+    await untilNone(
+      async () => {
+        const answer = await fetch(`http://127.0.0.1:${ports[replica]}`);
+        const orders = (await answer.json()) as { item: string; billedBy?: number }[];
+        const found = orders.find((each) => each.item === item && each.billedBy === node);
+        return found === undefined ? JSON.stringify(orders) : undefined;
+      },
+      `the bill for ${item}`,
+      PATIENCE,
+    );
   }
 });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from '../packaging/installation.js';
+import { ROOT } from '@coterie/test-support';
+import { type Typed, Walkthrough } from '@coterie/test-support/manual/walkthrough';
 import { Release } from './release.js';
-import { Walkthrough, type Typed } from './walkthrough.js';
 
 /** The output of `coterie plugins --installed --json`. */
 interface Installed {
@@ -19,7 +19,7 @@ describe('From an empty folder and a registry', function () {
 
   before(async () => {
     release = await Release.publish();
-    // test/packaging/elsewhere.test.ts installs the git URL. Here the generator comes from the registry.
+    // test/deployment/packaging/elsewhere.test.ts installs the git URL. Here the generator comes from the registry.
     const page = join(release.folder, 'tutorial.md');
     const text = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');
     writeFileSync(page, text.replace('npm install git+URL', 'npm install @coterie/cli'));

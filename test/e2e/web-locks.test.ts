@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { LocksClient, type LockManager, type WebLockOptions } from '@coterie/engine-locks/client';
 import { describeWith, program } from '@coterie/test-support';
-import type { Cluster } from '../interop/cluster.js';
-import { endRing, startRing } from './with-ring.js';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { endRing, startRing } from '@coterie/test-support/cluster/with-ring';
 
 /** The steps of the W3C's Web Locks API, sections 3.2 and 4. */
 describeWith([program('setpriv')], 'The LockManager of engine-locks', function () {

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describeWith, program, until } from '@coterie/test-support';
-import type { Cluster } from '../interop/cluster.js';
-import { coterie, coterieLine } from './cli.js';
-import { withRing } from './with-ring.js';
+import { coterie, coterieLine } from '@coterie/test-support/cluster/cli';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
 
 const PATIENCE = 30_000;
 const PLAN = { nodes: 3, token: 1000 };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describeWith, program } from '@coterie/test-support';
-import { messages } from '../interop/scenarios.js';
-import { withRing } from './with-ring.js';
+import { messages } from '@coterie/test-support/cluster/scenarios';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
 
 /** With this variable, node-gyp-build takes no files for glibc. */
 const elsewhere = () => ['env', 'LIBC=musl'];

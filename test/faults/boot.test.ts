@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Setup } from './files.js';
+import type { Setup } from '@coterie/test-support/cluster/machine-files';
 import { CONF } from './node.js';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';

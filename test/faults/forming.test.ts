@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import {
   CLI,
   CONF,
@@ -17,7 +18,6 @@ import {
   tokensIn,
 } from './forming/steps.js';
 import { CONF as COROSYNC_CONF, type Node } from './node.js';
-import { releasedProject } from './replicas/released.js';
 import { describeScenarios } from './scenario.js';
 
 async function mustHaveSameFiles([first, ...others]: readonly Node[]): Promise<void> {

@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { childrenOf, companionsOf } from '@coterie/test-support';
-import { project } from '../interop/nodes.js';
-import { newKey } from '../interop/keys.js';
-import { now } from '../interop/until.js';
-import { releasedProject } from './replicas/released.js';
+import { childrenOf, companionsOf, now, ROOT } from '@coterie/test-support';
+import { newKey } from '@coterie/test-support/cluster/keys';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
 
@@ -137,7 +135,7 @@ describeScenarios('The goodbye for a killed daemon', [
     corosync: 'cannot',
     async run(site) {
       const node = site.node(2);
-      const init = join(project, 'packaging/coterie/files/usr/lib/coterie/container-init');
+      const init = join(ROOT, 'packaging/coterie/files/usr/lib/coterie/container-init');
       site.node(1).start();
       node.start({ daemon: ['unshare', '--pid', '--kill-child', '--mount-proc', init, ...node.daemon] });
       await site.until('a ring', () =>

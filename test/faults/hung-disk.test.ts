@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { now } from '../interop/until.js';
+import { now } from '@coterie/test-support';
 import { compilePreload } from './preload.js';
-import { Deployment } from './replicas/deployment.js';
+import { ReplicaSet } from './replicas/replica-set.js';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
 
@@ -72,7 +72,7 @@ const durable = (hung: number): Scenario => ({
   corosync: 'cannot',
   async run(site) {
     const preload = await compilePreload(site, HANG_FSYNC);
-    const members = new Deployment(site, 3, true, true);
+    const members = new ReplicaSet(site, 3, true, true);
     await members.boot((id) => (id === hung ? { preload } : {}));
     const healthy = members.ids.filter((id) => id !== hung);
     hang(site, hung);

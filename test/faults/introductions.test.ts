@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { KEY, MemberProject, type MemberProgram } from '../e2e/member-program.js';
-import { delay } from '../interop/until.js';
+import { setTimeout as delay } from 'node:timers/promises';
+import { KEY, type MemberProgram, MemberProject } from '@coterie/test-support/members/member-program';
 import { describeScenarios, type Scenario } from './scenario.js';
 
 /** Prints each ring, and when the member has quorum and the state. */

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { delay } from '../interop/until.js';
+import { cSource } from '@coterie/test-support';
 import { describeScenarios } from './scenario.js';
 import type { Site } from './site.js';
 
@@ -22,7 +21,7 @@ interface Bulk {
 /** Runs a single-threaded C program on each sender. Each must get the messages of all. */
 async function exchange(site: Site, { senders, count, sizes, reads }: Bulk): Promise<void> {
   const program = join(site.folder, 'cpg-bulk');
-  const source = fileURLToPath(new URL('../../clients/cpg-bulk.c', import.meta.url));
+  const source = cSource('cpg-bulk');
   execFileSync('gcc', ['-O1', '-Wall', '-o', program, source, '-lcpg']);
   const numbers = [senders.length, count, ...sizes].map(String);
   await Promise.all(
@@ -48,8 +47,11 @@ describeScenarios('Large messages of single-threaded programs', [
     title: 'two programs that dispatch between messages of 3 to 20 MB get all 48 while a third node restarts',
     async run(site) {
       await site.boot();
+      const before = await site.counter(3, 'mcast_rx');
       const restart = async (): Promise<void> => {
-        await delay(1000);
+        await site.until('the traffic', async () =>
+          (await site.counter(3, 'mcast_rx')) > before + 100 ? undefined : 'node 3 has got little',
+        );
         await site.node(3).stop();
         site.node(3).start();
         await site.formed();

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
-import { delay } from '../interop/until.js';
-import { MemberProject, RINGS, type MemberProgram } from '../e2e/member-program.js';
+import { type MemberProgram, MemberProject, RINGS } from '@coterie/test-support/members/member-program';
 import { describeScenarios } from './scenario.js';
 import type { Site } from './site.js';
+
+/** After this time a member that kept its own token timeout would form a new ring. */
+const MEMBER_TOKEN_MS = 400;
 
 /** Prints each value of the effective token timeout. */
 const TOKENS = `
@@ -60,7 +62,7 @@ describeScenarios('Programs as members', [
         await Promise.all(members.map((member) => member.says(/^token 30650$/m)));
         // The idle daemon holds the token for 5.8 s at a time.
         const before = members.map(rings);
-        await delay(13_000);
+        await site.tokenReturns(1, 2, MEMBER_TOKEN_MS);
         assert.deepEqual(members.map(rings), before);
         await site.node(1).stop();
         await members[0]!.says(/^token 30650$[^]*^token 400$/m);
@@ -77,7 +79,7 @@ describeScenarios('Programs as members', [
         await member.says(/^ring 1 2$/m);
         await member.says(/^token 3650$/m);
         const before = rings(member);
-        await delay(5000);
+        await site.tokenReturns(1, 3, MEMBER_TOKEN_MS);
         assert.equal(rings(member), before);
       }),
   },
@@ -94,7 +96,7 @@ describeScenarios('Programs as members', [
         // corosync has 30,650 ms.
         await member.says(/^token 3[01]\d{3}$/m);
         const before = rings(member);
-        await delay(7000);
+        await site.tokenReturns(1, 1, MEMBER_TOKEN_MS);
         assert.equal(rings(member), before);
       }),
   },

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { hostName, hostsFile } from './files.js';
+import { hostName, hostsFile } from '@coterie/test-support/cluster/machine-files';
 import type { Site } from './site.js';
 
 export interface Zone {

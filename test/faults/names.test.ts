@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { project } from '../interop/nodes.js';
-import { now } from '../interop/until.js';
+import { now, ROOT } from '@coterie/test-support';
 import { NameServer } from './name-server.js';
 import { CONF } from './node.js';
 import { describeScenarios, type Scenario } from './scenario.js';
@@ -212,7 +211,7 @@ describeScenarios('Names', [
       await site.until('the warning', () =>
         warning.test(node.machine.read('/var/log/coterie.log')) ? undefined : 'none',
       );
-      await mustWarn(async () => (await node.coterie('doctor', '-c', CONF, '--project', project)).output);
+      await mustWarn(async () => (await node.coterie('doctor', '-c', CONF, '--project', ROOT)).output);
       assert.match((await node.coterie('status')).output, /loopback address 127\.0\.1\.1/);
     },
   },
@@ -223,7 +222,7 @@ describeScenarios('Names', [
     async run(site) {
       const server = await NameServer.start(site, [1], { silent: true });
       bePatient(site);
-      const member = join(process.env['SCENARIO_PROJECT'] ?? project, 'packages/member/dist/index.js');
+      const member = join(process.env['SCENARIO_PROJECT'] ?? ROOT, 'packages/member/dist/index.js');
       const began = now();
       const output = await site
         .node(1)

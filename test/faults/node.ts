@@ -2,15 +2,15 @@ import { type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { killSilently, launch } from '@coterie/test-support';
-import type { Kind } from '../interop/cluster.js';
-import { project as thisProject, type Outcome } from '../interop/nodes.js';
-import { TrafficClient } from '../interop/traffic-client.js';
-import { trafficProgram } from '../interop/traffic-program.js';
-import type { Machine } from './machine.js';
+import { killSilently, launch, ROOT } from '@coterie/test-support';
+import type { Kind } from '@coterie/test-support/cluster/cluster';
+import type { Machine } from '@coterie/test-support/cluster/machine';
+import type { Outcome } from '@coterie/test-support/cluster/nodes';
+import { TrafficClient } from '@coterie/test-support/cluster/traffic-client';
+import { trafficProgram } from '@coterie/test-support/cluster/traffic-program';
 
 /** Another built checkout shows that a scenario fails without a fix. */
-const project = process.env['SCENARIO_PROJECT'] ?? thisProject;
+const project = process.env['SCENARIO_PROJECT'] ?? ROOT;
 
 export const CONF = '/etc/corosync/corosync.conf';
 

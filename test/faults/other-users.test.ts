@@ -3,10 +3,10 @@ import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { CsError } from '@coterie/sdk';
-import type { Outcome } from '../interop/nodes.js';
+import { cSource } from '@coterie/test-support';
+import type { Outcome } from '@coterie/test-support/cluster/nodes';
 import { CONF } from './node.js';
 import { describeScenarios } from './scenario.js';
 import type { Site } from './site.js';
@@ -75,7 +75,7 @@ class Users {
   /** The same with libcoterie, which prints the number of the error. */
   async c(): Promise<string> {
     const library = join(this.project, 'packages/c-client');
-    const source = fileURLToPath(new URL('../../clients/coterie-node.c', import.meta.url));
+    const source = cSource('coterie-node');
     const program = join(this.site.folder, 'coterie-node');
     const compile = 'gcc -D_GNU_SOURCE -pthread -I "$0/include" -o "$1" "$2" "$0"/coterie/*.c';
     await promisify(execFile)('sh', ['-c', compile, library, program, source]);

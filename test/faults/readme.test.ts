@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { project } from '../interop/nodes.js';
+import { ROOT } from '@coterie/test-support';
 import { describeScenarios } from './scenario.js';
 
 describeScenarios('The README', [
@@ -10,12 +10,12 @@ describeScenarios('The README', [
     corosyncOn: [1, 2, 3],
     corosync: 'cannot',
     async run(site) {
-      const readme = readFileSync(join(project, 'README.md'), 'utf8');
+      const readme = readFileSync(join(ROOT, 'README.md'), 'utf8');
       const [, block] = /## Take corosync's place[^]*?```sh\n([^]*?)```/.exec(readme)!;
       const commands = block!.trim().split('\n');
       const node = site.node(2);
       const type = (line: string): Promise<string> =>
-        node.machine.must('bash', '-ec', `cd "$0"; ${line}`, project);
+        node.machine.must('bash', '-ec', `cd "$0"; ${line}`, ROOT);
       await site.boot();
       await node.stop();
       for (const line of commands.slice(0, -1)) await type(line);

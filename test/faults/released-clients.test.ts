@@ -7,9 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Cpg from '@coterie/engine-cpg/client';
-import { freeUdpPort } from '@coterie/test-support';
-import { project } from '../interop/nodes.js';
-import { releasedProject, RELEASES } from './replicas/released.js';
+import { freeUdpPort, ROOT } from '@coterie/test-support';
+import { releasedProject, RELEASES } from '@coterie/test-support/projects/released';
 
 /** About 26 MB, in sizes below and above those of the buffers on the way. The last size is sent in fragments. */
 const SIZES = [1, 3000, 16_200, 40_000, 40_000, 200_000, 1_000_000, 1_300_000];
@@ -80,8 +79,8 @@ for (const { commit: release } of RELEASES)
     for (const daemon of ['released', 'current']) {
       it(`get all messages intact from the ${daemon} daemon`, async () => {
         const released = await releasedProject(release);
-        await withDaemon(daemon === 'released' ? released : project, (runDir) =>
-          exchange([released, project], runDir),
+        await withDaemon(daemon === 'released' ? released : ROOT, (runDir) =>
+          exchange([released, ROOT], runDir),
         );
       });
     }

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { describeWith, program } from '@coterie/test-support';
-import { listedDaemon, RELEASED_DEPENDENCIES } from '../author/listed-daemon.js';
-import { Workshop } from '../author/workshop.js';
-import { freePorts } from '../e2e/loopback.js';
-import { withRing } from '../e2e/with-ring.js';
-import { messages } from '../interop/scenarios.js';
-import { releasedProject } from './replicas/released.js';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import { messages } from '@coterie/test-support/cluster/scenarios';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
+import { listedDaemon, RELEASED_DEPENDENCIES } from '@coterie/test-support/projects/listed-daemon';
+import { releasedProject } from '@coterie/test-support/projects/released';
+import { Workshop } from '@coterie/test-support/projects/workshop';
 
 describeWith([program('setpriv')], 'transport-knet of release 8205474', function () {
   // The first test that needs the release builds it.

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
-import { delay } from '../interop/until.js';
-import { Deployment, range, type Start } from './replicas/deployment.js';
-import { releasedProject, RELEASES } from './replicas/released.js';
+import { setTimeout as delay } from 'node:timers/promises';
+import { releasedProject, RELEASES } from '@coterie/test-support/projects/released';
+import { ReplicaSet, range, type Start } from './replicas/replica-set.js';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
+
+/** How long a fault lasts once it has taken effect. Members that must not write get twenty chances to. */
+const FAULT_MS = 3000;
 
 /** These scenarios compute all the time, unlike the others. More than three at once would starve each other's tokens. */
 let free = 3;
@@ -24,7 +27,7 @@ function scenario(
   title: string,
   size: number,
   machines: number,
-  run: (members: Deployment, site: Site) => Promise<void>,
+  run: (members: ReplicaSet, site: Site) => Promise<void>,
   durable = size === 1,
   ledger = false,
 ): Scenario {
@@ -33,7 +36,7 @@ function scenario(
     nodes: machines,
     corosync: 'cannot',
     async run(site) {
-      const members = new Deployment(site, size, durable, ledger);
+      const members = new ReplicaSet(site, size, durable, ledger);
       await inTurn(async () => {
         await run(members, site);
         await members.mustHaveHeld();
@@ -64,7 +67,7 @@ function whilePaused(size: number, folder: boolean): Scenario {
     await members.stop(moved);
     moved.forEach((id, i) => members.start(id, { host: size + 1 + i, folder }));
     await members.joined(moved);
-    await delay(3000);
+    await delay(FAULT_MS);
     for (const replica of paused) replica.signal('SIGCONT');
   });
 }
@@ -89,7 +92,7 @@ function rollingRestart(size: number): Scenario {
 
 function growth(size: number): Scenario {
   const longer = size + 2;
-  const run = async (members: Deployment, site: Site): Promise<void> => {
+  const run = async (members: ReplicaSet, site: Site): Promise<void> => {
     const roll = async (id: number): Promise<void> => {
       await members.stop([id]);
       members.start(id, { size: longer });
@@ -102,9 +105,10 @@ function growth(size: number): Scenario {
     const old = range(1, Math.floor(size / 2) + 1);
     for (const id of range(old.length + 1, size)) await roll(id);
     await members.works(range(1, size));
-    await site.hosts.partition(old, range(old.length + 1, longer));
-    // Long enough for both sides to form a ring and write.
-    await delay(4000);
+    const sides = [old, range(old.length + 1, longer)];
+    await site.hosts.partition(...sides);
+    for (const side of sides) await members.cutOff(side);
+    await delay(FAULT_MS);
     await site.hosts.heal();
     for (const id of old) {
       await members.works();
@@ -130,16 +134,15 @@ function surge(size: number): Scenario {
       await members.boot();
       const old = doubled.map((id) => members.replica(id));
       doubled.forEach((id, i) => members.start(id, { host: size + 1 + i }));
-      // A new process may wait for the old one instead of joining.
-      await Promise.race([members.joined(doubled).catch(() => undefined), delay(10_000)]);
-      await delay(3000);
+      await members.joinedOrWaiting(doubled);
+      await delay(FAULT_MS);
       await Promise.all(old.map((replica) => replica.stop()));
     },
   );
 }
 
 function fullRestarts(size: number): Scenario {
-  const run = async (members: Deployment): Promise<void> => {
+  const run = async (members: ReplicaSet): Promise<void> => {
     // One wrong clock of one or two is no minority, so only a folder can remember the numbers.
     const lives =
       size > 2 ? [{ ahead: 3 }, {}, { folder: true }] : [{}, { folder: true, ahead: 3 }, { folder: true }];
@@ -161,7 +164,7 @@ function fullRestarts(size: number): Scenario {
 
 function upgrade(release: (typeof RELEASES)[number]): Scenario {
   const hasEngineTables = release.features.includes('tables');
-  const run = async (members: Deployment): Promise<void> => {
+  const run = async (members: ReplicaSet): Promise<void> => {
     const project = await releasedProject(release.commit);
     const replace = async (id: number, how: Start = {}): Promise<void> => {
       await members.stop([id]);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describeWith, program, root } from '@coterie/test-support';
-import type { Kind } from '../interop/cluster.js';
-import type { Setup } from './files.js';
+import type { Kind } from '@coterie/test-support/cluster/cluster';
+import type { Setup } from '@coterie/test-support/cluster/machine-files';
 import { Site } from './site.js';
 
 export interface Scenario extends Setup {

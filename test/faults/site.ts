@@ -1,14 +1,13 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
-import { keepFolder, temporaryFolder } from '@coterie/test-support';
-import type { Kind } from '../interop/cluster.js';
-import { Hosts } from '../interop/hosts.js';
-import { newKey } from '../interop/keys.js';
-import type { TrafficClient } from '../interop/traffic-client.js';
-import { delay, now, until } from '../interop/until.js';
-import { confFile, hostName, hostsFile, type Setup } from './files.js';
-import { Machine } from './machine.js';
+import { setImmediate, setTimeout as delay } from 'node:timers/promises';
+import { keepFolder, now, temporaryFolder, untilNone } from '@coterie/test-support';
+import type { Kind } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
+import { newKey } from '@coterie/test-support/cluster/keys';
+import { Machine } from '@coterie/test-support/cluster/machine';
+import { confFile, hostName, hostsFile, type Setup } from '@coterie/test-support/cluster/machine-files';
+import type { TrafficClient } from '@coterie/test-support/cluster/traffic-client';
 import { CONF, Node } from './node.js';
 
 /** Milliseconds to wait for an outcome. Many daemons share the processors. */
@@ -117,6 +116,34 @@ export class Site {
     return gaps.reduce((longest, gap) => Math.max(longest, gap), 0);
   }
 
+  /** Returns a counter below `stats.srp.` of a node's daemon. */
+  async counter(id: number, name: string): Promise<number> {
+    const shown = await this.node(id).machine.must(
+      'corosync-cmapctl',
+      '-m',
+      'stats',
+      '-g',
+      `stats.srp.${name}`,
+    );
+    return Number(shown.split('=')[1]);
+  }
+
+  /** Waits until the token has come to a node so many times after an absence of at least `absenceMs`, as on an idle ring. */
+  async tokenReturns(id: number, times: number, absenceMs: number): Promise<void> {
+    let last = { count: NaN, since: 0, seen: 0 };
+    let returns = 0;
+    await this.until(`the idle token at node ${id}`, async () => {
+      const asked = now();
+      const count = await this.counter(id, 'orf_token_rx');
+      if (count === last.count) last.seen = asked;
+      else {
+        if (last.seen - last.since >= absenceMs) returns++;
+        last = { count, since: now(), seen: 0 };
+      }
+      return returns >= times ? undefined : `it has returned ${returns} times`;
+    });
+  }
+
   /** Waits until the log of a node matches, or that of one of several. */
   async logs(id: number | readonly number[], pattern: RegExp, patience = PATIENCE): Promise<void> {
     const missing = (): string | undefined =>
@@ -130,10 +157,14 @@ export class Site {
     check: () => string | undefined | Promise<string | undefined>,
     patience = PATIENCE,
   ): Promise<void> {
-    await until(what, patience, () => {
-      this.mustBeAlive();
-      return check();
-    });
+    await untilNone(
+      () => {
+        this.mustBeAlive();
+        return check();
+      },
+      what,
+      patience,
+    );
   }
 
   mustBeAlive(): void {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Background } from '../interop/background.js';
+import { Background } from '@coterie/test-support/cluster/background';
 import { describeScenarios } from './scenario.js';
 import type { Site } from './site.js';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describeWith, program, root } from '@coterie/test-support';
-import { comparable, known } from '../interop/same-tools.js';
-import type { Setup } from './files.js';
+import type { Setup } from '@coterie/test-support/cluster/machine-files';
+import { comparable, known } from '@coterie/test-support/cluster/same-tools';
 import { Site } from './site.js';
 
 const commands = Object.entries({

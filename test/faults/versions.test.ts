@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { hostSdk } from '@coterie/core';
-import { releasedProject } from './replicas/released.js';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import { describeScenarios } from './scenario.js';
 
 describeScenarios('Versions', [

@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { ROOT } from '@coterie/test-support';
 
-/** The folder of the sources. This file runs as test/dist-test/fuzz/corpus.js. */
-const folder = join(import.meta.dirname, '..', '..', 'fuzz', 'corpus');
+/** The folder of the sources. */
+const folder = join(ROOT, 'test/fuzz/corpus');
 
 /** Inputs that once caused a failure. The file has one in each line, in hexadecimal, and comments after #. */
 export interface Regression {

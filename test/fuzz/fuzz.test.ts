@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
+import { Mutator, texts } from '@coterie/test-support/hostile-input/mutate';
 import type { Prng } from '@coterie/testkit';
 import { campaign, replay } from './campaign.js';
 import { corpus } from './corpus.js';
 import { cpuMs, maxInputMs } from './cpu-time.js';
-import { Mutator, texts } from './mutate.js';
 import { decoder } from './target.js';
 import { targets } from './targets/index.js';
 

@@ -1,5 +1,5 @@
+import { Mutator, texts } from '@coterie/test-support/hostile-input/mutate';
 import type { Prng } from '@coterie/testkit';
-import { Mutator, texts } from './mutate.js';
 
 const SCALAR = /"(?:\\.|[^"\\])*"|-?\d+|true|false|null/g;
 const EDGE_VALUES = [

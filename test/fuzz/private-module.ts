@@ -1,4 +1,6 @@
-/** Loads a built module that its package does not export. This file runs in test/dist-test/fuzz. */
+import { ROOT_URL } from '@coterie/test-support';
+
+/** Loads a built module that its package does not export. */
 export function privateModule<T>(name: string, module: string): Promise<T> {
-  return import(new URL(`../../../packages/${name}/dist/${module}.js`, import.meta.url).href) as Promise<T>;
+  return import(new URL(`packages/${name}/dist/${module}.js`, ROOT_URL).href) as Promise<T>;
 }

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { describeWith, program, root } from '@coterie/test-support';
-import { Cluster } from './cluster.js';
-import { Hosts } from './hosts.js';
-import { runBeside } from './twins.js';
-import { until } from './until.js';
+import { describeWith, program, root, untilNone } from '@coterie/test-support';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
+import { runBeside } from '@coterie/test-support/cluster/twins';
 
 const PATIENCE = 60_000;
 const all = [1, 2, 3, 4];
@@ -32,7 +31,7 @@ describeWith(
       const before = ring();
       assert.ok(before);
       await hosts.cut(2, 3);
-      await until('another ring', PATIENCE, () => (ring() === before ? before : undefined));
+      await untilNone(() => (ring() === before ? before : undefined), 'another ring', PATIENCE);
       await cluster.agree(all, PATIENCE);
       const after = ring();
       await cluster.exchange(1400, 100);

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { describeWith, program, root } from '@coterie/test-support';
+import { describeWith, program, root, ROOT } from '@coterie/test-support';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
 import { Arm64, arm64Needs } from './arm64.js';
-import { Cluster } from './cluster.js';
-import { Hosts } from './hosts.js';
-import { project } from './nodes.js';
 
 const needs = [
   root,
@@ -26,8 +25,8 @@ describeWith(needs, 'the native parts on arm64', function () {
   /** Runs a test file of a package on arm64, and returns what mocha has said. */
   function mocha(test: string): string {
     const [qemu, ...args] = arm64.command('/usr/bin/node');
-    const command = [`${project}node_modules/mocha/bin/mocha.js`, '--no-config', '--timeout', `${PATIENCE}`];
-    return execFileSync(qemu!, [...args, ...command, `${project}packages/${test}`], { encoding: 'utf8' });
+    const command = [`${ROOT}node_modules/mocha/bin/mocha.js`, '--no-config', '--timeout', `${PATIENCE}`];
+    return execFileSync(qemu!, [...args, ...command, `${ROOT}packages/${test}`], { encoding: 'utf8' });
   }
 
   it('encrypt and open packets like those for x64', () => {

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
-import { program, type Need } from '@coterie/test-support';
+import { join } from 'node:path';
+import { type Need, program, ROOT } from '@coterie/test-support';
 
 const QEMU = 'qemu-aarch64-static';
 
@@ -9,10 +9,10 @@ export const arm64Needs: readonly Need[] = [QEMU, 'apt-get', 'dpkg-deb'].map(pro
 
 /** Programs for arm64 that this machine emulates, one process at a time: they cannot start others. */
 export class Arm64 {
-  private readonly system = execFileSync(
-    fileURLToPath(new URL('../../interop/arm64-system', import.meta.url)),
-    { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] },
-  ).trimEnd();
+  private readonly system = execFileSync(join(ROOT, 'test/support/arm64-system'), {
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit'],
+  }).trimEnd();
 
   /**
    * Returns the command that runs a program.

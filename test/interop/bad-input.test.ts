@@ -3,13 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { describeWith, program, root } from '@coterie/test-support';
+import { cSource, describeWith, program, root } from '@coterie/test-support';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
+import { runBeside } from '@coterie/test-support/cluster/twins';
 import { badInputs, granted, hoard, hoards, services } from './bad-requests.js';
-import { Cluster } from './cluster.js';
-import { Hosts } from './hosts.js';
 import { say, type Said } from './stream-say.js';
-import { runBeside } from './twins.js';
 
 const PATIENCE = 20_000;
 const needs = [root, ...['gcc', 'ip', 'nsenter', 'setpriv'].map(program)];
@@ -26,7 +25,7 @@ describeWith(needs, 'broken requests to coteried', function () {
   let cluster: Cluster;
 
   before(async () => {
-    const source = fileURLToPath(new URL('../../clients/qb-limits.c', import.meta.url));
+    const source = cSource('qb-limits');
     execFileSync('gcc', ['-O1', '-Wall', '-o', client, source, '-lcpg', '-lcmap', '-lqb']);
     const hosts = await Hosts.create(nodes);
     cluster = Cluster.create(

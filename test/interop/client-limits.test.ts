@@ -13,14 +13,12 @@ import {
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { CpgClient, type Change, type ConfigurationEvent } from '@coterie/engine-cpg/client';
-import { describeWith, program, root } from '@coterie/test-support';
-import { Cluster } from './cluster.js';
-import { Hosts } from './hosts.js';
+import { cSource, describeWith, program, root, untilNone } from '@coterie/test-support';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
 import { halfHello } from './stream-say.js';
-import { until } from './until.js';
 
 const PATIENCE = 20_000;
 const { EAGAIN, EACCES, EMSGSIZE, ENOMEM } = constants.errno;
@@ -54,7 +52,7 @@ describeWith(needs, 'coteried and untrusted programs', function () {
   let early: string[];
 
   before(async () => {
-    const source = fileURLToPath(new URL('../../clients/qb-limits.c', import.meta.url));
+    const source = cSource('qb-limits');
     execFileSync('gcc', ['-O1', '-Wall', '-o', client, source, '-lcpg', '-lcmap', '-lqb']);
     const hosts = await Hosts.create(nodes);
     cluster = Cluster.create(
@@ -66,7 +64,7 @@ describeWith(needs, 'coteried and untrusted programs', function () {
     writeFileSync(file, readFileSync(file, 'utf8').replace(/^system \{$/m, '$&\n  qb_ipc_type: socket'));
     mkdirSync(join(own, 'uidgid.d'));
     writeFileSync(join(own, 'uidgid.d', 'www'), 'uidgid {\n  uid: www-data\n}\n');
-    process.env.NODE_OPTIONS = `--import ${new URL('./heap-on-signal.js', import.meta.url).href}`;
+    process.env.NODE_OPTIONS = `--import ${import.meta.resolve('@coterie/test-support/cluster/heap-on-signal')}`;
     process.env.COTERIE_HEAPS = folder;
     await cluster.start(...nodes);
     delete process.env.NODE_OPTIONS;
@@ -98,11 +96,15 @@ describeWith(needs, 'coteried and untrusted programs', function () {
     const files = sharedMemory(node);
     const open = descriptors(node);
     return () =>
-      until('what clients had to be freed', PATIENCE, () => {
-        const left = sharedMemory(node).filter((name) => !files.includes(name));
-        if (left.length > 0) return `there is ${left.join()}`;
-        return descriptors(node) <= open ? undefined : `${descriptors(node)} descriptors, not ${open}`;
-      });
+      untilNone(
+        () => {
+          const left = sharedMemory(node).filter((name) => !files.includes(name));
+          if (left.length > 0) return `there is ${left.join()}`;
+          return descriptors(node) <= open ? undefined : `${descriptors(node)} descriptors, not ${open}`;
+        },
+        'what clients had to be freed',
+        PATIENCE,
+      );
   }
 
   it('asks them to try again until it is synchronised', () => {
@@ -228,7 +230,11 @@ describeWith(needs, 'coteried and untrusted programs', function () {
       await nothingLeft();
       await cluster.exchange(500, 20);
       const members = steps.slice(-2).map(({ pid }) => `${node}:${pid} process-down`);
-      await until('their departure', PATIENCE, () => (left.length >= 2 ? undefined : `${left.length} left`));
+      await untilNone(
+        () => (left.length >= 2 ? undefined : `${left.length} left`),
+        'their departure',
+        PATIENCE,
+      );
       assert.deepEqual(
         left.map(({ nodeId, pid, reason }) => `${nodeId}:${pid} ${reason}`).sort(),
         members.sort(),
@@ -255,7 +261,11 @@ describeWith(needs, 'coteried and untrusted programs', function () {
         assert.equal(await run(node, 'cpg', 'lost', bytes), '2');
         await nothingLeft();
         const grown = () => resident(cluster.node(node).pid) - before;
-        await until('the memory', PATIENCE, () => (grown() < MEMORY_MARGIN ? undefined : `${grown()} MiB`));
+        await untilNone(
+          () => (grown() < MEMORY_MARGIN ? undefined : `${grown()} MiB`),
+          'the memory',
+          PATIENCE,
+        );
       });
     }
 
@@ -270,16 +280,18 @@ describeWith(needs, 'coteried and untrusted programs', function () {
         let members = 0;
         const onConfiguration = (event: ConfigurationEvent) => void (members = event.members.length);
         const group = await sender.join('steps', { onConfiguration });
-        await until('two members', PATIENCE, () => (members === 2 ? undefined : `${members}`));
+        await untilNone(() => (members === 2 ? undefined : `${members}`), 'two members', PATIENCE);
         // These are more bytes than the daemon queues, and than the ring or socket of the client holds.
         const bulk = Buffer.alloc(1_000_000);
         for (let n = 0; n < 100 && members === 2; n++) await group.send(bulk);
-        await until('the end of the deaf', PATIENCE, () => (members === 1 ? undefined : `${members}`));
+        await untilNone(() => (members === 1 ? undefined : `${members}`), 'the end of the deaf', PATIENCE);
         const warning = new RegExp(
           `warning .*client disconnected: it does not read: 6\\d MiB .*cpg.*${deaf.pid}`,
         );
-        await until('the warning', PATIENCE, () =>
-          warning.test(cluster.node(node).log()) ? undefined : 'none',
+        await untilNone(
+          () => (warning.test(cluster.node(node).log()) ? undefined : 'none'),
+          'the warning',
+          PATIENCE,
         );
         await cluster.exchange(500, 20);
       } finally {
@@ -307,7 +319,7 @@ describeWith(needs, 'coteried and untrusted programs', function () {
     const file = join(folder, `${pid}`);
     rmSync(file, { force: true });
     process.kill(pid, 'SIGURG');
-    await until('the size of the heap', PATIENCE, () => (existsSync(file) ? undefined : 'not written'));
+    await untilNone(() => (existsSync(file) ? undefined : 'not written'), 'the size of the heap', PATIENCE);
     return Number((Number(readFileSync(file, 'utf8')) / 2 ** 20).toFixed(2));
   }
 

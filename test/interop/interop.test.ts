@@ -1,6 +1,6 @@
 import { describeWith, program, root, type Need } from '@coterie/test-support';
-import type { ClusterPlan } from './cluster.js';
-import { describeTrials } from './describe-trials.js';
+import type { ClusterPlan } from '@coterie/test-support/cluster/cluster';
+import { describeTrials } from '@coterie/test-support/cluster/describe-trials';
 import {
   boot,
   crashes,
@@ -10,11 +10,11 @@ import {
   pause,
   powerFailure,
   processes,
-  traffic,
   type Scenario,
-} from './scenarios.js';
+  traffic,
+} from '@coterie/test-support/cluster/scenarios';
+import { Trial } from '@coterie/test-support/cluster/trial';
 import { storm } from './storm.js';
-import { Trial } from './trial.js';
 
 const needs: Need[] = [
   root,

@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith, isAlive, program, root, temporaryFolder, until } from '@coterie/test-support';
-import { hasEnded } from './thread-states.js';
+import { hasEnded } from '@coterie/test-support/cluster/thread-states';
 
 const RUN = `
-import { Cluster } from '${import.meta.resolve('./cluster.js')}';
-import { Hosts } from '${import.meta.resolve('./hosts.js')}';
+import { Cluster } from '${import.meta.resolve('@coterie/test-support/cluster/cluster')}';
+import { Hosts } from '${import.meta.resolve('@coterie/test-support/cluster/hosts')}';
 const hosts = await Hosts.create([1]);
 const cluster = Cluster.create({ transport: 'udpu', nodes: ['coteried'] }, hosts);
 await cluster.start(1);

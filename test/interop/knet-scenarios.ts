@@ -1,11 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Cluster, Kind } from './cluster.js';
-import { Hosts } from './hosts.js';
-import { newKey, readKey, writeKey } from './keys.js';
-import { comeBack, ids, patience, underLoad, type Scenario } from './scenarios.js';
-import { Stopwatch } from './stopwatch.js';
-import { delay, now, until } from './until.js';
+import { setTimeout as delay } from 'node:timers/promises';
+import { now, untilNone } from '@coterie/test-support';
+import type { Cluster, Kind } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
+import { newKey, readKey, writeKey } from '@coterie/test-support/cluster/keys';
+import { comeBack, ids, patience, type Scenario, underLoad } from '@coterie/test-support/cluster/scenarios';
+import { Stopwatch } from '@coterie/test-support/cluster/stopwatch';
 
 /** Milliseconds after which libknet detects a dead link as fast as possible. At first it waits for ten times the timeout. */
 const SETTLING = 10_000;
@@ -101,21 +102,25 @@ export function narrowed(node: number, limit: number): Scenario {
       for (const link of hosts.links) await hosts.cable(node, link).narrow(1000);
       const narrow = now();
       let flowing = 0;
-      await until('messages that were sent since', patience(cluster), () => {
-        for (const sender of cluster.nodes) {
-          const first = sender.client.lines.find((line) => line.kind === 'sent' && line.at > narrow);
-          if (first?.kind !== 'sent') return `node ${sender.id} has sent none`;
-          for (const { id, client } of cluster.nodes) {
-            const got = client.lines.findLast(
-              (line) =>
-                line.kind === 'got' && line.from === sender.client.self && line.counter >= first.counter,
-            );
-            if (got === undefined) return `node ${id} has got none of node ${sender.id}`;
-            flowing = Math.max(flowing, got.at);
+      await untilNone(
+        () => {
+          for (const sender of cluster.nodes) {
+            const first = sender.client.lines.find((line) => line.kind === 'sent' && line.at > narrow);
+            if (first?.kind !== 'sent') return `node ${sender.id} has sent none`;
+            for (const { id, client } of cluster.nodes) {
+              const got = client.lines.findLast(
+                (line) =>
+                  line.kind === 'got' && line.from === sender.client.self && line.counter >= first.counter,
+              );
+              if (got === undefined) return `node ${id} has got none of node ${sender.id}`;
+              flowing = Math.max(flowing, got.at);
+            }
           }
-        }
-        return undefined;
-      });
+          return undefined;
+        },
+        'messages that were sent since',
+        patience(cluster),
+      );
       watch.mustBeWithin(limit, flowing, 'messages of 8000 bytes from all to all');
       await cluster.quiet();
       await hosts.heal();
@@ -143,12 +148,16 @@ const folderOf = (cluster: Cluster, id: number): string => join(cluster.folder, 
 
 /** Makes all nodes read their configuration again, with corosync's tool. It fails while a ring forms, as a user would see. */
 async function reload(cluster: Cluster, on: number): Promise<void> {
-  await until(`the reload on node ${on}`, patience(cluster), async () => {
-    const { code, output } = await cluster.node(on).run('corosync-cfgtool', '-R');
-    if (code === 0) return undefined;
-    if (!output.includes('CS_ERR_TRY_AGAIN')) throw new Error(`${output}\n${cluster.node(on).log()}`);
-    return output;
-  });
+  await untilNone(
+    async () => {
+      const { code, output } = await cluster.node(on).run('corosync-cfgtool', '-R');
+      if (code === 0) return undefined;
+      if (!output.includes('CS_ERR_TRY_AGAIN')) throw new Error(`${output}\n${cluster.node(on).log()}`);
+      return output;
+    },
+    `the reload on node ${on}`,
+    patience(cluster),
+  );
 }
 
 /** Removes the addresses of a link from the nodelist, and adds them again. */
@@ -162,11 +171,15 @@ export function linkByReload(link: number): Scenario {
       const addresses = new RegExp(`^ *ring${link}_addr: .*\\n`, 'gm');
       const shown = async (wanted: boolean) => {
         for (const id of ids(cluster)) {
-          await until(`link ${link} to be ${wanted ? 'there' : 'gone'}`, patience(cluster), async () => {
-            const { output } = await cluster.node(id).run('corosync-cfgtool', '-n');
-            const connected = output.match(new RegExp(`LINK: ${link} .* connected`, 'g'))?.length ?? 0;
-            return connected === (wanted ? cluster.nodes.length - 1 : 0) ? undefined : output;
-          });
+          await untilNone(
+            async () => {
+              const { output } = await cluster.node(id).run('corosync-cfgtool', '-n');
+              const connected = output.match(new RegExp(`LINK: ${link} .* connected`, 'g'))?.length ?? 0;
+              return connected === (wanted ? cluster.nodes.length - 1 : 0) ? undefined : output;
+            },
+            `link ${link} to be ${wanted ? 'there' : 'gone'}`,
+            patience(cluster),
+          );
         }
       };
       await underLoad(cluster, async () => {

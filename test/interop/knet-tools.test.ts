@@ -1,8 +1,7 @@
-import { describeWith, program, root } from '@coterie/test-support';
-import type { Hosts } from './hosts.js';
-import { SameTools, known } from './same-tools.js';
-import { Twins } from './twins.js';
-import { until } from './until.js';
+import { describeWith, program, root, untilNone } from '@coterie/test-support';
+import type { Hosts } from '@coterie/test-support/cluster/hosts';
+import { known, SameTools } from '@coterie/test-support/cluster/same-tools';
+import { Twins } from '@coterie/test-support/cluster/twins';
 
 const PATIENCE = 20_000;
 const tools = ['corosync-cfgtool', 'corosync-cmapctl'];
@@ -33,10 +32,14 @@ describeWith(needs, 'tools of corosync on clusters over knet', function () {
     await twins.each(async (cluster) => {
       await (cluster.hosts as Hosts).cable(3, 0).cut();
       for (const node of [1, 3]) {
-        await until(`node ${node} to notice`, PATIENCE, async () => {
-          const { output } = await cluster.node(node).run('corosync-cfgtool', '-n');
-          return /^ +LINK: 0 .* enabled mtu: \d+$/m.test(output) ? undefined : output;
-        });
+        await untilNone(
+          async () => {
+            const { output } = await cluster.node(node).run('corosync-cfgtool', '-n');
+            return /^ +LINK: 0 .* enabled mtu: \d+$/m.test(output) ? undefined : output;
+          },
+          `node ${node} to notice`,
+          PATIENCE,
+        );
       }
     });
     for (const node of [1, 3]) {

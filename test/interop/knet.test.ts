@@ -1,7 +1,9 @@
 import { describeWith, program, root, type Need } from '@coterie/test-support';
-import type { ClusterPlan } from './cluster.js';
-import { delayNeeds } from './delay.js';
-import { describeTrials } from './describe-trials.js';
+import type { ClusterPlan } from '@coterie/test-support/cluster/cluster';
+import { delayNeeds } from '@coterie/test-support/cluster/delay';
+import { describeTrials } from '@coterie/test-support/cluster/describe-trials';
+import { boot, crash, messages } from '@coterie/test-support/cluster/scenarios';
+import { Trial } from '@coterie/test-support/cluster/trial';
 import {
   allLinksCut,
   changeKind,
@@ -14,8 +16,6 @@ import {
   unsteadyLink,
   wrongKey,
 } from './knet-scenarios.js';
-import { boot, crash, messages } from './scenarios.js';
-import { Trial } from './trial.js';
 
 const needs: Need[] = [
   root,

@@ -11,11 +11,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { describeWith, program, root } from '@coterie/test-support';
-import { Cluster } from './cluster.js';
-import { Hosts } from './hosts.js';
-import { until } from './until.js';
+import { cSource, describeWith, program, root, ROOT, untilNone } from '@coterie/test-support';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
 
 const PATIENCE = 20_000;
 const tools = ['corosync-cfgtool', 'corosync-cmapctl', 'corosync-cpgtool', 'corosync-quorumtool'];
@@ -29,7 +27,7 @@ describeWith(needs, 'coteried and programs of corosync', function () {
   let cluster: Cluster;
 
   before(async () => {
-    const source = fileURLToPath(new URL('../../clients/qb-client.c', import.meta.url));
+    const source = cSource('qb-client');
     execFileSync('gcc', ['-O1', '-Wall', '-o', qbClient, source, '-lqb']);
     hosts = await Hosts.create([1, 2, 3]);
     cluster = Cluster.create(
@@ -87,13 +85,21 @@ describeWith(needs, 'coteried and programs of corosync', function () {
     try {
       // The tool does not say when it begins to track, so the test changes a key until the tool shows it.
       let value = 0;
-      await until('a change to be seen', PATIENCE, async () => {
-        assert.equal((await map('-s', 'test.key', 'u32', `${++value}`)).code, 0);
-        return /test\.key \(u32\) = \d/.test(seen) ? undefined : seen;
-      });
+      await untilNone(
+        async () => {
+          assert.equal((await map('-s', 'test.key', 'u32', `${++value}`)).code, 0);
+          return /test\.key \(u32\) = \d/.test(seen) ? undefined : seen;
+        },
+        'a change to be seen',
+        PATIENCE,
+      );
       assert.match((await map('-g', 'test.key')).output, new RegExp(`\\(u32\\) = ${value}$`, 'm'));
       await map('-d', 'test.key');
-      await until('the end of the key', PATIENCE, () => (/delete> test\.key/.test(seen) ? undefined : seen));
+      await untilNone(
+        () => (/delete> test\.key/.test(seen) ? undefined : seen),
+        'the end of the key',
+        PATIENCE,
+      );
     } finally {
       tracker.stdin.end('q\n');
       await ended;
@@ -102,10 +108,10 @@ describeWith(needs, 'coteried and programs of corosync', function () {
   });
 
   it('gives programs of libconfdb their objects, and shares those below `cluster`', async () => {
-    const library = fileURLToPath(new URL('../../../packages/engine-confdb/c', import.meta.url));
+    const library = join(ROOT, 'packages/engine-confdb/c');
     const prefix = join(folder, 'prefix');
     execFileSync('make', ['-C', library, `BUILD=${join(folder, 'build')}`, `PREFIX=${prefix}`, 'install']);
-    const source = fileURLToPath(new URL('../../clients/confdb.c', import.meta.url));
+    const source = cSource('confdb');
     const client = join(folder, 'confdb');
     const lib = join(prefix, 'lib');
     const flags = ['-Wall', '-Wextra', '-Werror', '-I', join(prefix, 'include'), '-L', lib];
@@ -122,7 +128,7 @@ describeWith(needs, 'coteried and programs of corosync', function () {
   });
 
   it('lets users of `readers` read with all libraries, and refuses to change anything for them', async () => {
-    const source = fileURLToPath(new URL('../../clients/reader.c', import.meta.url));
+    const source = cSource('reader');
     const reader = join(folder, 'reader');
     const libraries = ['cmap', 'cpg', 'quorum', 'votequorum', 'cfg'].map((name) => `-l${name}`);
     execFileSync('gcc', ['-Wall', '-Wextra', '-Werror', '-o', reader, source, ...libraries]);
@@ -172,14 +178,18 @@ describeWith(needs, 'coteried and programs of corosync', function () {
   });
 
   it('releases everything of ended connections', async () => {
-    await until('the end of earlier connections', PATIENCE, () =>
-      files().length === 2 ? undefined : files().join(),
+    await untilNone(
+      () => (files().length === 2 ? undefined : files().join()),
+      'the end of earlier connections',
+      PATIENCE,
     );
     const before = descriptors();
     assert.equal(await qb('cpg', 'cycle', '300'), '300');
-    await until('the end of all', PATIENCE, () => (files().length === 2 ? undefined : files().join()));
-    await until('the descriptors of before', PATIENCE, () =>
-      descriptors() <= before ? undefined : `${descriptors()} instead of ${before}`,
+    await untilNone(() => (files().length === 2 ? undefined : files().join()), 'the end of all', PATIENCE);
+    await untilNone(
+      () => (descriptors() <= before ? undefined : `${descriptors()} instead of ${before}`),
+      'the descriptors of before',
+      PATIENCE,
     );
   });
 
@@ -190,7 +200,11 @@ describeWith(needs, 'coteried and programs of corosync', function () {
     // More bytes than the ring has, in messages that end at any place of a word.
     for (const size of [20, 21, 1022, 4099, 60_001, 300_003]) {
       client.send(size, 0, 100);
-      await until('all messages', PATIENCE, () => (client.sending ? 'the program still sends' : undefined));
+      await untilNone(
+        () => (client.sending ? 'the program still sends' : undefined),
+        'all messages',
+        PATIENCE,
+      );
     }
     await cluster.quiet();
     cluster.mustBeRight();
@@ -203,12 +217,12 @@ describeWith(needs, 'coteried and programs of corosync', function () {
     const flowControl = () => readFileSync(join(shm, folder, 'qb-request-cpg-header')).readInt32LE(8240);
     const { client } = cluster.node(1);
     const none = () =>
-      until('no flow control', PATIENCE, () => (flowControl() ? 'there is some' : undefined));
+      untilNone(() => (flowControl() ? 'there is some' : undefined), 'no flow control', PATIENCE);
     await none();
     for (const id of [2, 3]) cluster.node(id).pause();
     try {
       client.send(64, 0);
-      await until('flow control', PATIENCE, () => (flowControl() === 2 ? undefined : `${flowControl()}`));
+      await untilNone(() => (flowControl() === 2 ? undefined : `${flowControl()}`), 'flow control', PATIENCE);
     } finally {
       for (const id of [2, 3]) cluster.node(id).resume();
     }
@@ -230,8 +244,10 @@ describeWith(needs, 'coteried and programs of corosync', function () {
         [200_000, 0, 40],
       ] as const) {
         for (const id of [2, 3]) cluster.node(id).client.send(size, interval, count);
-        await until('the others to be done', PATIENCE, () =>
-          [2, 3].some((id) => cluster.node(id).client.sending) ? 'they still send' : undefined,
+        await untilNone(
+          () => ([2, 3].some((id) => cluster.node(id).client.sending) ? 'they still send' : undefined),
+          'the others to be done',
+          PATIENCE,
         );
       }
     } finally {
@@ -250,18 +266,22 @@ describeWith(needs, 'coteried and programs of corosync', function () {
       )
       .replace(/state_dir: .*/, `state_dir: ${join(folder, 'state')}`);
     writeFileSync(own, second);
-    const daemon = fileURLToPath(new URL('../../../packages/core/bin/coteried.js', import.meta.url));
+    const daemon = join(ROOT, 'packages/core/bin/coteried.js');
     const options = ['-f', '-c', own, '--run-dir', join(folder, 'run')];
     const [file, ...args] = cluster.node(1).beside(process.execPath, daemon, ...options);
     const child = spawn(file, args, {
       stdio: ['ignore', 'pipe', 'pipe'],
-      cwd: fileURLToPath(new URL('../../..', import.meta.url)),
+      cwd: ROOT,
     });
     const ended = new Promise((resolve) => child.once('close', resolve));
     let log = '';
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (text: Buffer) => (log += text.toString()));
-    await until('the second daemon', PATIENCE, () => (log.includes('ready for clients') ? undefined : log));
+    await untilNone(
+      () => (log.includes('ready for clients') ? undefined : log),
+      'the second daemon',
+      PATIENCE,
+    );
     child.kill('SIGTERM');
     await ended;
     assert.match(log, /COTERIE_W_QB_NAME_TAKEN/);

@@ -3,12 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { describeWith, file, program, root } from '@coterie/test-support';
+import { cSource, describeWith, file, program, root, untilNone } from '@coterie/test-support';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { following, runBeside, Twins } from '@coterie/test-support/cluster/twins';
 import { documentedErrors, unseen } from './documented-errors.js';
-import type { Cluster } from './cluster.js';
-import { Twins, following, runBeside } from './twins.js';
-import { until } from './until.js';
 
 const PATIENCE = 20_000;
 /** An address without a qnetd, because the suite itself acts as the quorum device. */
@@ -51,7 +49,7 @@ describeWith(needs, 'programs of libcfg, libcmap, libcpg, libquorum and libvoteq
 
   before(async () => {
     for (const [name, libraries] of Object.entries(suites)) {
-      const source = fileURLToPath(new URL(`../../clients/${name}.c`, import.meta.url));
+      const source = cSource(name);
       execFileSync('gcc', ['-O1', '-Wall', '-Wextra', '-o', join(folder, name), source, ...libraries]);
     }
     twins = await Twins.start();
@@ -128,8 +126,10 @@ describeWith(needs, 'programs of libcfg, libcmap, libcpg, libquorum and libvoteq
   it('learn from every call that the daemon has ended', async () => {
     const [theirs, ours] = await twins.each(async (cluster) => {
       const orphan = following(cluster, 3, [join(folder, 'connection-suite'), 'outlive']);
-      await until('its connections', PATIENCE, () =>
-        orphan.text.endsWith('\nconnected\n') ? undefined : orphan.text,
+      await untilNone(
+        () => (orphan.text.endsWith('\nconnected\n') ? undefined : orphan.text),
+        'its connections',
+        PATIENCE,
       );
       await cluster.node(3).kill();
       await orphan.end('go on\n');

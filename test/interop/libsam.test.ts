@@ -3,13 +3,11 @@ import { execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { SamClient } from '@coterie/engine-sam/client';
-import { describeWith, file, program, root } from '@coterie/test-support';
-import { Cluster } from './cluster.js';
+import { cSource, describeWith, file, program, root, untilNone } from '@coterie/test-support';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
 import { documentedSamErrors, unseen } from './documented-errors.js';
-import { Hosts } from './hosts.js';
-import { until } from './until.js';
 
 const PATIENCE = 20_000;
 const needs = [
@@ -28,7 +26,7 @@ describeWith(needs, 'programs of libsam on corosync and on coteried', function (
   const OURS = 2;
 
   before(async () => {
-    const source = fileURLToPath(new URL('../../clients/sam-suite.c', import.meta.url));
+    const source = cSource('sam-suite');
     execFileSync('gcc', ['-O1', '-Wall', '-o', suite, source, '-lsam', '-lcmap']);
     const hosts = await Hosts.create([CORO, OURS]);
     const plan = {
@@ -98,21 +96,31 @@ describeWith(needs, 'programs of libsam on corosync and on coteried', function (
       const restart = run(node, 'quorum-restart');
       const quit = run(node, 'quorum-quit');
       for (const each of [restart, quit]) {
-        await until('the start', PATIENCE, () => (/^1 start 1$/m.test(each.text) ? undefined : each.text));
+        await untilNone(
+          () => (/^1 start 1$/m.test(each.text) ? undefined : each.text),
+          'the start',
+          PATIENCE,
+        );
       }
       if (node === OURS) {
         await using client = await SamClient.connect({ runDir: cluster.node(OURS).runDir });
-        await until('the program in the list', PATIENCE, async () => {
-          const running = (await client.list()).filter(({ state }) => state === 'running');
-          const told = running.map(({ supervisor, recovery }) => `${supervisor} ${recovery}`).join();
-          return told === 'libsam quit' ? undefined : `it has ${told}`;
-        });
+        await untilNone(
+          async () => {
+            const running = (await client.list()).filter(({ state }) => state === 'running');
+            const told = running.map(({ supervisor, recovery }) => `${supervisor} ${recovery}`).join();
+            return told === 'libsam quit' ? undefined : `it has ${told}`;
+          },
+          'the program in the list',
+          PATIENCE,
+        );
       }
       other.pause();
       try {
         await quit.ended;
-        await until('the wait', PATIENCE, () =>
-          /^2 register 1$/m.test(restart.text) ? undefined : restart.text,
+        await untilNone(
+          () => (/^2 register 1$/m.test(restart.text) ? undefined : restart.text),
+          'the wait',
+          PATIENCE,
         );
         assert.doesNotMatch(restart.text, /^2 start/m);
       } finally {

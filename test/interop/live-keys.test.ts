@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeWith, program, root } from '@coterie/test-support';
-import { Background } from './background.js';
-import { Cluster } from './cluster.js';
-import { Hosts } from './hosts.js';
-import { until } from './until.js';
+import { describeWith, program, root, untilNone } from '@coterie/test-support';
+import { Background } from '@coterie/test-support/cluster/background';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
 
 const PATIENCE = 15_000;
 const STRANGER = 3;
@@ -39,7 +38,7 @@ describeWith(needs, 'keys that corosync-cmapctl sets in a running coteried', fun
     Number(new RegExp(`^${key} .*= (\\d+)$`, 'm').exec(await cmapctl('-m', 'stats', 'stats.'))?.[1] ?? 0);
 
   const logs = (pattern: RegExp, read = () => cluster.node(1).log()) =>
-    until('the log', PATIENCE, () => (pattern.test(read()) ? undefined : `it lacks ${pattern}`));
+    untilNone(() => (pattern.test(read()) ? undefined : `it lacks ${pattern}`), 'the log', PATIENCE);
 
   /** What node 1 logs while it forms two rings, and so synchronises one in between. */
   async function logOfNewRings(): Promise<string> {
@@ -85,19 +84,27 @@ describeWith(needs, 'keys that corosync-cmapctl sets in a running coteried', fun
 
   it("change knet's MTU", async () => {
     await set('totem.knet_mtu', 'u32', '900');
-    await until('the MTU', PATIENCE, async () => {
-      const mtu = await counter('stats.knet.node2.link0.mtu');
-      return mtu > 0 && mtu <= 900 ? undefined : `it is ${mtu}`;
-    });
+    await untilNone(
+      async () => {
+        const mtu = await counter('stats.knet.node2.link0.mtu');
+        return mtu > 0 && mtu <= 900 ? undefined : `it is ${mtu}`;
+      },
+      'the MTU',
+      PATIENCE,
+    );
   });
 
   it("switch on knet's compression", async () => {
     await set('totem.knet_compression_model', 'str', 'zlib');
     await set('totem.knet_compression_level', 'i32', '6');
-    await until('compressed packets', PATIENCE, async () => {
-      await cluster.exchange(2000, 5);
-      return (await counter('stats.knet.handle.tx_compressed_packets')) > 0 ? undefined : 'there are none';
-    });
+    await untilNone(
+      async () => {
+        await cluster.exchange(2000, 5);
+        return (await counter('stats.knet.handle.tx_compressed_packets')) > 0 ? undefined : 'there are none';
+      },
+      'compressed packets',
+      PATIENCE,
+    );
   });
 
   it('let packets from unlisted addresses reach knet', async () => {
@@ -105,7 +112,7 @@ describeWith(needs, 'keys that corosync-cmapctl sets in a running coteried', fun
       setInterval(() => s.send('x', 5405, '${hosts.address(1)}'), 50)`;
     const stranger = new Background(hosts.on(STRANGER, process.execPath, '-e', send));
     const counted = (key: string) =>
-      until(key, PATIENCE, async () => ((await counter(key)) >= 20 ? undefined : 'it does not grow'));
+      untilNone(async () => ((await counter(key)) >= 20 ? undefined : 'it does not grow'), key, PATIENCE);
     try {
       await counted('stats.transport.rx_dropped.unlisted');
       assert.ok((await counter('stats.transport.rx_dropped.short')) < 20);
@@ -119,7 +126,7 @@ describeWith(needs, 'keys that corosync-cmapctl sets in a running coteried', fun
   it('write the state dump', async () => {
     const dump = join(cluster.folder, '1', 'state', 'state-dump.json');
     await set('runtime.blackbox.dump_state', 'str', 'yes');
-    await until('the dump', PATIENCE, () => (existsSync(dump) ? undefined : 'it is missing'));
+    await untilNone(() => (existsSync(dump) ? undefined : 'it is missing'), 'the dump', PATIENCE);
     assert.match(await cmapctl('-g', 'runtime.blackbox.dump_state'), /= no/);
   });
 });

@@ -3,12 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { describeWith, file, program, root } from '@coterie/test-support';
-import { Cluster } from './cluster.js';
-import { Hosts } from './hosts.js';
-import { following, runBeside } from './twins.js';
-import { until } from './until.js';
+import { cSource, describeWith, file, program, root, untilNone } from '@coterie/test-support';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
+import { following, runBeside } from '@coterie/test-support/cluster/twins';
 
 const PATIENCE = 30_000;
 const needs = [
@@ -26,7 +24,7 @@ describeWith(needs, 'C programs on corosync and on coteried in one ring', functi
   let cluster: Cluster;
 
   before(async () => {
-    const source = fileURLToPath(new URL('../../clients/cpg-suite.c', import.meta.url));
+    const source = cSource('cpg-suite');
     execFileSync('gcc', ['-O1', '-Wall', '-o', suite, source, '-lcpg']);
     const hosts = await Hosts.create(all);
     const nodes = ['corosync', 'coteried', 'corosync', 'coteried'] as const;
@@ -49,16 +47,21 @@ describeWith(needs, 'C programs on corosync and on coteried in one ring', functi
   };
   /** Waits until all nodes show these numbers. */
   const show = (expected: number, total: number): Promise<void> =>
-    until(`${expected} expected, ${total} votes`, PATIENCE, async () => {
-      for (const node of all) {
-        const text = await tool(node, '-s');
-        const [shownExpected, shownTotal] = ['Expected votes', 'Total votes'].map(
-          (name) => new RegExp(`^${name}: +(\\d+)`, 'm').exec(text)?.[1],
-        );
-        if (shownExpected !== `${expected}` || shownTotal !== `${total}`) return `node ${node} shows ${text}`;
-      }
-      return undefined;
-    });
+    untilNone(
+      async () => {
+        for (const node of all) {
+          const text = await tool(node, '-s');
+          const [shownExpected, shownTotal] = ['Expected votes', 'Total votes'].map(
+            (name) => new RegExp(`^${name}: +(\\d+)`, 'm').exec(text)?.[1],
+          );
+          if (shownExpected !== `${expected}` || shownTotal !== `${total}`)
+            return `node ${node} shows ${text}`;
+        }
+        return undefined;
+      },
+      `${expected} expected, ${total} votes`,
+      PATIENCE,
+    );
 
   it('see votes and expected votes that either kind of node changes', async () => {
     await show(4, 4);
@@ -94,14 +97,16 @@ describeWith(needs, 'C programs on corosync and on coteried in one ring', functi
   it('hear messages that a coteried node sends with safe delivery', async () => {
     const watchers = all.map((node) => following(cluster, node, [suite, 'watch']));
     for (const watcher of watchers)
-      await until('all watchers', PATIENCE, () =>
-        /members( \d\/\w+\/0){4} left/.test(watcher.text) ? undefined : watcher.text,
+      await untilNone(
+        () => (/members( \d\/\w+\/0){4} left/.test(watcher.text) ? undefined : watcher.text),
+        'all watchers',
+        PATIENCE,
       );
     const { code, stdout, stderr } = await runBeside(cluster, 2, [suite, 'safe']);
     assert.equal(code, 0, stdout + stderr);
     for (const watcher of watchers) {
       const heard = () => watcher.text.match(/^deliver suite-watched from 2\/other length 4 /gm)?.length;
-      await until('all messages', PATIENCE, () => (heard() === 100 ? undefined : watcher.text));
+      await untilNone(() => (heard() === 100 ? undefined : watcher.text), 'all messages', PATIENCE);
     }
     await Promise.all(watchers.map((each) => each.end()));
   });
@@ -114,16 +119,19 @@ describeWith(needs, 'C programs on corosync and on coteried in one ring', functi
       const watchers = [1, 2].map((node) => following(cluster, node, [suite, 'watch']));
       const joined = (text: string, process: RegExp) => (process.test(text) ? undefined : text);
       for (const watcher of watchers)
-        await until('both watchers', PATIENCE, () =>
-          joined(watcher.text, /members.* [12]\/\w+\/0 [12]\/\w+\/0 left/),
+        await untilNone(
+          () => joined(watcher.text, /members.* [12]\/\w+\/0 [12]\/\w+\/0 left/),
+          'both watchers',
+          PATIENCE,
         );
       const joiner = following(cluster, dying, [suite, 'join']);
       const came = new RegExp(`joined ${dying}/other/1$`, 'm');
-      for (const watcher of watchers) await until('the newcomer', PATIENCE, () => joined(watcher.text, came));
+      for (const watcher of watchers)
+        await untilNone(() => joined(watcher.text, came), 'the newcomer', PATIENCE);
       await cluster.node(dying).kill();
       const NODE_DOWN = 3;
       const went = new RegExp(`left ${dying}/other/${NODE_DOWN} joined$`, 'm');
-      for (const watcher of watchers) await until('its end', PATIENCE, () => joined(watcher.text, went));
+      for (const watcher of watchers) await untilNone(() => joined(watcher.text, went), 'its end', PATIENCE);
       await Promise.all([joiner, ...watchers].map((each) => each.end()));
       await cluster.start(dying);
       await cluster.agree(all, PATIENCE);

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { describeWith, program, root } from '@coterie/test-support';
-import { Background } from './background.js';
-import { Cluster } from './cluster.js';
-import { Hosts } from './hosts.js';
-import { until } from './until.js';
+import { describeWith, program, root, untilNone } from '@coterie/test-support';
+import { Background } from '@coterie/test-support/cluster/background';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
 
 const PATIENCE = 20_000;
 const needs = [
@@ -44,8 +43,10 @@ describeWith(needs, 'corosync-notifyd on corosync and on coteried', function () 
   /** Waits until both notifiers have written these messages, and no others, since line `from`. */
   const tell = async (from: number, ...wanted: RegExp[]) => {
     for (const id of [CORO, OURS]) {
-      await until(`news of node ${id}`, PATIENCE, () =>
-        told(id).length >= from + wanted.length ? undefined : notifiers.get(id)!.tail,
+      await untilNone(
+        () => (told(id).length >= from + wanted.length ? undefined : notifiers.get(id)!.tail),
+        `news of node ${id}`,
+        PATIENCE,
       );
     }
     // The notifier learns of members and of quorum on different connections, so the order varies.

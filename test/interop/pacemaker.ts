@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Background } from './background.js';
-import type { Cluster } from './cluster.js';
-import { until } from './until.js';
+import { untilNone } from '@coterie/test-support';
+import { Background } from '@coterie/test-support/cluster/background';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
 
 const PATIENCE = 60_000;
 
@@ -50,7 +50,7 @@ export class Pacemaker {
   async fences(id: number, powerOff: () => Promise<void>): Promise<void> {
     const request = join(this.cluster.folder, `fence-node${id}`);
     const tails = () => [...this.running.values()].map(({ tail }) => tail).join('\n');
-    await until(`the fencing of node ${id}`, PATIENCE, () => (existsSync(request) ? undefined : tails()));
+    await untilNone(() => (existsSync(request) ? undefined : tails()), `the fencing of node ${id}`, PATIENCE);
     await powerOff();
     rmSync(request);
   }
@@ -76,21 +76,25 @@ export class Pacemaker {
    */
   async settled(...ids: readonly number[]): Promise<number> {
     let runsOn = 0;
-    await until(`Pacemaker on ${ids.join()}`, PATIENCE, async () => {
-      const views = await Promise.all(ids.map((id) => this.seenBy(id)));
-      const first = views[0]!;
-      runsOn = first.runsOn;
-      const all = views.every(
-        (view) =>
-          view.online === ids.map((id) => `node${id}`).join(' ') &&
-          ids.includes(view.coordinator) &&
-          view.coordinator === first.coordinator &&
-          ids.includes(view.runsOn) &&
-          view.runsOn === runsOn,
-      );
-      const report = () => views.map(({ output }, i) => `${output}\n${this.running.get(ids[i]!)!.tail}`);
-      return all ? undefined : report().join('\n');
-    });
+    await untilNone(
+      async () => {
+        const views = await Promise.all(ids.map((id) => this.seenBy(id)));
+        const first = views[0]!;
+        runsOn = first.runsOn;
+        const all = views.every(
+          (view) =>
+            view.online === ids.map((id) => `node${id}`).join(' ') &&
+            ids.includes(view.coordinator) &&
+            view.coordinator === first.coordinator &&
+            ids.includes(view.runsOn) &&
+            view.runsOn === runsOn,
+        );
+        const report = () => views.map(({ output }, i) => `${output}\n${this.running.get(ids[i]!)!.tail}`);
+        return all ? undefined : report().join('\n');
+      },
+      `Pacemaker on ${ids.join()}`,
+      PATIENCE,
+    );
     return runsOn;
   }
 

@@ -1,11 +1,10 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeWith, file, program, root } from '@coterie/test-support';
-import { Background } from './background.js';
-import { Cluster } from './cluster.js';
-import { Hosts } from './hosts.js';
+import { describeWith, file, program, root, untilNone } from '@coterie/test-support';
+import { Background } from '@coterie/test-support/cluster/background';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
 import { Pacemaker, pacemakerFolders } from './pacemaker.js';
-import { until } from './until.js';
 
 const PATIENCE = 60_000;
 const QNETD = 5;
@@ -53,12 +52,16 @@ describeWith(needs, 'Pacemaker and corosync-qdevice, while the token goes anothe
 
   it('the device gives all nodes its vote', async () => {
     for (const id of all)
-      await until(`the device on node ${id}`, PATIENCE, async () => {
-        const { output } = await cluster.node(id).run('corosync-quorumtool', '-s');
-        const wanted = [/^Total votes: +5$/m, /^Flags: +Quorate Qdevice *$/m];
-        const complaints = () => devices.map(({ tail }) => tail).join('\n');
-        return wanted.every((line) => line.test(output)) ? undefined : `${output}\n${complaints()}`;
-      });
+      await untilNone(
+        async () => {
+          const { output } = await cluster.node(id).run('corosync-quorumtool', '-s');
+          const wanted = [/^Total votes: +5$/m, /^Flags: +Quorate Qdevice *$/m];
+          const complaints = () => devices.map(({ tail }) => tail).join('\n');
+          return wanted.every((line) => line.test(output)) ? undefined : `${output}\n${complaints()}`;
+        },
+        `the device on node ${id}`,
+        PATIENCE,
+      );
   });
 
   it('Pacemaker runs a resource on one node, and on another one when it stops there', async () => {

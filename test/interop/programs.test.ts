@@ -3,14 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describeWith, file, program, root } from '@coterie/test-support';
-import { CLibraries } from '../e2e/c-libraries.js';
-import { compilerCalls, programsIn } from '../e2e/program-page.js';
-import { Background } from './background.js';
-import { Cluster } from './cluster.js';
-import { Hosts } from './hosts.js';
-import { project } from './nodes.js';
-import { until } from './until.js';
+import { describeWith, file, program, root, ROOT, untilNone } from '@coterie/test-support';
+import { CLibraries } from '@coterie/test-support/c/libraries';
+import { Background } from '@coterie/test-support/cluster/background';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
+import { compilerCalls, programsIn } from '@coterie/test-support/manual/program-page';
 
 const PATIENCE = 20_000;
 const NODES = [1, 2];
@@ -37,7 +35,7 @@ describeWith(needs, 'the programs in C of docs/programs.md', function () {
         env: libraries.env,
         stdio: 'inherit',
       });
-    symlinkSync(join(project, 'node_modules'), join(folder, 'node_modules'));
+    symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
     writeFileSync(join(folder, 'forget.mjs'), programsIn('ts').get('forget.ts')!);
     const hosts = await Hosts.create(NODES);
     const nodes = ['coteried', 'coteried'] as const;
@@ -68,8 +66,10 @@ describeWith(needs, 'the programs in C of docs/programs.md', function () {
   const inFolder = (name: string): string => join(folder, name);
 
   async function says(some: Background, line: RegExp): Promise<void> {
-    await until(`${line} from a program`, PATIENCE, () =>
-      line.test(some.output) ? undefined : `it said ${some.tail}`,
+    await untilNone(
+      () => (line.test(some.output) ? undefined : `it said ${some.tail}`),
+      `${line} from a program`,
+      PATIENCE,
     );
   }
 
@@ -101,7 +101,7 @@ describeWith(needs, 'the programs in C of docs/programs.md', function () {
   it('backup refuses a shutdown', async () => {
     const backup = start(1, inFolder('backup'));
     await says(backup, /^the backup runs$/m);
-    const coterie = join(project, 'packages/cli/bin/coterie.js');
+    const coterie = join(ROOT, 'packages/cli/bin/coterie.js');
     const { runDir } = cluster.node(1);
     const { code, output } = await cluster
       .node(1)

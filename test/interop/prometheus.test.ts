@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeWith, program, root } from '@coterie/test-support';
-import { Background } from './background.js';
-import { Cluster } from './cluster.js';
-import { Hosts } from './hosts.js';
-import { project } from './nodes.js';
-import { until } from './until.js';
+import { describeWith, program, root, ROOT, untilNone } from '@coterie/test-support';
+import { Background } from '@coterie/test-support/cluster/background';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
 
 const PATIENCE = 30_000;
 const needs = [
@@ -22,7 +20,7 @@ const PROMETHEUS = 'http://127.0.0.1:9090';
 
 /** The settings of docs/monitoring.md for the dashboards of ha_cluster_exporter, for a single node. */
 function documentedSettings(): string {
-  const page = readFileSync(join(project, 'docs/monitoring.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/monitoring.md'), 'utf8');
   const [, yaml = ''] =
     /^## Dashboards of ha_cluster_exporter\n[^]*?^```yaml\n([^]*?)^```$/m.exec(page) ?? [];
   const single = yaml.replace(/\['node-1:(\d+)'.*\]/g, "['127.0.0.1:$1']");
@@ -80,10 +78,14 @@ describeWith(needs, 'Prometheus with a corosync and a coteried that have the sec
     const found: string[][] = [];
     for (const id of [CORO, COTERIE]) {
       const exporter = start(id, 'ha_cluster_exporter', '--web.listen-address=127.0.0.1:9664');
-      await until(`metrics of node ${id}`, PATIENCE, async () => {
-        found[id] = ofCorosync(await get(id, `${EXPORTER}/metrics`));
-        return found[id].length > 0 ? undefined : exporter.tail;
-      });
+      await untilNone(
+        async () => {
+          found[id] = ofCorosync(await get(id, `${EXPORTER}/metrics`));
+          return found[id].length > 0 ? undefined : exporter.tail;
+        },
+        `metrics of node ${id}`,
+        PATIENCE,
+      );
     }
     assert.equal(found[CORO]!.length, 7, found[CORO]!.join('\n'));
     const elsewhere = found[CORO]!.map((line) =>
@@ -108,17 +110,21 @@ describeWith(needs, 'Prometheus with a corosync and a coteried that have the sec
       return Object.fromEntries(data.result.map(({ metric, value }) => [metric.job, value[1]]));
     };
     const becomes = (expression: string, value: string) =>
-      until(expression, PATIENCE, async () => {
-        const values = await query(expression);
-        return JSON.stringify(values) === JSON.stringify({ 'my-cluster': value })
-          ? undefined
-          : JSON.stringify(values);
-      });
+      untilNone(
+        async () => {
+          const values = await query(expression);
+          return JSON.stringify(values) === JSON.stringify({ 'my-cluster': value })
+            ? undefined
+            : JSON.stringify(values);
+        },
+        expression,
+        PATIENCE,
+      );
 
     before(() => {
       const folder = join(cluster.folder, `${COTERIE}`);
       const config = join(folder, 'prometheus.yml');
-      const alerts = join(project, 'packages/metrics/share/prometheus/alerts.yml');
+      const alerts = join(ROOT, 'packages/metrics/share/prometheus/alerts.yml');
       const global = `global: { scrape_interval: 1s, scrape_timeout: 1s }\nrule_files: ['${alerts}']\n`;
       writeFileSync(config, global + documentedSettings());
       const data = join(folder, 'prometheus');

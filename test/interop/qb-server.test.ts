@@ -3,15 +3,14 @@ import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { ClientRouter, Connection, Logger } from '@coterie/sdk';
-import { describeWith, file, program } from '@coterie/test-support';
+import { cSource, describeWith, file, program, ROOT_URL } from '@coterie/test-support';
 import type * as addon from '../../packages/ipc-qb/dist/addon.js';
 import type * as server from '../../packages/ipc-qb/dist/server.js';
 
 /** Imports a module that the package does not export. */
 const inside = (name: string): Promise<unknown> =>
-  import(new URL(`../../../packages/ipc-qb/dist/${name}.js`, import.meta.url).href);
+  import(new URL(`packages/ipc-qb/dist/${name}.js`, ROOT_URL).href);
 const { loadAddon } = (await inside('addon')) as typeof addon;
 const { QbServer } = (await inside('server')) as typeof server;
 
@@ -59,7 +58,7 @@ describeWith(needs, 'the server of ipc-qb', function () {
   const programs: ChildProcess[] = [];
 
   before(() => {
-    const source = fileURLToPath(new URL('../../clients/qb-limits.c', import.meta.url));
+    const source = cSource('qb-limits');
     execFileSync('gcc', ['-O1', '-Wall', '-o', client, source, '-lcpg', '-lcmap', '-lqb']);
   });
 

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeWith, program, root } from '@coterie/test-support';
-import { coterie } from '../e2e/cli.js';
-import { Background } from './background.js';
-import { Cluster } from './cluster.js';
-import { Hosts } from './hosts.js';
-import { until } from './until.js';
+import { describeWith, program, root, untilNone } from '@coterie/test-support';
+import { Background } from '@coterie/test-support/cluster/background';
+import { coterie } from '@coterie/test-support/cluster/cli';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
 
 /** Milliseconds. A node waits 30 s for the device while its ring forms. */
 const PATIENCE = 45_000;
@@ -64,13 +63,17 @@ describeWith(needs, 'two coteried with corosync-qdevice', function () {
 
   /** Waits until a node is quorate or not, with this number of votes, in a ring of these nodes. */
   const becomes = async (id: number, quorate: boolean, votes: number, members: readonly number[]) => {
-    await until(`quorum of node ${id}`, PATIENCE, async () => {
-      const { quorum } = cluster.node(id).client;
-      const { output } = await cluster.node(id).run('corosync-quorumtool', '-s');
-      const total = Number(/^Total votes: +(\d+)$/m.exec(output)?.[1]);
-      const wanted = quorum?.members.join() === members.join() && quorum.quorate === quorate;
-      return wanted && total === votes ? undefined : `${output}\n${complaints()}`;
-    });
+    await untilNone(
+      async () => {
+        const { quorum } = cluster.node(id).client;
+        const { output } = await cluster.node(id).run('corosync-quorumtool', '-s');
+        const total = Number(/^Total votes: +(\d+)$/m.exec(output)?.[1]);
+        const wanted = quorum?.members.join() === members.join() && quorum.quorate === quorate;
+        return wanted && total === votes ? undefined : `${output}\n${complaints()}`;
+      },
+      `quorum of node ${id}`,
+      PATIENCE,
+    );
   };
 
   /** Whether the node has been quorate without the other one. */
@@ -83,17 +86,25 @@ describeWith(needs, 'two coteried with corosync-qdevice', function () {
     for (const id of [1, 2]) await becomes(id, true, 3, [1, 2]);
     // Node 2 learns of the device of node 1 in a separate message.
     const wanted = [/^Flags: +Quorate Qdevice *$/m, /^ +1 +1 +A,V,NMW node1$/m, /^ +0 +1 +Qdevice$/m];
-    await until('the device on node 2', PATIENCE, async () => {
-      const { output } = await cluster.node(2).run('corosync-quorumtool', '-s');
-      return wanted.every((line) => line.test(output)) ? undefined : output;
-    });
+    await untilNone(
+      async () => {
+        const { output } = await cluster.node(2).run('corosync-quorumtool', '-s');
+        return wanted.every((line) => line.test(output)) ? undefined : output;
+      },
+      'the device on node 2',
+      PATIENCE,
+    );
   });
 
   const says = (id: number, pattern: RegExp) =>
-    until(`the status of node ${id}`, PATIENCE, async () => {
-      const { output } = await coterie(cluster.node(id), 'status');
-      return pattern.test(output) ? undefined : output;
-    });
+    untilNone(
+      async () => {
+        const { output } = await coterie(cluster.node(id), 'status');
+        return pattern.test(output) ? undefined : output;
+      },
+      `the status of node ${id}`,
+      PATIENCE,
+    );
   const WELL = /^All is well[^]*survives 1 more node failure/;
 
   it('warn in their status and their metrics while corosync-qnetd is dead', async () => {
@@ -144,10 +155,14 @@ describeWith(needs, 'two coteried with corosync-qdevice', function () {
     await cluster.start(1);
     await cluster.agree([1, 2], PATIENCE);
     startDevice(1);
-    await until('the device of node 1', PATIENCE, async () => {
-      const { output } = await cluster.node(2).run('corosync-quorumtool', '-s');
-      return /^ +1 +1 +A,V,NMW node1$/m.test(output) ? undefined : output;
-    });
+    await untilNone(
+      async () => {
+        const { output } = await cluster.node(2).run('corosync-quorumtool', '-s');
+        return /^ +1 +1 +A,V,NMW node1$/m.test(output) ? undefined : output;
+      },
+      'the device of node 1',
+      PATIENCE,
+    );
     const timeouts = () =>
       cluster.node(2).run('corosync-cmapctl', '-m', 'stats', 'stats.srp.consensus_timeouts');
     const before = await timeouts();

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith, program, root } from '@coterie/test-support';
-import { Cluster } from './cluster.js';
-import { Hosts } from './hosts.js';
-import { newKey, writeKey } from './keys.js';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
+import { newKey, writeKey } from '@coterie/test-support/cluster/keys';
 import { stockFiles } from './stock-files.js';
 
 const PATIENCE = 90_000;

@@ -1,7 +1,8 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { now } from '@coterie/test-support';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import type { Scenario } from '@coterie/test-support/cluster/scenarios';
 import { Prng } from '@coterie/testkit/simulation';
-import type { Cluster } from './cluster.js';
-import type { Scenario } from './scenarios.js';
-import { delay, now } from './until.js';
 
 /** Milliseconds to wait for a common ring after all faults, in addition to the failover. */
 const PATIENCE = 60_000;

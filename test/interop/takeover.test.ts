@@ -1,15 +1,12 @@
 import assert from 'node:assert/strict';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { describeWith, file, isAlive, program, root } from '@coterie/test-support';
-import { Cluster, type Kind } from './cluster.js';
-import { Hosts } from './hosts.js';
-import { newKey, writeKey } from './keys.js';
-import { project } from './nodes.js';
+import { describeWith, file, isAlive, program, root, ROOT, untilNone } from '@coterie/test-support';
+import { Cluster, type Kind } from '@coterie/test-support/cluster/cluster';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
+import { newKey, writeKey } from '@coterie/test-support/cluster/keys';
 import { Pacemaker, pacemakerFolders } from './pacemaker.js';
 import { stockFiles } from './stock-files.js';
-import { until } from './until.js';
 
 const PATIENCE = 60_000;
 const NODES = [1, 2] as const;
@@ -42,7 +39,7 @@ describeWith(needs, 'coteried takes the place of corosync under Pacemaker', func
       const folder = join(cluster.folder, `${id}`);
       writeKey(join(folder, 'etc'), key);
       writeFileSync(join(folder, 'corosync.conf'), text);
-      const agent = fileURLToPath(new URL('../../interop/sleeper.sh', import.meta.url));
+      const agent = join(ROOT, 'test/interop/sleeper.sh');
       copyFileSync(agent, join(folder, 'agents', 'sleeper'));
     }
     pacemaker = new Pacemaker(cluster, { name: 'sleeper', agent: 'sleeper' });
@@ -71,12 +68,16 @@ describeWith(needs, 'coteried takes the place of corosync under Pacemaker', func
 
   /** Waits for the words that tell an administrator to go on with the next node. */
   const isWell = (id: number) =>
-    until('a status without problems', PATIENCE, async () => {
-      const node = cluster.node(id);
-      const command = join(project, 'packages/cli/bin/coterie.js');
-      const { output } = await node.run(process.execPath, command, 'status', '--run-dir', node.runDir);
-      return output.startsWith('All is well.\n') ? undefined : output;
-    });
+    untilNone(
+      async () => {
+        const node = cluster.node(id);
+        const command = join(ROOT, 'packages/cli/bin/coterie.js');
+        const { output } = await node.run(process.execPath, command, 'status', '--run-dir', node.runDir);
+        return output.startsWith('All is well.\n') ? undefined : output;
+      },
+      'a status without problems',
+      PATIENCE,
+    );
 
   /** Waits until Pacemaker has nothing left to do. */
   const rest = () => pacemaker.tool(1, 'crm_resource', '--wait', '--timeout=60');

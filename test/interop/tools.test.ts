@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeWith, program, root } from '@coterie/test-support';
-import { SameTools, comparable, known } from './same-tools.js';
-import { Twins, following, runBeside } from './twins.js';
-import { until } from './until.js';
+import { describeWith, program, root, untilNone } from '@coterie/test-support';
+import { comparable, known, SameTools } from '@coterie/test-support/cluster/same-tools';
+import { following, runBeside, Twins } from '@coterie/test-support/cluster/twins';
 
 const PATIENCE = 20_000;
 /** A value that no counter of an idle daemon reaches within a second. */
@@ -71,8 +70,10 @@ describeWith(needs, 'tools of corosync on clusters of corosync and of coteried',
         const monitor = following(cluster, 1, ['stdbuf', '-oL', 'corosync-quorumtool', '-m']);
         try {
           // An empty line ends the tool.
-          await until('the list of nodes', PATIENCE, () =>
-            /^ +3 +1 .*\n\n/m.test(monitor.text) ? undefined : monitor.text,
+          await untilNone(
+            () => (/^ +3 +1 .*\n\n/m.test(monitor.text) ? undefined : monitor.text),
+            'the list of nodes',
+            PATIENCE,
           );
         } finally {
           await monitor.end();
@@ -154,15 +155,23 @@ describeWith(needs, 'tools of corosync on clusters of corosync and of coteried',
           const run = (...args: string[]) =>
             runBeside(cluster, 1, ['corosync-cmapctl', '-m', 'stats', ...args]);
           const count = async () => Number((await run('-g', key!)).stdout.split(' = ')[1]);
-          await until(`${key} to count`, PATIENCE, async () => {
-            const now = await count();
-            return now >= SOME ? undefined : `${now}`;
-          });
+          await untilNone(
+            async () => {
+              const now = await count();
+              return now >= SOME ? undefined : `${now}`;
+            },
+            `${key} to count`,
+            PATIENCE,
+          );
           assert.equal((await run(...option!.split(' '))).code, 0);
-          await until(`${key} to begin anew`, PATIENCE, async () => {
-            const now = await count();
-            return now < SOME ? undefined : `${now}`;
-          });
+          await untilNone(
+            async () => {
+              const now = await count();
+              return now < SOME ? undefined : `${now}`;
+            },
+            `${key} to begin anew`,
+            PATIENCE,
+          );
         });
       });
     }
@@ -186,10 +195,14 @@ describeWith(needs, 'tools of corosync on clusters of corosync and of coteried',
           try {
             // The tool does not say when it begins to track, so the test changes a key until the tool shows it.
             let ticks = 0;
-            await until('a change', PATIENCE, async () => {
-              await map(`-s t.key u64 ${++ticks}`);
-              return tracker.text.includes('t.key') ? undefined : tracker.text;
-            });
+            await untilNone(
+              async () => {
+                await map(`-s t.key u64 ${++ticks}`);
+                return tracker.text.includes('t.key') ? undefined : tracker.text;
+              },
+              'a change',
+              PATIENCE,
+            );
             for (const change of [
               '-s t.key str a',
               '-s t.key str a',
@@ -199,8 +212,10 @@ describeWith(needs, 'tools of corosync on clusters of corosync and of coteried',
             ])
               await map(change);
             await map('-d t.key');
-            await until('the last change', PATIENCE, () =>
-              /delete> t\.key /.test(tracker.text) ? undefined : tracker.text,
+            await untilNone(
+              () => (/delete> t\.key /.test(tracker.text) ? undefined : tracker.text),
+              'the last change',
+              PATIENCE,
             );
           } finally {
             await tracker.end('q\n');
@@ -217,8 +232,10 @@ describeWith(needs, 'tools of corosync on clusters of corosync and of coteried',
   describe('corosync-cfgtool, which ends daemons', () => {
     const comeBack = async (id: number): Promise<void> => {
       await twins.each(async (cluster) => {
-        await until(`the end of node ${id}`, PATIENCE, () =>
-          cluster.node(id).running ? 'it runs' : undefined,
+        await untilNone(
+          () => (cluster.node(id).running ? 'it runs' : undefined),
+          `the end of node ${id}`,
+          PATIENCE,
         );
         cluster.node(id).crash = undefined;
         await cluster.start(id);

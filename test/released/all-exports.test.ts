@@ -3,9 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { errors } from '@coterie/sdk';
-import { Workshop } from '../author/workshop.js';
+import { ROOT } from '@coterie/test-support';
+import { readPin, releases } from '@coterie/test-support/projects/releases';
+import { Workshop } from '@coterie/test-support/projects/workshop';
 import { entryPoints, names, type Exports } from './pinning/exports.js';
-import { readPin, releases, ROOT } from './releases.js';
 
 /** The table as release 8205474 had it. */
 const SDK_ERRORS = `

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { ROOT_URL } from '@coterie/test-support';
 
 /** What version 0.1.0 exported, by entry. Never remove a name: plugins and programs import it. */
 const released: Readonly<Record<string, string>> = {
@@ -67,7 +68,7 @@ describe('A released entry exports what it exported', () => {
 });
 
 function exportsOf(entry: string): ReadonlySet<string> {
-  const page = new URL(`../../../docs/api/${entry.split('/')[1]}.md`, import.meta.url);
+  const page = new URL(`docs/api/${entry.split('/')[1]}.md`, ROOT_URL);
   const [, text = ''] = readFileSync(page, 'utf8').split(`\n## ${entry}\n`);
   // Below that line are types that nobody can import.
   const [own = ''] = text.split(/^(?:## |Not exported)/m);

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
+import { ROOT } from '@coterie/test-support';
 import { QuorumProgram, cluster, pluginIn, type SimulatedCluster } from '@coterie/testkit';
 
-const SAM = fileURLToPath(new URL('../../../packages/engine-sam', import.meta.url));
+const SAM = join(ROOT, 'packages/engine-sam');
 const NAME = 'web';
 
 /** The section of the program `web` as version 0.1.0 has written it down: with the defaults of that version, in its order. */

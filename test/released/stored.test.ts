@@ -7,14 +7,14 @@ import { join as joinCluster, type Member } from '@coterie/member';
 import * as define from '@coterie/sdk/define';
 import { readHistory } from '@coterie/sdk/history';
 import { restore } from '@coterie/store-leveldb';
-import { freeUdpPort, temporaryFolder, until } from '@coterie/test-support';
+import { freeUdpPort, ROOT, temporaryFolder, until } from '@coterie/test-support';
+import { pinsOf, readPin, releases } from '@coterie/test-support/projects/releases';
 import { QuorumProgram, cluster } from '@coterie/testkit';
 import { readArchive, writeFolder, type Files } from './pinning/archive.js';
 import { Build, FEATURES } from './pinning/build.js';
 import * as pinned from './pinning/engines.js';
 import { formatsOf, type Formats } from './pinning/formats.js';
 import type { Stored } from './pinning/pin.js';
-import { pinsOf, readPin, releases, ROOT } from './releases.js';
 
 /** Only a failure waits this long. */
 const PATIENCE = 120_000;

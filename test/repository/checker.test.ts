@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { check, type Log } from './checker.js';
-import { readLine } from './lines.js';
+import { check, type Log } from '@coterie/test-support/cluster/checker';
+import { readLine } from '@coterie/test-support/cluster/lines';
 
 /** Two clients join, exchange a message each, and stay together when node 3 leaves them. */
 const one = `

@@ -3,8 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { describeWith, file, program } from '@coterie/test-support';
-import { root } from './sources.js';
+import { describeWith, file, program, ROOT } from '@coterie/test-support';
 
 const INCLUDE = 'packages/c-client/include';
 const CONFDB = 'packages/engine-confdb/c/include';
@@ -39,8 +38,8 @@ function linked(suite: string): string[] {
   const folder = mkdtempSync(join(tmpdir(), 'coterie-symbols-'));
   try {
     const object = join(folder, 'suite.o');
-    execFileSync('gcc', ['-c', `-I${INCLUDE}`, `-I${CONFDB}`, '-o', object, `test/clients/${suite}`], {
-      cwd: root,
+    execFileSync('gcc', ['-c', `-I${INCLUDE}`, `-I${CONFDB}`, '-o', object, `test/support/c/${suite}`], {
+      cwd: ROOT,
     });
     const symbols = execFileSync('nm', ['--undefined-only', '--portability', object], { encoding: 'utf8' });
     return symbols.split('\n').map((line) => line.split(' ')[0]!);
@@ -51,11 +50,11 @@ function linked(suite: string): string[] {
 
 describeWith(
   [program('gcc'), program('nm'), ...suites.map(([, header]) => file(header))],
-  'The programs of test/clients',
+  'The programs of test/support/c',
   () => {
     for (const [suite, header, prefix] of [...own, ...suites]) {
       it(`link every function of ${header}`, () => {
-        const functions = declared(readFileSync(resolve(root, header), 'utf8'), prefix);
+        const functions = declared(readFileSync(resolve(ROOT, header), 'utf8'), prefix);
         assert.ok(functions.length >= 10, functions.join());
         const symbols = linked(suite);
         assert.deepEqual(

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { files, text } from './sources.js';
+import { files, text } from '@coterie/test-support/sources';
 
 describe('the sources of the product', () => {
   it('make folders with makeFolder of the SDK, because a recursive mkdir of Node.js can spin', () => {

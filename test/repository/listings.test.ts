@@ -3,10 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { ROOT } from '@coterie/test-support';
+import { guide, type Listing, listings } from '@coterie/test-support/manual/manual';
+import { ManualProject, projectFiles } from '@coterie/test-support/manual/manual-project';
+import { text } from '@coterie/test-support/sources';
 import { Config, Parser, settings, type Interfaces } from '@oclif/core';
-import { ManualProject, projectFiles } from './manual-project.js';
-import { guide, listings, type Listing } from './manual.js';
-import { root, text } from './sources.js';
 
 /** What a section of corosync.conf needs around it. */
 const TWO_NODES = `totem {\nversion: 2\ncluster_name: manual\ncrypto_cipher: none\ncrypto_hash: none\n}\nnodelist {
@@ -26,7 +27,7 @@ describe('The listings of the manual', function () {
   before(async () => {
     project = new ManualProject();
     settings.enableAutoTranspile = false;
-    const module = (await import(pathToFileURL(join(root, 'packages/cli/dist/discovery.js')).href)) as {
+    const module = (await import(pathToFileURL(join(ROOT, 'packages/cli/dist/discovery.js')).href)) as {
       discovery(args: readonly string[]): Promise<Interfaces.Options>;
     };
     cli = await Config.load(await module.discovery([]));
@@ -108,7 +109,7 @@ describe('The listings of the manual', function () {
           .join(''),
     );
     assert.equal(
-      project.coterie('config', 'check', 'corosync.conf', '--node', '1', '--project', root),
+      project.coterie('config', 'check', 'corosync.conf', '--node', '1', '--project', ROOT),
       'corosync.conf: no problems\n',
     );
   });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { files, text } from './sources.js';
+import { files, text } from '@coterie/test-support/sources';
 
 /** What corosync and the first release have fixed by name. */
 const FROZEN = 'packages/config/src/compatibility.ts';

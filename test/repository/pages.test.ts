@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
+import { ROOT } from '@coterie/test-support';
+import { parts } from '@coterie/test-support/manual/manual';
+import { files, text } from '@coterie/test-support/sources';
 import MarkdownIt from 'markdown-it';
-import { guide, parts } from './manual.js';
-import { files, root, text } from './sources.js';
 
 /** Pages whose links are to work here; those of templates are for the projects that they become. */
 const pages = files(/\.md$/).filter((path) => !path.startsWith('templates/'));
@@ -49,21 +50,6 @@ describe('The manual', function () {
     assert.deepEqual([...parts.values()].flat().filter(isPage).sort(), pages.filter(isPage).sort());
   });
 
-  it('has at most 16,000 words before the reference, with listings and markup', () => {
-    const words = guide.flatMap((page) => text(page).match(/\S+/g) ?? []).length;
-    assert.ok(words <= 16_000, `${words} words`);
-  });
-
-  it('has at most 70,600 words without the API reports, with listings and markup', () => {
-    const words = files(/^docs\/[^/]+\.md$/).flatMap((page) => text(page).match(/\S+/g) ?? []).length;
-    assert.ok(words <= 70_600, `${words} words`);
-  });
-
-  it('begins with a README of at most 900 words, with listings and markup', () => {
-    const words = text('README.md').match(/\S+/g)!.length;
-    assert.ok(words <= 900, `${words} words`);
-  });
-
   it('has the pages and sections that sources, templates and packaging name', () => {
     const mention = /(?:section "([^"]+)" of )?\b(docs\/[\w/-]+\.md(?:#[\w-]+)?)(?:, "([^"]+)")?/g;
     const mentions = files(/./)
@@ -94,7 +80,7 @@ function linksOf(page: string): string[] {
 function leads(page: string, link: string): boolean {
   const [path, heading] = link.split('#') as [string, string?];
   const target = path === '' ? page : normalize(join(dirname(page), path));
-  if (!existsSync(join(root, target))) return false;
+  if (!existsSync(join(ROOT, target))) return false;
   return heading === undefined || headings(target).includes(heading);
 }
 

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { root } from './sources.js';
+import { ROOT } from '@coterie/test-support';
 
 describe('The build', () => {
   let folder: string;
@@ -11,7 +11,7 @@ describe('The build', () => {
   after(() => rmSync(folder, { recursive: true }));
 
   it('removes the output of deleted sources, and nothing else', async () => {
-    const { prune } = (await import(pathToFileURL(join(root, 'scripts/build/prune.mjs')).href)) as {
+    const { prune } = (await import(pathToFileURL(join(ROOT, 'scripts/build/prune.mjs')).href)) as {
       prune(output: string): void;
     };
     const compiled = (name: string) => ['.d.ts', '.d.ts.map', '.js', '.js.map'].map((end) => name + end);

@@ -3,8 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeWith, program, temporaryFolder, until } from '@coterie/test-support';
-import { root } from './sources.js';
+import { describeWith, program, ROOT, temporaryFolder, until } from '@coterie/test-support';
 
 /** Seed 2 fails. With $HANG, seed 4 runs until it is interrupted. */
 const CAMPAIGN = `
@@ -112,12 +111,12 @@ describeWith([program('git')], 'An interrupted run', () => {
     it(`of tests keeps the complete files and the real failures after ${signal}`, async () => {
       const reporter = [
         '-R',
-        join(root, 'scripts/test/reporter.mjs'),
+        join(ROOT, 'scripts/test/reporter.mjs'),
         '-O',
         'account=account,progress=progress',
       ];
       await run(signal, [
-        join(root, 'node_modules/mocha/bin/mocha.js'),
+        join(ROOT, 'node_modules/mocha/bin/mocha.js'),
         '-t',
         '0',
         ...reporter,

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { root } from './sources.js';
+import { ROOT } from '@coterie/test-support';
 
 /** A line of code in a folder of the project, and the rule that it breaks; undefined: none. */
 type Case = readonly [folder: string, source: string, rule?: string];
@@ -104,6 +104,12 @@ const cases: readonly Case[] = [
   ['examples/shop/src', "import '@coterie/engine-cpg/client';"],
   ['packages/core/src/adapters', "import 'node:fs';"],
   ['packages/core/src/adapters', "import '@coterie/platform';"],
+  ['test/e2e', "import '../interop/a.js';", imports],
+  ['test/e2e', "export type { A } from '../support/a.js';", imports],
+  ['test/e2e/author', "import '../../faults/a.js';", imports],
+  ['test/support/cluster', "import '../../e2e/a.js';", imports],
+  ['test/survival/processes', "import '../simulation/a.js';"],
+  ['test/simulation/service', "import '../../survival/a.js';", imports],
   ['test/interop', 'export const deadline = Date.now() + 1000;', 'eslint(no-restricted-properties)'],
   ['packages/contract/src', 'const work = async () => {}; work();', 'typescript(no-floating-promises)'],
   ['packages/contract/src', 'export const ids = [10, 9].sort();', 'typescript(require-array-sort-compare)'],
@@ -125,10 +131,11 @@ describe('Lint', function () {
 
   before(() => {
     folder = mkdtempSync(join(tmpdir(), 'coterie-lint-'));
-    cpSync(join(root, 'lint.config.js'), join(folder, 'lint.config.js'));
-    symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-    for (const name of readdirSync(join(root, 'packages')))
+    cpSync(join(ROOT, 'lint.config.js'), join(folder, 'lint.config.js'));
+    symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+    for (const name of readdirSync(join(ROOT, 'packages')))
       mkdirSync(join(folder, 'packages', name, 'src'), { recursive: true });
+    mkdirSync(join(folder, 'test/faults'), { recursive: true });
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
     const compilerOptions = { strict: true, module: 'nodenext', types: ['node'] };
     writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
@@ -141,12 +148,12 @@ describe('Lint', function () {
       const write = (file: string, other: string) =>
         writeFileSync(
           join(folder, 'packages', name, 'src', `${file}.ts`),
-          `${form} { ${other} } from './${other}.js';\nexport class ${file} { other?: ${other}; }\n`,
+          `${form} { ${other} } from '../house/${other}.js';\nexport class ${file} { other?: ${other}; }\n`,
         );
       write('Hen', 'Egg');
       write('Egg', 'Hen');
     }
-    const program = join(root, 'node_modules/oxlint/bin/oxlint');
+    const program = join(ROOT, 'node_modules/oxlint/bin/oxlint');
     const args = [program, '-c', 'lint.config.js', '--format', 'json'];
     const { stdout } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
     const { diagnostics } = JSON.parse(stdout) as { diagnostics: { code: string; filename: string }[] };

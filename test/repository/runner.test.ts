@@ -4,14 +4,14 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { root } from './sources.js';
+import { ROOT } from '@coterie/test-support';
 
 interface Selection {
   readonly path: string;
   readonly titles?: readonly string[];
 }
 
-const load = (path: string): Promise<unknown> => import(pathToFileURL(join(root, path)).href);
+const load = (path: string): Promise<unknown> => import(pathToFileURL(join(ROOT, path)).href);
 const { TIERS } = (await load('scripts/test/suites.mjs')) as { TIERS: { all: readonly string[] } };
 const { plan, compiledOf, sourceOf } = (await load('scripts/test/plan.mjs')) as {
   plan(targets: readonly string[], fixed?: readonly Selection[]): { suite: string; files: Selection[] }[];
@@ -73,7 +73,7 @@ describe('The test runner', () => {
         process.execPath,
         ['node_modules/mocha/bin/mocha.js', ...options, file],
         {
-          cwd: root,
+          cwd: ROOT,
           env: { ...process.env, TEST_SELECTION },
           encoding: 'utf8',
         },

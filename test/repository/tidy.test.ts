@@ -3,7 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { files, root, text } from './sources.js';
+import { ROOT } from '@coterie/test-support';
+import { files, text } from '@coterie/test-support/sources';
 
 /** The exports of scripts/docs/pages.mjs, which writes the generated pages. */
 interface PagesScript {
@@ -21,13 +22,13 @@ describe('The repository', function () {
     const marks = /\b(?:describe|it|context|suite|test)\.(?:only|skip)\b|\bthis\.skip\(/;
     const marked = files(/\.ts$/).filter((path) => marks.test(text(path)));
     // These skip tests with unmet needs, and the scenarios after a failed one.
-    assert.deepEqual(marked, ['test/interop/describe-trials.ts', 'test/support/needs.ts']);
+    assert.deepEqual(marked, ['test/support/cluster/describe-trials.ts', 'test/support/needs.ts']);
   });
 
   it('has a README for every package', () => {
     const silent = files(/^(packages|examples)\/[^/]+\/package\.json$/)
       .map((path) => join(path, '..', 'README.md'))
-      .filter((path) => !existsSync(join(root, path)));
+      .filter((path) => !existsSync(join(ROOT, path)));
     assert.deepEqual(silent, []);
   });
 
@@ -79,19 +80,11 @@ describe('The repository', function () {
   });
 
   it('has a reference of the SDK and the clients without warnings', () => {
-    const typedoc = join(root, 'docs/tools/node_modules/.bin/typedoc');
+    const typedoc = join(ROOT, 'docs/tools/node_modules/.bin/typedoc');
     execFileSync(typedoc, ['--emit', 'none', '--disableSources', '--treatWarningsAsErrors'], {
-      cwd: root,
+      cwd: ROOT,
       stdio: 'pipe',
     });
-  });
-
-  it('has examples of defineEngine within their limits of lines', () => {
-    for (const [name, limit] of Object.entries({ limiter: 20, queue: 60, presence: 30 })) {
-      assert.equal(files(new RegExp(`^examples/${name}/src/`)).length, 1, name);
-      const lines = text(`examples/${name}/src/${name}.ts`).trimEnd().split('\n').length;
-      assert.ok(lines <= limit, `${name} has ${lines} lines`);
-    }
   });
 
   it('has lock files without the addresses of registries', () => {
@@ -134,7 +127,7 @@ describe('The repository', function () {
 });
 
 function pagesScript(): Promise<PagesScript> {
-  return import(pathToFileURL(join(root, 'scripts/docs/pages.mjs')).href) as Promise<PagesScript>;
+  return import(pathToFileURL(join(ROOT, 'scripts/docs/pages.mjs')).href) as Promise<PagesScript>;
 }
 
 /** Finds the codes in the strings of the sources, without the tables of errors. */

@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
-import { until as untilTrue } from '@coterie/test-support';
-import { hasEnded } from './thread-states.js';
-import { until } from './until.js';
+import { until as untilTrue, untilNone } from '@coterie/test-support';
+import { hasEnded } from '@coterie/test-support/cluster/thread-states';
 
 const PATIENCE = 100;
 
@@ -22,7 +21,7 @@ function endsDuringStall(): () => boolean {
 describe('a wait of a test process that was held up', () => {
   it('looks again after reading what has happened meanwhile', async () => {
     const ended = endsDuringStall();
-    await until('the end', PATIENCE, () => (ended() ? undefined : 'it runs'));
+    await untilNone(() => (ended() ? undefined : 'it runs'), 'the end', PATIENCE);
     await untilTrue(endsDuringStall(), 'the end', PATIENCE);
   });
 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ManualProject } from '../house/manual-project.js';
-import { root } from '../house/sources.js';
+import { ROOT } from '@coterie/test-support';
+import { ManualProject } from '@coterie/test-support/manual/manual-project';
 
 describe('The project of the manual', function () {
   this.timeout(600_000);
@@ -18,7 +18,7 @@ describe('The project of the manual', function () {
 
   it('has recipes that do what their page says', () => {
     project.compile();
-    copyFileSync(join(root, 'test/simulation/manual-recipes.mjs'), project.path('recipes.mjs'));
+    copyFileSync(join(ROOT, 'test/simulation/manual-recipes.mjs'), project.path('recipes.mjs'));
     assert.equal(passes('recipes.mjs'), 6);
   });
 

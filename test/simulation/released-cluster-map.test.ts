@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { MapRequest, Set as SetKey } from '@coterie/engine-confdb/messages';
 import { CsError, ValueType, type NodeId, type Plugin } from '@coterie/sdk';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import { Prng, cluster, type ClusterOptions } from '@coterie/testkit';
-import { releasedProject } from '../faults/replicas/released.js';
 
 const SETUPS: Record<string, ClusterOptions & { nodes: NodeId[] }> = {
   'three nodes': { nodes: [1, 2, 3] },

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
+import { ROOT } from '@coterie/test-support';
 
-const at = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
+const at = (path: string): string => join(ROOT, `${path}`);
 
 describe('A representative that cannot send', () => {
   it('loses quorum first when the others form a ring with the sequence that it has committed to', () => {

@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { ROOT } from '@coterie/test-support';
 
-const at = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
+const at = (path: string) => join(ROOT, `${path}`);
 const coterie = at('packages/cli/bin/coterie.js');
-const preload = new URL('../planted/preload.js', import.meta.url).href;
+const preload = new URL('./planted/preload.js', import.meta.url).href;
 const schedules = at('test/simulation/schedules');
 
 describe('coterie sim with a planted bug', function () {

@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { remote } from '@coterie/http/client';
-import { NAME, NODES, TOKEN, type Deployment } from '../containment/deployment.js';
+import { type Deployment, NAME, NODES, TOKEN } from '@coterie/test-support/members/deployment';
 import type { plugin } from './engine.js';
 import { Pacer } from './pacer.js';
 import type { Tally } from './tally.js';

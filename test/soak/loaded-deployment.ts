@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { QuorumClient } from '@coterie/engine-quorum/client';
 import { until } from '@coterie/test-support';
-import { Deployment, NODES, type Host, type StartOptions } from '../containment/deployment.js';
+import { Deployment, type Host, NODES, type StartOptions } from '@coterie/test-support/members/deployment';
 import { BACKGROUND } from './engine.js';
 import { Load } from './load.js';
 import type { Sample } from './measures.js';
@@ -29,7 +29,7 @@ const PATIENCE_MS = 300_000;
 const urlOf = (module: string): string => JSON.stringify(new URL(module, import.meta.url).href);
 
 /** Three daemons or members under load. */
-export class Cluster {
+export class LoadedDeployment {
   rings = 0;
   restarts = 0;
   private readonly tally = new Tally();
@@ -53,7 +53,7 @@ export class Cluster {
   static async of(
     host: Host,
     options: ClusterOptions,
-    run: (cluster: Cluster) => Promise<void>,
+    run: (cluster: LoadedDeployment) => Promise<void>,
   ): Promise<void> {
     const { folder, rate, sampleMs } = options;
     const reports = join(folder, host);
@@ -65,7 +65,7 @@ export class Cluster {
       loadMember(member.use(plugin), ${JSON.stringify(reports)}, ${rate});`;
     const test = async (deployment: Deployment): Promise<void> => {
       await using quorum = await QuorumClient.connect({ runDir: deployment.runDir(OLD_NODE) });
-      const cluster = new Cluster(deployment, options, { program }, reports);
+      const cluster = new LoadedDeployment(deployment, options, { program }, reports);
       // The watch fails when its client closes, and a node that ends is reported by `sample`.
       cluster.countRings(quorum).catch(() => undefined);
       await run(cluster).finally(() => cluster.load.stop());

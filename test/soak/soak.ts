@@ -1,7 +1,7 @@
 import { temporaryFolder } from '@coterie/test-support';
-import type { Host } from '../containment/deployment.js';
+import type { Host } from '@coterie/test-support/members/deployment';
 import { Clock } from './clock.js';
-import { Cluster } from './cluster.js';
+import { LoadedDeployment } from './loaded-deployment.js';
 import type { Sample } from './measures.js';
 import { processUsage } from './resources.js';
 import type { Results } from './tally.js';
@@ -35,8 +35,8 @@ export async function soak(options: SoakOptions): Promise<Soak> {
   const shared = { folder: temporaryFolder('coterie-soak-'), rate: options.rate, sampleMs: SAMPLE_MS };
   const samples: Sample[] = [];
   let clusters: ClusterResults[] = [];
-  await Cluster.of('daemon', shared, (daemons) =>
-    Cluster.of('member', shared, async (members) => {
+  await LoadedDeployment.of('daemon', shared, (daemons) =>
+    LoadedDeployment.of('member', shared, async (members) => {
       const both = [daemons, members];
       const clock = new Clock(options.seconds);
       const sample = (): void => {
@@ -60,7 +60,7 @@ export async function soak(options: SoakOptions): Promise<Soak> {
   return { samples, clusters };
 }
 
-async function findIdleWork(cluster: Cluster, clock: Clock, periods: number): Promise<string[]> {
+async function findIdleWork(cluster: LoadedDeployment, clock: Clock, periods: number): Promise<string[]> {
   const idle: string[] = [];
   let before = (await cluster.results()).done;
   for (let period = 1; period <= periods; period++) {
@@ -73,7 +73,7 @@ async function findIdleWork(cluster: Cluster, clock: Clock, periods: number): Pr
   return idle;
 }
 
-async function resultsOf(cluster: Cluster, idle: readonly string[]): Promise<ClusterResults> {
+async function resultsOf(cluster: LoadedDeployment, idle: readonly string[]): Promise<ClusterResults> {
   const { restarts, rings, deployment } = cluster;
   const results = await cluster.results();
   return { ...results, violations: [...results.violations, ...idle], host: deployment.host, restarts, rings };

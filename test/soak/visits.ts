@@ -9,7 +9,7 @@ import { CpgClient } from '@coterie/engine-cpg/client';
 import { LocksClient } from '@coterie/engine-locks/client';
 import { SOCKET_NAME } from '@coterie/sdk/client';
 import { use } from '@coterie/sdk/define';
-import { NAME, TOKEN } from '../containment/deployment.js';
+import { NAME, TOKEN } from '@coterie/test-support/members/deployment';
 import { plugin } from './engine.js';
 import { TIMEOUT_MS } from './work.js';
 

@@ -1,4 +1,10 @@
 import assert from 'node:assert/strict';
+import { setImmediate, setTimeout as delay } from 'node:timers/promises';
+
+/** Milliseconds of CLOCK_MONOTONIC, which is the same for all processes of this machine and is never set. */
+export function now(): number {
+  return Number(process.hrtime.bigint()) / 1e6;
+}
 
 /**
  * Waits until a condition holds.
@@ -10,13 +16,32 @@ export async function until(
   condition: () => boolean | Promise<boolean>,
   what: string | (() => string) = String(condition),
   patience = 20_000,
+  intervalMs = 5,
 ): Promise<void> {
-  const deadline = performance.now() + patience;
-  // The last look follows a poll for I/O, because this process may have been held up with the news unread.
+  const deadline = now() + patience;
+  // The last check follows a poll for I/O, because this process may have been held up with the news unread.
   for (let last = false; !(await condition());) {
     if (last) assert.fail(`not within ${patience} ms: ${typeof what === 'string' ? what : what()}`);
-    last = performance.now() > deadline;
-    await new Promise((resolve) => setTimeout(resolve, 5));
-    if (last) await new Promise((resolve) => setImmediate(resolve));
+    last = now() > deadline;
+    await delay(intervalMs);
+    if (last) await setImmediate();
   }
+}
+
+/**
+ * As {@link until}, for a check that returns what is still missing, and at last undefined. It is called less often, because such
+ * checks inspect whole clusters.
+ */
+export function untilNone(
+  check: () => string | undefined | Promise<string | undefined>,
+  what: string,
+  patience: number,
+): Promise<void> {
+  let missing: string | undefined;
+  return until(
+    async () => (missing = await check()) === undefined,
+    () => `${what}: ${missing}`,
+    patience,
+    20,
+  );
 }

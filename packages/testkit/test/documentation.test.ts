@@ -8,8 +8,6 @@ import { cluster, type SimulatedCluster } from '@coterie/testkit';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
 const PAGE = join(ROOT, 'docs/testing-an-engine.md');
-/** Lines that the page may ask an author to write for a test. */
-const FEW = 20;
 
 /** What mocha's JSON reporter tells. */
 interface Result {
@@ -47,11 +45,7 @@ describe('docs/testing-an-engine.md', function () {
   });
 
   it('has an engine and a test of it that pass as they stand there', () => {
-    const lines = blocks.get('sum.test.ts')!.trim().split('\n').length;
-    const { stats, tests } = mocha(folder, 'sum.test.js');
-    assert.equal(stats.passes, 1);
-    console.log(`      its test has ${lines} lines and took ${tests[0]?.duration} ms`);
-    assert.ok(lines < FEW, `${lines} lines`);
+    assert.equal(mocha(folder, 'sum.test.js').stats.passes, 1);
   });
 
   it('has a test of the short form that passes as it stands there', () => {

@@ -1,6 +1,7 @@
+import { ROOT_URL } from '@coterie/test-support';
 import { transportConformance, type Demand } from '@coterie/testkit';
 
-const folder = new URL('../../../packages/transport-ib/', import.meta.url);
+const folder = new URL('packages/transport-ib/', ROOT_URL);
 
 /** Returns the tests of the conformance suite for transport iba on the devices of the virtual machine. */
 export function demands(network: '10.9.0.' | 'fd00:9::'): readonly Demand[] {

@@ -3,12 +3,12 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { corosyncConf } from '../interop/corosync-conf.js';
+import { ROOT } from '@coterie/test-support';
+import { corosyncConf } from '@coterie/test-support/cluster/corosync-conf';
 import { Fabric } from './fabric.js';
 import { PATIENCE } from './ring.js';
 
-const project = fileURLToPath(new URL('../../../', import.meta.url));
+const project = ROOT;
 const coterie = join(project, 'packages/cli/bin/coterie.js');
 
 interface Examined {

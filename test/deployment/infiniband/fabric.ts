@@ -1,10 +1,11 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { Endpoint, Network } from '../interop/network.js';
+import { ROOT } from '@coterie/test-support';
+import type { Endpoint, Network } from '@coterie/test-support/cluster/network';
 
-const script = fileURLToPath(new URL('../../infiniband/fabric', import.meta.url));
+const script = join(ROOT, 'test/deployment/infiniband/fabric');
 const run = promisify(execFile);
 
 /** The counters of a device. */

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '../interop/until.js';
+import { untilNone } from '@coterie/test-support';
 import { PATIENCE } from './ring.js';
 
 /** The resources of the machine that a daemon uses. */
@@ -26,14 +26,18 @@ export async function resources(pid: number, heaps: string): Promise<Resources> 
   rmSync(file, { force: true });
   process.kill(pid, 'SIGURG');
   let heap = NaN;
-  await until(`the heap of ${pid}`, PATIENCE, () => {
-    try {
-      heap = Number(readFileSync(file, 'utf8'));
-      return undefined;
-    } catch {
-      return 'it does not tell';
-    }
-  });
+  await untilNone(
+    () => {
+      try {
+        heap = Number(readFileSync(file, 'utf8'));
+        return undefined;
+      } catch {
+        return 'it does not tell';
+      }
+    },
+    `the heap of ${pid}`,
+    PATIENCE,
+  );
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
   const kib = (name: string) => Number(new RegExp(`^${name}:\\s*(\\d+) kB`, 'm').exec(status)?.[1] ?? NaN);
   return {

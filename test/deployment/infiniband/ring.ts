@@ -1,5 +1,5 @@
-import { Cluster } from '../interop/cluster.js';
-import { until } from '../interop/until.js';
+import { untilNone } from '@coterie/test-support';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
 
 export const everyone = [1, 2, 3];
 
@@ -24,8 +24,12 @@ export function agree(cluster: Cluster, ...nodes: readonly number[]): Promise<nu
 /** Starts nodes and waits until their clients are connected. */
 export async function start(cluster: Cluster, ...nodes: readonly number[]): Promise<void> {
   await cluster.start(...nodes);
-  await until(`the start of ${nodes.join()}`, PATIENCE, () => {
-    const late = nodes.map((node) => cluster.node(node)).find(({ client }) => client.self === '');
-    return late && `the client of node ${late.id} is not connected`;
-  });
+  await untilNone(
+    () => {
+      const late = nodes.map((node) => cluster.node(node)).find(({ client }) => client.self === '');
+      return late && `the client of node ${late.id} is not connected`;
+    },
+    `the start of ${nodes.join()}`,
+    PATIENCE,
+  );
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { value } from '@coterie/sdk';
-import type { Cluster } from '../interop/cluster.js';
-import { describeTrials } from '../interop/describe-trials.js';
-import type { Scenario } from '../interop/scenarios.js';
-import { Trial } from '../interop/trial.js';
-import { delay } from '../interop/until.js';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { describeTrials } from '@coterie/test-support/cluster/describe-trials';
+import type { Scenario } from '@coterie/test-support/cluster/scenarios';
+import { Trial } from '@coterie/test-support/cluster/trial';
 import { Fabric } from './fabric.js';
 import { PATIENCE, agree, everyone, others, plan, start } from './ring.js';
 

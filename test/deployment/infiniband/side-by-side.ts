@@ -7,9 +7,10 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { release } from 'node:os';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { parseArgs, promisify } from 'node:util';
-import { Cluster } from '../interop/cluster.js';
+import { ROOT } from '@coterie/test-support';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
 import { Fabric } from './fabric.js';
 import { agree, everyone, plan, start } from './ring.js';
 
@@ -21,7 +22,7 @@ const { values } = parseArgs({
   },
 });
 const transports = ['iba', 'udpu'] as const;
-const client = fileURLToPath(new URL('../../../bench/dist/clients/cpg-bench.js', import.meta.url));
+const client = join(ROOT, 'bench/dist/clients/cpg-bench.js');
 const run = promisify(execFile);
 /** The clock with which /proc counts processor time. */
 const TICKS_PER_SECOND = 100;

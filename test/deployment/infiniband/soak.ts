@@ -7,10 +7,11 @@
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { Cluster } from '../interop/cluster.js';
-import { delay, now } from '../interop/until.js';
+import { now } from '@coterie/test-support';
+import { Cluster } from '@coterie/test-support/cluster/cluster';
 import { Fabric } from './fabric.js';
 import { type Resource, type Resources, resources } from './resources.js';
 import { agree, everyone, others, plan, start } from './ring.js';
@@ -37,7 +38,7 @@ const slack: Readonly<Record<Resource, readonly [share: number, amount: number]>
 };
 
 const heaps = mkdtempSync(join(tmpdir(), 'coterie-heaps-'));
-const heapOnSignal = fileURLToPath(new URL('../interop/heap-on-signal.js', import.meta.url));
+const heapOnSignal = fileURLToPath(import.meta.resolve('@coterie/test-support/cluster/heap-on-signal'));
 const fabric = new Fabric(['env', `NODE_OPTIONS=--import=${heapOnSignal}`, `COTERIE_HEAPS=${heaps}`]);
 const cluster = Cluster.create(plan('iba'), fabric);
 /** The resources of each node that stays, once a minute while the nodes do not send. */

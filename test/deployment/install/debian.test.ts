@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync, cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith } from '@coterie/test-support';
-import { Workshop } from '../author/workshop.js';
+import { Workshop } from '@coterie/test-support/projects/workshop';
 import { CONFIGURATION, isReady, mainProcess, reloads, saysGoodbye } from './daemon.js';
 import { build, packExample } from './packages.js';
 import { needs, System } from './system.js';

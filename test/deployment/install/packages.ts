@@ -1,7 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { basename, join, resolve } from 'node:path';
-
-const ROOT = resolve(import.meta.dirname, '../../..');
+import { basename, join } from 'node:path';
+import { ROOT } from '@coterie/test-support';
 
 /** Packs an engine of the examples as its author would, into the folder `output`. */
 export function packExample(name: string, output: string): void {

@@ -12,8 +12,7 @@ import {
 import { delimiter, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import { program, temporaryFolder, type Need } from '@coterie/test-support';
-import { root } from '../house/sources.js';
+import { type Need, program, ROOT, temporaryFolder } from '@coterie/test-support';
 import { archiveOf } from '../install/system.js';
 import { PAUSE_IMAGE } from './settings.js';
 
@@ -60,13 +59,16 @@ exec unshare --mount buildah --root "$here/storage" --runroot "$here/run" --stor
     copyFileSync(output('command -v catatonit'), join(context, 'catatonit'));
     cpSync(join(realpathSync(output('command -v npm')), '../..'), join(context, 'npm'), { recursive: true });
     const { default: nodejs } = (await import(
-      pathToFileURL(join(root, 'packaging/coterie-node/package.mjs')).href
+      pathToFileURL(join(ROOT, 'packaging/coterie-node/package.mjs')).href
     )) as {
       default: { install(folder: string, target: { architecture: string }): void };
     };
     nodejs.install(this.folder, { architecture: process.arch });
     renameSync(join(this.folder, 'usr/lib/coterie/bin/node'), join(context, 'node'));
-    copyFileSync(join(root, 'test/kubernetes/bases.Containerfile'), join(context, 'Containerfile'));
+    copyFileSync(
+      join(ROOT, 'test/deployment/kubernetes/bases.Containerfile'),
+      join(context, 'Containerfile'),
+    );
     for (const [stage, name] of Object.entries(BASES))
       await this.type(`docker build --layers --target ${stage} --tag ${name} .`, context);
     rmSync(context, { recursive: true });

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeWith, program, until } from '@coterie/test-support';
-import { root } from '../house/sources.js';
+import { describeWith, program, ROOT, until } from '@coterie/test-support';
 import { packExample } from '../install/packages.js';
 import { freshlyCached, lookUp } from './dns.js';
 import { IMAGE_NEEDS, Images } from './images.js';
@@ -189,11 +188,11 @@ kubectl wait --timeout 2m --for condition=Ready pod/shop-1`);
 
   it("the daemon's image takes an engine as the manual says", async () => {
     const [image, withPlugins] = commandsIn('docs/installing.md', 'In a container') as [string, string];
-    await images.type(image.slice(0, image.indexOf('cd packaging')), root);
+    await images.type(image.slice(0, image.indexOf('cd packaging')), ROOT);
     const tarballs = join(cluster.folder, 'tarballs');
     mkdirSync(tarballs);
     packExample('limiter', tarballs);
-    await images.type(withPlugins.replace('../tarballs', tarballs), root);
+    await images.type(withPlugins.replace('../tarballs', tarballs), ROOT);
     await cluster.load(await images.save('my-coterie:latest'));
     await cluster.type(`kubectl run daemon --image my-coterie --image-pull-policy Never --labels app=daemon
 kubectl wait --timeout 2m --for condition=Ready pod/daemon`);

@@ -1,5 +1,5 @@
+import { KEY } from '@coterie/test-support/members/member-program';
 /** A Deployment whose replicas discover each other. They run in the image of the shop, which has the packages. */
-import { KEY } from '../e2e/member-program.js';
 
 /** A replica prints its id when it is ready. The second spare stalls at the moment at which its node has started. */
 const PROGRAM = `

@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import { root, text } from '../house/sources.js';
+import { ROOT } from '@coterie/test-support';
+import { text } from '@coterie/test-support/sources';
 import type { Tally } from './customers-main.js';
 import type { Kubernetes } from './kubernetes.js';
 
-export const EXAMPLE = join(root, 'examples/shop');
+export const EXAMPLE = join(ROOT, 'examples/shop');
 
 /** The listings of shell commands in a section of a page. */
 export function commandsIn(page: string, heading: string): string[] {
@@ -43,7 +44,7 @@ export class Shop {
   /** Customers order all the while. No request may fail, and no order be lost. */
   async servesDuring(work: () => Promise<unknown>): Promise<void> {
     const main = join(import.meta.dirname, 'customers-main.js');
-    const [name, ...args] = this.cluster.within(root, process.execPath, main, this.url, this.token);
+    const [name, ...args] = this.cluster.within(ROOT, process.execPath, main, this.url, this.token);
     const customers = spawn(name, args, { stdio: ['pipe', 'pipe', 'inherit'] });
     const result = json(customers.stdout) as Promise<Tally>;
     await work().finally(() => customers.stdin.end());
@@ -76,7 +77,7 @@ write-out = "\\n"
 silent\nshow-error\nfail-with-body\nretry = 5\nretry-connrefused\nnoproxy = *
 `,
     );
-    const output = await this.cluster.type('curl --fail-early --config -', root, requests.join('next\n'));
+    const output = await this.cluster.type('curl --fail-early --config -', ROOT, requests.join('next\n'));
     const answers = output.split('\n').filter((line) => line !== '');
     assert.equal(answers.length, calls.length);
     return answers.map((line) => JSON.parse(line) as unknown);

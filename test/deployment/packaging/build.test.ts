@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from './installation.js';
+import { ROOT } from '@coterie/test-support';
 
 describe('npm run package', function () {
   this.timeout(60_000);

@@ -13,8 +13,8 @@ import {
   temporaryFolder,
   until,
 } from '@coterie/test-support';
-import { KEY, PATIENCE } from '../e2e/member-program.js';
-import { text } from '../house/sources.js';
+import { KEY, PATIENCE } from '@coterie/test-support/members/member-program';
+import { text } from '@coterie/test-support/sources';
 import { releaseTarball } from './release-tarball.js';
 
 const PAGE = 'docs/member-reference.md';

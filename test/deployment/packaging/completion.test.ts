@@ -4,8 +4,7 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describeWith, program, until } from '@coterie/test-support';
-import { ROOT } from './installation.js';
+import { describeWith, program, ROOT, until } from '@coterie/test-support';
 
 const PROMPT = 'ready> ';
 

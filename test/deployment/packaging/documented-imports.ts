@@ -1,4 +1,4 @@
-import { files, text } from '../house/sources.js';
+import { files, text } from '@coterie/test-support/sources';
 
 /** The entry of the package `coterie` that stands for one of a scoped package, as docs/installing.md lists them. */
 function entryFor(specifier: string): string {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { freeUdpPort } from '@coterie/test-support';
-import { RELEASED_DEPENDENCIES } from '../author/listed-daemon.js';
-import { MemberProject } from '../e2e/member-program.js';
-import { Walkthrough } from '../e2e/walkthrough.js';
-import { files, root, text } from '../house/sources.js';
+import { freeUdpPort, ROOT } from '@coterie/test-support';
+import { Walkthrough } from '@coterie/test-support/manual/walkthrough';
+import { MemberProject } from '@coterie/test-support/members/member-program';
+import { RELEASED_DEPENDENCIES } from '@coterie/test-support/projects/listed-daemon';
+import { files, text } from '@coterie/test-support/sources';
 import { documentedImports } from './documented-imports.js';
 import { User } from './user.js';
 
@@ -27,7 +27,7 @@ describe('A user without privileges, with a clone and without a registry that ha
     clone = user.folder('clone');
     for (const path of files(/./)) {
       mkdirSync(dirname(join(clone, path)), { recursive: true });
-      cpSync(join(root, path), join(clone, path), { verbatimSymlinks: true });
+      cpSync(join(ROOT, path), join(clone, path), { verbatimSymlinks: true });
     }
     user.own(clone);
     await user.type(clone, ...COMMIT);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { ROOT } from '@coterie/test-support';
 import { documentedImports } from './documented-imports.js';
-import { ROOT } from './installation.js';
 
 describe('The package coterie', () => {
   it('exports everything that the docs import', () => {

@@ -4,8 +4,7 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { describeWith, program } from '@coterie/test-support';
-import { ROOT } from './installation.js';
+import { describeWith, program, ROOT } from '@coterie/test-support';
 
 /** The exports of packaging/manual/roff.mjs. */
 interface Roff {

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describeWith, prebuilds } from '@coterie/test-support';
-import { freePorts } from '../e2e/loopback.js';
-import { LEAD, MemberProject, joining } from '../e2e/member-program.js';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import { joining, LEAD, MemberProject } from '@coterie/test-support/members/member-program';
 
 /** The packages with the programs themselves, which need no install script. */
 const ARCH = process.arch === 'x64' ? 'x64' : 'aarch64';

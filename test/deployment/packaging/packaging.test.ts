@@ -3,10 +3,9 @@ import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeWith, program } from '@coterie/test-support';
-import { freePorts } from '../e2e/loopback.js';
-import { until } from '../interop/until.js';
-import { PackedInstallation, ROOT } from './installation.js';
+import { describeWith, program, ROOT, untilNone } from '@coterie/test-support';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import { PackedInstallation } from '@coterie/test-support/projects/installation';
 
 const NODES = [1, 2, 3];
 /** A user without any rights, where the tests run as root. */
@@ -125,23 +124,28 @@ describe('The published packages', function () {
     });
     const told = (): string => daemons.map((output) => output()).join('\n');
     for (const output of daemons) {
-      await until('a ring of three', 60_000, () =>
-        /members 1 2 3;/.test(output()) && output().includes('ready for clients') ? undefined : told(),
+      await untilNone(
+        () =>
+          /members 1 2 3;/.test(output()) && output().includes('ready for clients') ? undefined : told(),
+        'a ring of three',
+        60_000,
       );
     }
     const programs = NODES.map((node) =>
       start(process.execPath, ['node_modules/counter/dist/add-one.js'], node),
     );
     for (const output of programs) {
-      await until('the sum on each node', 60_000, () =>
-        output().split('\n').includes('3') ? undefined : programs.map((each) => each()).join('\n'),
+      await untilNone(
+        () => (output().split('\n').includes('3') ? undefined : programs.map((each) => each()).join('\n')),
+        'the sum on each node',
+        60_000,
       );
     }
     writeFileSync(join(folder, 'tables.mjs'), TABLES);
     const writer = start(process.execPath, ['tables.mjs', 'tea'], 1);
-    await until('the entry on node 1', 60_000, () => (writer() === 'tea\n' ? undefined : writer()));
+    await untilNone(() => (writer() === 'tea\n' ? undefined : writer()), 'the entry on node 1', 60_000);
     const reader = start(process.execPath, ['tables.mjs'], 3);
-    await until('the entry on node 3', 60_000, () => (reader() === 'tea\n' ? undefined : reader()));
+    await untilNone(() => (reader() === 'tea\n' ? undefined : reader()), 'the entry on node 3', 60_000);
     const listed = execFileSync(
       installation.command('coterie'),
       ['plugins', '--run-dir', join(folder, 'run-2')],
@@ -171,7 +175,11 @@ describe('The published packages', function () {
     writeFileSync(conf, `totem {\n${totem}}\nnodelist {\n${node}}\nlogging {\nto_syslog: no\n}\n`);
     const places = ['--project', join(folder, 'other'), '--state-dir', 'state-other'];
     const daemon = start(installation.command('coteried'), ['-f', '-c', conf, ...places], 9);
-    await until('the daemon', 60_000, () => (daemon().includes('ready for clients') ? undefined : daemon()));
+    await untilNone(
+      () => (daemon().includes('ready for clients') ? undefined : daemon()),
+      'the daemon',
+      60_000,
+    );
     const program = join(folder, 'take-lock.mjs');
     writeFileSync(
       program,
@@ -181,8 +189,10 @@ describe('The published packages', function () {
       await locks.close();`,
     );
     const taken = start(process.execPath, [program], 9);
-    await until('the lock', 60_000, () =>
-      /^fence [1-9]\d*$/m.test(taken()) ? undefined : taken() + daemon(),
+    await untilNone(
+      () => (/^fence [1-9]\d*$/m.test(taken()) ? undefined : taken() + daemon()),
+      'the lock',
+      60_000,
     );
   });
 
@@ -195,12 +205,14 @@ describe('The published packages', function () {
       start(process.execPath, ['replica.mjs', `${node}`, ...ports], node, NOBODY),
     );
     const told = (): string => replicas.map((output) => output()).join('\n');
-    await until('a leader', 60_000, () => (told().includes('leads') ? undefined : told()));
+    await untilNone(() => (told().includes('leads') ? undefined : told()), 'a leader', 60_000);
     const first = replicas.findIndex((output) => output().includes('leads'));
     processes.at(first - NODES.length)!.kill('SIGKILL');
     const others = replicas.filter((_, i) => i !== first);
-    await until('the next leader', 60_000, () =>
-      others.some((output) => output().includes('leads')) ? undefined : told(),
+    await untilNone(
+      () => (others.some((output) => output().includes('leads')) ? undefined : told()),
+      'the next leader',
+      60_000,
     );
   });
 

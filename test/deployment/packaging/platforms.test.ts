@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { freeUdpPort } from '@coterie/test-support';
-import { ROOT } from './installation.js';
+import { freeUdpPort, ROOT } from '@coterie/test-support';
 
 /** Runs Node.js so that it reports another system, which grants small socket buffers. The kernel is still Linux. */
 function runAs(platform: NodeJS.Platform, ...args: string[]) {

@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { accessSync, constants, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeWith, program } from '@coterie/test-support';
-import { ROOT } from './installation.js';
+import { describeWith, program, ROOT } from '@coterie/test-support';
 
 /** The newest versions that the binaries of Node.js 20 need too. */
 const newest: Readonly<Record<string, string>> = { GLIBC: '2.28', GLIBCXX: '3.4.25' };

@@ -1,14 +1,14 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { root } from '../house/sources.js';
+import { ROOT } from '@coterie/test-support';
 
 let made: string | undefined;
 
 /** The path of the tarball that a release of this clone would have. */
 export function releaseTarball(): string {
   made ??= join(
-    root,
-    execFileSync('npm', ['run', '--silent', 'tarball'], { cwd: root, encoding: 'utf8' }).trim(),
+    ROOT,
+    execFileSync('npm', ['run', '--silent', 'tarball'], { cwd: ROOT, encoding: 'utf8' }).trim(),
   );
   return made;
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { machineService, type Service } from '@coterie/cli-kit/internal';
-import { ROOT } from './installation.js';
+import { ROOT } from '@coterie/test-support';
 
 type Texts = Readonly<Record<string, string>>;
 

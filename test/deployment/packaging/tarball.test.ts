@@ -4,8 +4,8 @@ import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
-import { freeUdpPort } from '@coterie/test-support';
-import { files, root } from '../house/sources.js';
+import { freeUdpPort, ROOT } from '@coterie/test-support';
+import { files } from '@coterie/test-support/sources';
 import { documentedImports } from './documented-imports.js';
 import { releaseTarball } from './release-tarball.js';
 import { User } from './user.js';
@@ -99,7 +99,7 @@ await member.close();`,
     const clone = user.folder('clone');
     for (const path of files(/./)) {
       mkdirSync(dirname(join(clone, path)), { recursive: true });
-      cpSync(join(root, path), join(clone, path), { verbatimSymlinks: true });
+      cpSync(join(ROOT, path), join(clone, path), { verbatimSymlinks: true });
     }
     user.own(clone);
     await user.type(

@@ -3,8 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describeWith, program } from '@coterie/test-support';
-import { ROOT } from './installation.js';
+import { describeWith, program, ROOT } from '@coterie/test-support';
 
 const unit = readFileSync(join(ROOT, 'packaging/coterie.service'), 'utf8');
 /** The exposure that `systemd-analyze security` finds, times ten. It may only become less. */

@@ -4,13 +4,10 @@ import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
-import { describeWith, program } from '@coterie/test-support';
+import { describeWith, program, ROOT } from '@coterie/test-support';
 
-const GENERATOR = fileURLToPath(
-  new URL('../../../packages/create-coterie/bin/create-coterie.js', import.meta.url),
-);
+const GENERATOR = join(ROOT, 'packages/create-coterie/bin/create-coterie.js');
 /** The exit code that a shell reports for a program that SIGINT has ended. */
 const INTERRUPTED = 130;
 

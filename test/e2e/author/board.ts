@@ -1,5 +1,5 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { CoterieError } from '@coterie/sdk';
-import { delay } from '../interop/until.js';
 
 export interface BoardLine {
   readonly number: number;

@@ -3,11 +3,10 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { limiter } from '@acme/limiter';
 import { use } from '@coterie/sdk/define';
-import { describeWith, program } from '@coterie/test-support';
-import { withRing } from '../e2e/with-ring.js';
-import { until } from '../interop/until.js';
-import { DaemonFolder } from './daemon-folder.js';
-import { ROOT, Workshop } from './workshop.js';
+import { describeWith, program, ROOT, untilNone } from '@coterie/test-support';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
+import { DaemonFolder } from '@coterie/test-support/projects/daemon-folder';
+import { Workshop } from '@coterie/test-support/projects/workshop';
 
 const NODES = [1, 2, 3];
 const PATIENCE = 60_000;
@@ -93,7 +92,7 @@ describeWith([program('setpriv')], 'A limiter with a state on three daemons', fu
       try {
         for (const id of [3, 1, 2]) {
           const before = calls;
-          await until('calls', PATIENCE, () => (calls > before + 10 ? undefined : `${calls}`));
+          await untilNone(() => (calls > before + 10 ? undefined : `${calls}`), 'calls', PATIENCE);
           // Until the last node has the second version, all run the first.
           await assert.rejects(clients[2]!.call('counts', 'ann'), /counts/);
           await cluster.node(id).stop();

@@ -3,10 +3,10 @@ import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_pr
 import { once } from 'node:events';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '@coterie/test-support';
-import { freePorts } from '../e2e/loopback.js';
-import { DaemonFolder } from './daemon-folder.js';
-import { ROOT, Workshop } from './workshop.js';
+import { ROOT, until } from '@coterie/test-support';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import { DaemonFolder } from '@coterie/test-support/projects/daemon-folder';
+import { Workshop } from '@coterie/test-support/projects/workshop';
 
 /** Records the modules that a process loads, and prints them on SIGWINCH. */
 const SPY = `const session = new (require('node:inspector').Session)();

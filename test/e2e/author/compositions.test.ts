@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith, program, until } from '@coterie/test-support';
-import { freePorts } from '../e2e/loopback.js';
-import { withRing } from '../e2e/with-ring.js';
-import { coteried } from '../interop/nodes.js';
-import { messages } from '../interop/scenarios.js';
-import { listedDaemon, RELEASED_DEPENDENCIES } from './listed-daemon.js';
-import { Workshop } from './workshop.js';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import { coteried } from '@coterie/test-support/cluster/nodes';
+import { messages } from '@coterie/test-support/cluster/scenarios';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
+import { listedDaemon, RELEASED_DEPENDENCIES } from '@coterie/test-support/projects/listed-daemon';
+import { Workshop } from '@coterie/test-support/projects/workshop';
 
 describeWith([program('setpriv')], 'a daemon', function () {
   this.timeout(120_000);

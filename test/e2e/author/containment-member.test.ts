@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freeUdpPorts } from '@coterie/test-support';
-import { MemberProject, PATIENCE, joining, onPorts } from '../e2e/member-program.js';
+import { joining, MemberProject, onPorts, PATIENCE } from '@coterie/test-support/members/member-program';
+import { DaemonFolder } from '@coterie/test-support/projects/daemon-folder';
 import { ENGINES, writeBuggyEngines } from './buggy-engines.js';
-import { DaemonFolder } from './daemon-folder.js';
 
 const ACT = `
 import { empty } from '@coterie/sdk';

@@ -3,14 +3,15 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { CsError, empty } from '@coterie/sdk';
 import { connect, mayHaveTakenEffect, type ServiceError } from '@coterie/sdk/client';
 import { describeEngine, use } from '@coterie/sdk/define';
 import { json } from '@coterie/sdk/json';
-import { describeWith, program } from '@coterie/test-support';
-import { startRing } from '../e2e/with-ring.js';
-import type { Cluster } from '../interop/cluster.js';
-import { delay, until } from '../interop/until.js';
+import { describeWith, program, ROOT, untilNone } from '@coterie/test-support';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { startRing } from '@coterie/test-support/cluster/with-ring';
+import { DaemonFolder } from '@coterie/test-support/projects/daemon-folder';
 import {
   ENGINES,
   SHORT_SERVICE,
@@ -18,8 +19,6 @@ import {
   writeShortEngine,
   type EngineName,
 } from './buggy-engines.js';
-import { DaemonFolder } from './daemon-folder.js';
-import { ROOT } from './workshop.js';
 
 const NODES = [1, 2, 3];
 const PATIENCE = 150_000;
@@ -57,8 +56,10 @@ describeWith([program('setpriv')], 'the bugs of an engine, on three daemons', fu
   }
 
   const logged = (pattern: RegExp, nodes = NODES) =>
-    until(`${pattern} in the log`, PATIENCE, () =>
-      nodes.map((id) => cluster.node(id).log()).find((log) => !pattern.test(log)),
+    untilNone(
+      () => nodes.map((id) => cluster.node(id).log()).find((log) => !pattern.test(log)),
+      `${pattern} in the log`,
+      PATIENCE,
     );
 
   const status = (node: number) =>
@@ -99,12 +100,16 @@ describeWith([program('setpriv')], 'the bugs of an engine, on three daemons', fu
   it('reports states that have diverged', async () => {
     await act('steady', 'random', 2);
     await logged(/\[STEADY\].* the replicated state has diverged.*COTERIE_E_STATE_DIVERGED/i);
-    await until('the status', PATIENCE, async () => {
-      const shown = await status(3);
-      return shown.includes('state of the engine steady has diverged: nodes {1 3} vs {2}')
-        ? undefined
-        : shown;
-    });
+    await untilNone(
+      async () => {
+        const shown = await status(3);
+        return shown.includes('state of the engine steady has diverged: nodes {1 3} vs {2}')
+          ? undefined
+          : shown;
+      },
+      'the status',
+      PATIENCE,
+    );
   });
 
   it('attributes rejected promises and exceptions of callbacks to their engines, and applies onFailure', async () => {
@@ -129,8 +134,10 @@ describeWith([program('setpriv')], 'the bugs of an engine, on three daemons', fu
     await act('patient', 'sleeps', 2, 2);
     const stopped = act('patient', 'stops', 2, 2);
     const stat = `/proc/${cluster.node(2).pid}/stat`;
-    await until('the stop', PATIENCE, () =>
-      /\) T /.test(readFileSync(stat, 'utf8')) ? undefined : 'it runs',
+    await untilNone(
+      () => (/\) T /.test(readFileSync(stat, 'utf8')) ? undefined : 'it runs'),
+      'the stop',
+      PATIENCE,
     );
     await delay(2000);
     cluster.node(2).resume();

@@ -9,15 +9,15 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { ROOT } from '@coterie/test-support';
 import { defects, install, type Defect } from './defects.js';
 
-const ROOT = resolve(import.meta.dirname, '../../..');
 /** The page whose generated part shows how daemons refuse plugins. */
 export const PAGE = join(ROOT, 'docs/errors.md');
 /** Pins the messages themselves, so that a change of their wording shows in a review. */
-export const MESSAGES = join(ROOT, 'test/author/defect-messages.txt');
+export const MESSAGES = join(ROOT, 'test/e2e/author/defect-messages.txt');
 
 interface FillScript {
   fillIn(page: string, name: string, content: string): string;

@@ -2,10 +2,9 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '@coterie/test-support';
-import { MemberProgram, PATIENCE } from '../e2e/member-program.js';
-import { ManualProject } from '../house/manual-project.js';
-import { root } from '../house/sources.js';
+import { ROOT, until } from '@coterie/test-support';
+import { ManualProject } from '@coterie/test-support/manual/manual-project';
+import { MemberProgram, PATIENCE } from '@coterie/test-support/members/member-program';
 
 const READY = /^(Ready in) /gm;
 
@@ -17,7 +16,7 @@ describe('coterie dev --watch, in an ordinary project', function () {
   function coterie(...args: readonly string[]): MemberProgram {
     const { COTERIE_RUN_DIR: _, ...env } = process.env;
     return new MemberProgram(
-      spawn(process.execPath, [join(root, 'bin/coterie.js'), ...args], { cwd: project.folder, env }),
+      spawn(process.execPath, [join(ROOT, 'bin/coterie.js'), ...args], { cwd: project.folder, env }),
     );
   }
 
@@ -50,7 +49,7 @@ describe('coterie dev --watch, in an ordinary project', function () {
   });
 
   it("compiles and runs the manual's service, and keeps its data through edits and mistakes", async () => {
-    symlinkSync(join(root, 'node_modules/typescript'), project.path('node_modules/typescript'));
+    symlinkSync(join(ROOT, 'node_modules/typescript'), project.path('node_modules/typescript'));
     const stock = readFileSync(project.path('src/stock.ts'), 'utf8');
     dev = coterie('dev', '--watch');
     await dev.says(/^Ready in /m);

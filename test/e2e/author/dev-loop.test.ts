@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '@coterie/test-support';
-import { MemberProgram, PATIENCE } from '../e2e/member-program.js';
-import { ROOT, Workshop } from './workshop.js';
+import { ROOT, until } from '@coterie/test-support';
+import { MemberProgram, PATIENCE } from '@coterie/test-support/members/member-program';
+import { Workshop } from '@coterie/test-support/projects/workshop';
 
 const COTERIE = join(ROOT, 'packages/cli/bin/coterie.js');
 const READY = /^Ready in ([\d.]+) s/gm;

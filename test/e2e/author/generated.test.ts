@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Injectable, Member } from '@coterie/sdk';
 import { raw } from '@coterie/sdk';
+import { ROOT_URL } from '@coterie/test-support';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import { Workshop } from '@coterie/test-support/projects/workshop';
 import { engineConformance, transportConformance, type Demand } from '@coterie/testkit';
-import { freePorts } from '../e2e/loopback.js';
-import { Workshop } from './workshop.js';
 
 /** The output of mocha's JSON reporter. */
 interface Result {
@@ -213,7 +214,7 @@ describe('A generated project', function () {
 
 describe('transport-udp', function () {
   this.timeout(60_000);
-  const folder = new URL('../../../packages/transport-udp', import.meta.url);
+  const folder = new URL('packages/transport-udp', ROOT_URL);
   for (const { title, run } of transportConformance({ folder, name: 'udpu', members }))
     it(`udpu ${title}`, run);
 });

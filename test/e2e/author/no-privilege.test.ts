@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { CpgClient } from '@coterie/engine-cpg/client';
-import { describeWith, program, until } from '@coterie/test-support';
-import { freePorts } from '../e2e/loopback.js';
-import { withRing } from '../e2e/with-ring.js';
-import { crash, departure, messages, processes } from '../interop/scenarios.js';
-import { DaemonFolder } from './daemon-folder.js';
-import { listedDaemon } from './listed-daemon.js';
+import { describeWith, program, ROOT, until } from '@coterie/test-support';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import { crash, departure, messages, processes } from '@coterie/test-support/cluster/scenarios';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
+import { DaemonFolder } from '@coterie/test-support/projects/daemon-folder';
+import { listedDaemon } from '@coterie/test-support/projects/listed-daemon';
+import { Workshop } from '@coterie/test-support/projects/workshop';
 import { ThirdPartyEngine } from './third-party-engine.js';
-import { ROOT, Workshop } from './workshop.js';
 
 const SERVICE = 1500;
 

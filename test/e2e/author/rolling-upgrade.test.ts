@@ -3,14 +3,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Codec, Injectable } from '@coterie/sdk';
+import { describeWith, program, untilNone } from '@coterie/test-support';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
+import { DaemonFolder } from '@coterie/test-support/projects/daemon-folder';
+import { Workshop } from '@coterie/test-support/projects/workshop';
 import { cluster, pluginIn } from '@coterie/testkit';
-import { describeWith, program } from '@coterie/test-support';
-import { withRing } from '../e2e/with-ring.js';
-import type { Cluster } from '../interop/cluster.js';
-import { until } from '../interop/until.js';
 import { Talker, boardOf, type BoardClient, type BoardLine } from './board.js';
-import { DaemonFolder } from './daemon-folder.js';
-import { Workshop } from './workshop.js';
 
 const NODES = [1, 2, 3];
 const PATIENCE = 30_000;
@@ -150,10 +149,14 @@ function latest(talkers: readonly Talker[]): number {
 /** Waits until each program has some more acknowledged lines. */
 async function heard(talkers: readonly Talker[]): Promise<void> {
   const wanted = talkers.map((talker) => ({ talker, count: talker.acknowledged.size + LINES }));
-  await until('lines on the board', PATIENCE, () => {
-    const behind = wanted.find(({ talker, count }) => talker.acknowledged.size < count);
-    return behind && `node ${behind.talker.node} has ${behind.talker.acknowledged.size} of ${behind.count}`;
-  });
+  await untilNone(
+    () => {
+      const behind = wanted.find(({ talker, count }) => talker.acknowledged.size < count);
+      return behind && `node ${behind.talker.node} has ${behind.talker.acknowledged.size} of ${behind.count}`;
+    },
+    'lines on the board',
+    PATIENCE,
+  );
 }
 
 /** Checks that all boards have all acknowledged lines. @returns the version of the message that brought each line */

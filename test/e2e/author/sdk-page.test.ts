@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { manifestSchema, validateManifest } from '@coterie/sdk/manifest';
-import { project } from '../interop/nodes.js';
-import { Workshop } from './workshop.js';
+import { ROOT } from '@coterie/test-support';
+import { Workshop } from '@coterie/test-support/projects/workshop';
 
 /** The options of generated projects. */
 const compilerOptions = {
@@ -22,7 +22,7 @@ const compilerOptions = {
 describe('The reference of the SDK', function () {
   this.timeout(60_000);
   const page = ['docs/sdk.md', 'docs/sdk-state.md', 'docs/sdk-low-level.md']
-    .map((path) => readFileSync(join(project, path), 'utf8'))
+    .map((path) => readFileSync(join(ROOT, path), 'utf8'))
     .join('\n');
 
   it('has a valid manifest, and explains every key of a manifest', () => {

@@ -10,7 +10,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { ROOT, Workshop } from './workshop.js';
+import { ROOT } from '@coterie/test-support';
+import { Workshop } from '@coterie/test-support/projects/workshop';
 
 /** The changes that make an engine of this project the engine of a third party. */
 export interface NewName {

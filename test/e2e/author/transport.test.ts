@@ -3,14 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
-import { describeWith, program } from '@coterie/test-support';
-import { withRing } from '../e2e/with-ring.js';
-import type { Cluster } from '../interop/cluster.js';
-import { project } from '../interop/nodes.js';
-import { until } from '../interop/until.js';
-import { Workshop } from './workshop.js';
+import { describeWith, program, ROOT, untilNone } from '@coterie/test-support';
+import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { withRing } from '@coterie/test-support/cluster/with-ring';
+import { Workshop } from '@coterie/test-support/projects/workshop';
 
-const PAGE = join(project, 'docs/writing-a-transport.md');
+const PAGE = join(ROOT, 'docs/writing-a-transport.md');
 /** Engines of this repository that the daemon runs over the transport. */
 const ENGINES = ['engine-confdb', 'engine-cpg', 'engine-quorum'];
 
@@ -47,11 +45,15 @@ describeWith([program('setpriv'), program('git')], 'docs/writing-a-transport.md'
         for (const { id } of cluster.nodes) {
           for (const what of ['tx_lost', 'tx_late']) {
             // The transport loses two of a hundred packets, so a node that has sent few may not have lost one yet.
-            await until(`${what} of node ${id}`, 60_000, async () => {
-              if ((await counted(cluster, id, what)) > 0) return undefined;
-              await cluster.exchange(1400, 20);
-              return 'none';
-            });
+            await untilNone(
+              async () => {
+                if ((await counted(cluster, id, what)) > 0) return undefined;
+                await cluster.exchange(1400, 20);
+                return 'none';
+              },
+              `${what} of node ${id}`,
+              60_000,
+            );
           }
         }
         await cluster.node(3).kill();
@@ -67,7 +69,7 @@ describeWith([program('setpriv'), program('git')], 'docs/writing-a-transport.md'
   function daemonWith(transport: string): string {
     const daemon = join(workshop.folder, 'daemon');
     mkdirSync(join(daemon, 'node_modules'), { recursive: true });
-    symlinkSync(join(project, 'node_modules/@coterie'), join(daemon, 'node_modules/@coterie'));
+    symlinkSync(join(ROOT, 'node_modules/@coterie'), join(daemon, 'node_modules/@coterie'));
     symlinkSync(transport, join(daemon, 'node_modules/my-loop'));
     const names = ['my-loop', ...ENGINES.map((name) => `@coterie/${name}`)];
     const dependencies = Object.fromEntries(names.map((name) => [name, '*']));

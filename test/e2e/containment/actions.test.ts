@@ -3,7 +3,14 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describeWith, freeTcpPort, program, until } from '@coterie/test-support';
-import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS, type StartOptions } from './deployment.js';
+import {
+  Deployment,
+  HOSTS,
+  NAME,
+  NODES,
+  PATIENCE_MS,
+  type StartOptions,
+} from '@coterie/test-support/members/deployment';
 
 const SOURCE = `
 import { appendFileSync, existsSync } from 'node:fs';

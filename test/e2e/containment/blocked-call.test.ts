@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith, program, until } from '@coterie/test-support';
-import { Deployment, NAME, PATIENCE_MS, TOKEN } from './deployment.js';
+import { Deployment, NAME, PATIENCE_MS, TOKEN } from '@coterie/test-support/members/deployment';
 
 /** The trial of a call lasts until a file exists. */
 const SOURCE = `

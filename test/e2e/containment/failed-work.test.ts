@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describeWith, program, until } from '@coterie/test-support';
-import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS } from './deployment.js';
+import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS } from '@coterie/test-support/members/deployment';
 
 /** @param expire the name and the code of the timer's command */
 const sourceOf = (expire: string): string => `

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { remote } from '@coterie/http/client';
 import { describeWith, program, until } from '@coterie/test-support';
-import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS, TOKEN } from './deployment.js';
+import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS, TOKEN } from '@coterie/test-support/members/deployment';
 
 const HUGE = 1e8;
 /** So that the allocation fails soon. */

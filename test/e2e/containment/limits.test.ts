@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { remote } from '@coterie/http/client';
 import type { EngineClient } from '@coterie/sdk/define';
 import { describeWith, program, until } from '@coterie/test-support';
-import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS, TOKEN } from './deployment.js';
+import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS, TOKEN } from '@coterie/test-support/members/deployment';
 
 const sourceOf = (options = ''): string => `
 import { defineEngine, event, table } from '@coterie/sdk/define';

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { remote } from '@coterie/http/client';
 import { describeWith, freeTcpPort, program, until } from '@coterie/test-support';
-import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS, TOKEN } from './deployment.js';
+import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS, TOKEN } from '@coterie/test-support/members/deployment';
 import { IMPORTS, MISTAKES } from './mistakes.js';
 
 const KINDS = ['command', 'query', 'timer', 'action'] as const;

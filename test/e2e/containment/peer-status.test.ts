@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { describeWith, program } from '@coterie/test-support';
-import { Deployment, HOSTS, NAME, PATIENCE_MS } from './deployment.js';
+import { Deployment, HOSTS, NAME, PATIENCE_MS } from '@coterie/test-support/members/deployment';
 
 const SOURCE = `
 import { Timers } from '@coterie/sdk';

@@ -6,7 +6,7 @@ import { threadId } from 'node:worker_threads';
 import { join, type Member } from '@coterie/member';
 import { use, type EngineClient } from '@coterie/sdk/define';
 import { freeUdpPorts, temporaryFolder, until } from '@coterie/test-support';
-import { NODES, PATIENCE_MS } from './deployment.js';
+import { NODES, PATIENCE_MS } from '@coterie/test-support/members/deployment';
 import { ACCOUNTS, ledger } from './reads/ledger.js';
 
 type Ledger = EngineClient<typeof ledger>;

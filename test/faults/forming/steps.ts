@@ -3,14 +3,15 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { project, type Outcome } from '../../interop/nodes.js';
+import { ROOT } from '@coterie/test-support';
+import type { Outcome } from '@coterie/test-support/cluster/nodes';
 import type { Node } from '../node.js';
 import type { Site } from '../site.js';
 
 export const CONF = '/etc/coterie/corosync.conf';
 export const KEY = '/etc/coterie/authkey';
-export const CLI = join(process.env['SCENARIO_PROJECT'] ?? project, 'packages/cli/bin/coterie.js');
-export const SAMPLE = readFileSync(join(project, 'packaging/coterie/files', CONF), 'utf8');
+export const CLI = join(process.env['SCENARIO_PROJECT'] ?? ROOT, 'packages/cli/bin/coterie.js');
+export const SAMPLE = readFileSync(join(ROOT, 'packaging/coterie/files', CONF), 'utf8');
 
 /** Runs `coterie cluster`, which must succeed. */
 export function cluster(node: Node, ...args: readonly string[]): Promise<string> {

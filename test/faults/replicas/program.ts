@@ -39,6 +39,7 @@ export type Report =
   | { readonly kind: 'booked'; readonly booking: Booking }
   | { readonly kind: 'joined' | 'lock lost' }
   | { readonly kind: 'call'; readonly id: number; readonly operation: Operation }
+  | { readonly kind: 'ring'; readonly members: readonly number[] }
   | { readonly kind: 'answer'; readonly answer: unknown };
 
 /** Milliseconds between two rounds of the load. */
@@ -52,6 +53,9 @@ const { CheckpointsClient } = await load<typeof import('@coterie/engine-checkpoi
   'engine-checkpoints/dist/client',
 );
 const { LocksClient } = await load<typeof import('@coterie/engine-locks/client')>('engine-locks/dist/client');
+const { QuorumClient } = (await import(
+  `${project}/packages/engine-quorum/dist/client.js`
+)) as typeof import('@coterie/engine-quorum/client');
 
 const now = (): number => Number(process.hrtime.bigint()) / 1e6;
 const report = (what: Report): void => console.log(JSON.stringify(what));
@@ -110,6 +114,11 @@ void persist(async () => {
     await write(table, 'register', await read(table, 'register'));
     await delay(PAUSE);
   }
+});
+
+void persist(async () => {
+  await using quorum = await QuorumClient.connect(member);
+  for await (const { members } of quorum.watch()) report({ kind: 'ring', members });
 });
 
 void persist(async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { project as thisProject } from '../../interop/nodes.js';
+import { now, ROOT } from '@coterie/test-support';
 import { PATIENCE, type Site } from '../site.js';
 import { violations, type Operation } from './history.js';
 import type { Audit, Order } from './program.js';
@@ -22,14 +22,11 @@ export interface Start {
   readonly preload?: string;
 }
 
-/** The clock of the replicas' histories. */
-const now = (): number => Number(process.hrtime.bigint()) / 1e6;
-
 export const range = (first: number, last: number): number[] =>
   Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
 /** Replicas with @coterie/member under load, which find each other by names that follow them from machine to machine. */
-export class Deployment {
+export class ReplicaSet {
   /** The latest process of each member. */
   private readonly current = new Map<number, Replica>();
   private readonly all: Replica[] = [];
@@ -69,7 +66,7 @@ export class Deployment {
       // Many scenarios share the processors, so the token and a transfer take longer than on a machine of their own.
       settings: {
         totem: { token: 1000 },
-        ...(project === thisProject ? { quorum: { handover_timeout: PATIENCE } } : {}),
+        ...(project === ROOT ? { quorum: { handover_timeout: PATIENCE } } : {}),
       },
     };
     const places = new Map([...this.current].map(([each, { host: at }]) => [each, at])).set(id, host);
@@ -113,6 +110,22 @@ export class Deployment {
   /** Waits until `join` has resolved. */
   joined(ids: readonly number[]): Promise<void> {
     return this.each(ids, 'has joined', ({ joined }) => joined);
+  }
+
+  /** Waits until each of these members has joined, or waits for an earlier process with its id. */
+  joinedOrWaiting(ids: readonly number[]): Promise<void> {
+    const isWaiting = ({ logFile }: Replica): boolean =>
+      readFileSync(logFile, 'utf8').includes('Another process is node');
+    return this.each(ids, 'has joined, or waits', (replica) => replica.joined || isWaiting(replica));
+  }
+
+  /** Waits until the ring of each of these members has none but them. */
+  cutOff(ids: readonly number[]): Promise<void> {
+    return this.each(
+      ids,
+      'is cut off',
+      ({ ring }) => ring.length > 0 && ring.every((id) => ids.includes(id)),
+    );
   }
 
   /** Waits until each of these members has had a new write acknowledged, and a new grant. */

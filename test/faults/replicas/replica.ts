@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import type { Machine } from '../machine.js';
+import type { Machine } from '@coterie/test-support/cluster/machine';
 import type { Operation } from './history.js';
 import type { Booking, Order, Plan, Report } from './program.js';
 
@@ -15,6 +15,7 @@ export class Replica {
   readonly booked: Booking[] = [];
   readonly answers: unknown[] = [];
   joined = false;
+  ring: readonly number[] = [];
   lostLock = false;
   /** How it ended, if nobody told it to. */
   crash: string | undefined;
@@ -27,7 +28,7 @@ export class Replica {
     readonly plan: Plan,
     readonly host: number,
     machine: Machine,
-    logFile: string,
+    readonly logFile: string,
     variables: readonly string[],
   ) {
     const [file, ...args] = machine.command(
@@ -67,6 +68,7 @@ export class Replica {
     if (report.kind === 'call') this.calls.set(report.id, report.operation);
     else if (report.kind === 'booked') this.booked.push(report.booking);
     else if (report.kind === 'answer') this.answers.push(report.answer);
+    else if (report.kind === 'ring') this.ring = report.members;
     else if (report.kind === 'joined') this.joined = true;
     else this.lostLock = true;
   }

@@ -5,8 +5,8 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { delay } from '../../interop/until.js';
 import { Site } from '../site.js';
 import { grade, type Grade } from './grade.js';
 import { drawPlan } from './plan.js';

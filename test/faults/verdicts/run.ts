@@ -1,7 +1,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { newKey } from '../../interop/keys.js';
-import { delay, now } from '../../interop/until.js';
+import { setTimeout as delay } from 'node:timers/promises';
+import { now } from '@coterie/test-support';
+import { newKey } from '@coterie/test-support/cluster/keys';
 import type { Node } from '../node.js';
 import type { Site } from '../site.js';
 import type { Answer, Facts } from './grade.js';

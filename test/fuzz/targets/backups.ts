@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import type { StoreRecord } from '@coterie/sdk';
+import { type Material, Mutator } from '@coterie/test-support/hostile-input/mutate';
 import type * as files from '../../../packages/store-leveldb/dist/backup-file.js';
 import type * as format from '../../../packages/store-leveldb/dist/backup-format.js';
-import { Mutator, type Material } from '../mutate.js';
 import { privateModule } from '../private-module.js';
 import { decoder, type Target } from '../target.js';
 

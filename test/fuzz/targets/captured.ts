@@ -1,5 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { ROOT } from '@coterie/test-support';
 import {
   Assembler,
   Groups,
@@ -14,7 +15,7 @@ import {
 type Reader = typeof import('../../../packages/totem/test/pcap.js');
 
 /** The recordings belong to the tests of the package totem, which exports nothing. So this file imports its built test code. */
-const tests = join(import.meta.dirname, '..', '..', '..', '..', 'packages', 'totem');
+const tests = join(ROOT, 'packages/totem');
 const { readPcap } = (await import(join(tests, 'dist-test', 'pcap.js'))) as Reader;
 
 /** Number of packets of each type, spread evenly over all recordings. More of them would be very similar. */

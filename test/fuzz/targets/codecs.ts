@@ -9,7 +9,7 @@ import { plugin as quorum } from '@coterie/engine-quorum';
 import { plugin as sam } from '@coterie/engine-sam';
 import { type Codec } from '@coterie/sdk';
 import { deliveryHandlers, engineIdentity, requestHandlers } from '@coterie/sdk/host';
-import { Mutator } from '../mutate.js';
+import { Mutator } from '@coterie/test-support/hostile-input/mutate';
 import { decoder, type Target } from '../target.js';
 import { messages } from './captured.js';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { loadConfiguration, namesToResolve } from '@coterie/core';
-import { Mutator, texts, type Material } from '../mutate.js';
+import { type Material, Mutator, texts } from '@coterie/test-support/hostile-input/mutate';
 import { decoder, type Target } from '../target.js';
 
 const udpu = `# three nodes

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { MemoryDatabase } from '@coterie/core';
 import { CoterieError, ValueType, type DatabaseValue } from '@coterie/sdk';
 import { isDatabaseKey } from '@coterie/sdk/internal';
-import { Mutator, texts, type Material } from '../mutate.js';
+import { type Material, Mutator, texts } from '@coterie/test-support/hostile-input/mutate';
 import type { Target } from '../target.js';
 
 /** Bytes in front of an input: operation u8, type u8, length of the key u8. The key and a value of that type follow. */

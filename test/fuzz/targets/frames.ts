@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { FrameReader, REQUEST_HEADER, RESPONSE_HEADER, SIZE_AT } from '@coterie/sdk/client';
-import { Mutator, type Material } from '../mutate.js';
+import { type Material, Mutator } from '@coterie/test-support/hostile-input/mutate';
 import { decoder, type Target } from '../target.js';
 
 const LARGEST = 4096;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { HistoryPages, readHistory } from '@coterie/engine-history/internal';
+import { type Material, Mutator, texts } from '@coterie/test-support/hostile-input/mutate';
 import type { Prng } from '@coterie/testkit';
-import { Mutator, texts, type Material } from '../mutate.js';
 import type { Target } from '../target.js';
 
 const node = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { planPlugins } from '@coterie/core';
 import { errors } from '@coterie/sdk';
-import { Mutator, texts, type Material } from '../mutate.js';
+import { type Material, Mutator, texts } from '@coterie/test-support/hostile-input/mutate';
 import { decoder, type Target } from '../target.js';
 
 const engine = {

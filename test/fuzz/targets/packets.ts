@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { type Material, Mutator } from '@coterie/test-support/hostile-input/mutate';
 import {
   Assembler,
   Groups,
@@ -18,7 +19,6 @@ import {
   decodeOrfToken,
 } from '@coterie/totem/internal';
 import type { Prng } from '@coterie/testkit';
-import { Mutator, type Material } from '../mutate.js';
 import { decoder, type Target } from '../target.js';
 import { packets as captured, payloads } from './captured.js';
 import { packetFields } from './packet-fields.js';

@@ -4,10 +4,15 @@ import { plugin as history } from '@coterie/engine-history';
 import { plugin as locks } from '@coterie/engine-locks';
 import { plugin as sam } from '@coterie/engine-sam';
 import { CsError } from '@coterie/sdk';
+import {
+  answersTo,
+  hostileFrame,
+  isDeadly,
+  services,
+} from '@coterie/test-support/hostile-input/request-frames';
 import { cluster, type SimulatedClient, type SimulatedCluster, type SimulatedNode } from '@coterie/testkit';
 import type { Source } from '../source.js';
 import type { Target } from '../target.js';
-import { answersTo, hostileFrame, isDeadly, services } from './request-frames.js';
 import { mustBeWell, mustLive } from './health.js';
 
 /** Bytes in front of an input: the client u8, and u8 1 if it disconnects. The frame follows. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { StoredRingId } from '@coterie/core';
 import { CoterieError, type Logger } from '@coterie/sdk';
-import { Mutator, type Material } from '../mutate.js';
+import { type Material, Mutator } from '@coterie/test-support/hostile-input/mutate';
 import { decoder, type Target } from '../target.js';
 
 const silent: Logger = {

@@ -1,5 +1,5 @@
+import { type Material, Mutator } from '@coterie/test-support/hostile-input/mutate';
 import { cluster, type Prng, type SimulatedCluster } from '@coterie/testkit';
-import { Mutator, type Material } from '../mutate.js';
 import type { Source } from '../source.js';
 import type { Target } from '../target.js';
 import { packets as captured } from './captured.js';

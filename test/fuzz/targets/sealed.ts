@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
+import { type Material, Mutator } from '@coterie/test-support/hostile-input/mutate';
 import { openSealer, type PacketList, type Sealer, type SealingSettings } from '@coterie/transport-knet';
-import { Mutator, type Material } from '../mutate.js';
 import { decoder, type Target } from '../target.js';
 
 const key = Uint8Array.from({ length: 256 }, (_, index) => index * 7 + 1);

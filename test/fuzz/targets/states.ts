@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { Mutator } from '@coterie/test-support/hostile-input/mutate';
 import type { RingState } from '@coterie/totem';
 import type { Prng } from '@coterie/testkit';
-import { Mutator } from '../mutate.js';
 import type { Target } from '../target.js';
 import { packets as captured } from './captured.js';
 import { packetFields } from './packet-fields.js';

@@ -28,10 +28,15 @@ import {
   SIZE_AT,
   STREAM_VERSION,
 } from '@coterie/sdk/client';
+import {
+  answersTo,
+  hostileFrame,
+  isDeadly,
+  services,
+} from '@coterie/test-support/hostile-input/request-frames';
 import { cluster, type Prng, type SimulatedCluster } from '@coterie/testkit';
 import type { Source } from '../source.js';
 import type { Target } from '../target.js';
-import { answersTo, hostileFrame, isDeadly, services } from './request-frames.js';
 import { mustBeWell, mustLive } from './health.js';
 
 /** Bytes in front of an input: the connection u8, and u8 1 if it disconnects. The bytes for the connection follow. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { decodeSync, encodeBarrier, encodeServices } from '@coterie/core/internal';
-import { Mutator, type Material } from '../mutate.js';
+import { type Material, Mutator } from '@coterie/test-support/hostile-input/mutate';
 import { decoder, type Target } from '../target.js';
 import { messages } from './captured.js';
 

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { ROOT } from '../releases.js';
+import { ROOT } from '@coterie/test-support';
 
 /** For each entry point, the names that it exports, separated by spaces. */
 export type Exports = Record<string, { readonly values: string; readonly types: string }>;

@@ -5,8 +5,8 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { homedir, hostname, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { temporaryFolder } from '@coterie/test-support';
-import { LIST, pinsOf, readPin, releases, ROOT } from '../releases.js';
+import { ROOT, temporaryFolder } from '@coterie/test-support';
+import { LIST, pinsOf, readPin, releases } from '@coterie/test-support/projects/releases';
 import { readFolder, writeArchive, type Files } from './archive.js';
 import { Build, type Feature } from './build.js';
 import { added, exportsOf, type Exports } from './exports.js';

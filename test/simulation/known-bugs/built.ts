@@ -1,4 +1,6 @@
-const root = new URL('../../../', import.meta.url);
+import { ROOT_URL } from '@coterie/test-support';
+
+const root = ROOT_URL;
 
 /** The built module of a suite, whose source is given below the root. */
 export function builtFrom(file: string): URL {

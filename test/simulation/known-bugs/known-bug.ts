@@ -3,7 +3,7 @@ export interface Scenario {
   readonly name: string;
   /** What breaks with the bug planted. */
   readonly property: string;
-  /** Names of bugs of test/planted/bugs, each of which it finds. */
+  /** Names of bugs of test/simulation/planted/bugs, each of which it finds. */
   readonly finds: readonly string[];
   /** Throws an AssertionError where the property does not hold. */
   run(): void | Promise<void>;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
+import { ROOT_URL } from '@coterie/test-support';
 import { bugs } from '../planted/bugs.js';
 import { withPlanted } from '../planted/with-planted.js';
 import { areas, type Area } from './areas.js';
@@ -8,7 +9,7 @@ import { builtFrom } from './built.js';
 import type { Attempt, Finding } from './try-planted.js';
 
 const program = new URL('try-planted.js', import.meta.url);
-const root = new URL('../../../', import.meta.url);
+const root = ROOT_URL;
 
 describe('The known bugs', function () {
   this.timeout(600_000);

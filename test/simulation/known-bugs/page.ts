@@ -13,7 +13,7 @@ export function knownBugsPage(): string {
 \`npm run docs\` generates this page from the files beside it.
 
 corosync, libqb and kronosnet had these bugs and fixed them. Each entry says what went wrong, and which test would notice the same
-bug in Coterie. To prove that, a test plants the bug (\`test/planted\`) and checks that the named test or scenario fails. ${planted.size} bugs are
+bug in Coterie. To prove that, a test plants the bug (\`test/simulation/planted\`) and checks that the named test or scenario fails. ${planted.size} bugs are
 planted for ${rows.length - left.length} entries. The other ${left.length} entries say why none is planted.
 
 ${areas.map(section).join('\n')}`;

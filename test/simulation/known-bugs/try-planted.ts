@@ -1,6 +1,7 @@
-/** A program for test/planted: tries many bugs in one process, each in a graph of modules of its own. */
+/** A program for test/simulation/planted: tries many bugs in one process, each in a graph of modules of its own. */
 import { AssertionError } from 'node:assert';
 import { register } from 'node:module';
+import { ROOT_URL } from '@coterie/test-support';
 import Mocha from 'mocha';
 import { findBug } from '../planted/bugs.js';
 import { PARAMETER } from './graphs.js';
@@ -28,7 +29,7 @@ const TIMEOUT = 30_000;
 /** What each attempt found, in turn; null where that is nothing. */
 export default async function tryPlanted(attempts: readonly Attempt[]): Promise<(Finding | null)[]> {
   const bugs = [...new Set(attempts.map(({ bug }) => bug))].map(findBug);
-  const root = new URL('../../../', import.meta.url).href;
+  const root = ROOT_URL.href;
   register('./graphs.js', import.meta.url, { data: { bugs, root } });
   const findings: (Finding | null)[] = [];
   for (const attempt of attempts) {

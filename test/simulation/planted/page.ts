@@ -12,7 +12,7 @@ type Table = (head: readonly string[], rows: readonly (readonly string[])[]) => 
 export function plantedBugsPage(table: Table): string {
   return `# Planted bugs
 
-Generated from \`test/planted\`. A planted bug is a change that only a test process sees: it shows that the tests would notice the
+Generated from \`test/simulation/planted\`. A planted bug is a change that only a test process sees: it shows that the tests would notice the
 bug. Those that corosync had are in [known bugs](../known-bugs/README.md). Below are those of safe delivery, of leases, of replication, of the service layer and of the transport knet, and how to find
 changes of single operators that the tests of the protocol miss.
 
@@ -39,7 +39,7 @@ ${table(['Bug', 'What is wrong'], rowsOf(serviceBugs))}
 ## In the transport knet
 
 The bugs are in what the transport gets from outside: its sockets, encryption, settings and time. Random schedules over several
-links look for them, with \`node test/dist-test/planted/knet/hunt.js\`. The properties are explained in
+links look for them, with \`node test/dist-test/simulation/planted/knet/hunt.js\`. The properties are explained in
 \`packages/testkit/src/check/properties.ts\`.
 
 ${table(['Bug', 'What is wrong', 'Property that does not hold', 'Seed'], knetRows())}

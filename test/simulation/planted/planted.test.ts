@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { ROOT_URL } from '@coterie/test-support';
 import { bugs } from './bugs.js';
 import { plant } from './patch.js';
 import type { Trial } from './programs/replay.js';
 import type { Found } from './programs/search.js';
 import { withPlanted } from './with-planted.js';
 
-const packages = new URL('../../../packages/', import.meta.url);
+const packages = new URL('packages/', ROOT_URL);
 const search = new URL('programs/search.js', import.meta.url);
 const replay = new URL('programs/replay.js', import.meta.url);
 /** Random schedules that may be tried; the first one finds most of these bugs. */

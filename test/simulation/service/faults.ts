@@ -1,6 +1,6 @@
 import type { NodeId } from '@coterie/sdk';
 import type { Prng, SimulatedNode } from '@coterie/testkit';
-import type { Site } from './site.js';
+import type { SimulatedSite } from './simulated-site.js';
 
 const DAY_MS = 86_400_000;
 const DOWNTIME_MS = 3_600_000;
@@ -61,7 +61,7 @@ export class Faults {
   /** Counts the repairs. Each cancels the restarts that are pending. */
   private repairs = 0;
 
-  constructor(private readonly site: Site) {
+  constructor(private readonly site: SimulatedSite) {
     this.outlier = site.random.pick(site.cluster.ids);
   }
 

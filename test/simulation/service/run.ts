@@ -6,7 +6,7 @@ import type { ProtocolEvent } from './events.js';
 import { Faults } from './faults.js';
 import { Violation, demand, type Rule } from './history.js';
 import { CRON_PERIOD_MS, type Entry, type Item } from './operations.js';
-import { Site } from './site.js';
+import { SimulatedSite } from './simulated-site.js';
 import { Tactics } from './tactics.js';
 import { Workload } from './workload.js';
 
@@ -36,7 +36,7 @@ interface Tables {
 
 /** One seed: four rounds of faults, between which the code is rolled out and its rows are migrated. */
 export async function runSeed(seed: number): Promise<Outcome> {
-  const run = new Run(new Site(seed), seed % DIRECTED_EVERY === 0);
+  const run = new Run(new SimulatedSite(seed), seed % DIRECTED_EVERY === 0);
   const { site, workload, struck } = run;
   let violation: Outcome['violation'];
   try {
@@ -61,7 +61,7 @@ class Run {
   private migration: 'none' | 'running' | 'done' = 'none';
 
   constructor(
-    readonly site: Site,
+    readonly site: SimulatedSite,
     isDirected: boolean,
   ) {
     this.workload = new Workload(site);

@@ -13,7 +13,7 @@ const CONFIG = {
 export const DEADLINE_MS = 40_000;
 
 /** The machines of one seed, with their code and clocks. */
-export class Site {
+export class SimulatedSite {
   readonly random: Prng;
   readonly cluster: SimulatedCluster;
   readonly events: ProtocolEvents;

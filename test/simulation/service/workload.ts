@@ -5,7 +5,7 @@ import type { Depot } from './depot.js';
 import { FILL, KEYS, drawChange, drawFill, drawView } from './draw.js';
 import type { Call, History } from './history.js';
 import type { Answer, Change, Operation } from './operations.js';
-import type { Site } from './site.js';
+import type { SimulatedSite } from './simulated-site.js';
 
 const PATIENT_MS = 300_000;
 /** Some calls time out during a change of the ring, which leaves their outcome open. */
@@ -31,7 +31,7 @@ export class Workload {
   private readonly timers: { readonly timer: number; readonly origin: string }[] = [];
   private closed = false;
 
-  constructor(private readonly site: Site) {
+  constructor(private readonly site: SimulatedSite) {
     const { cluster, code } = site;
     this.programs = cluster.ids.map((node) => ({
       node,

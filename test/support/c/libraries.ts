@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { project } from '../interop/nodes.js';
+import { cSource, ROOT } from '../index.js';
 
 /** The libraries as npm delivers them, installed in a folder of their own, and programs that use them. */
 export class CLibraries {
@@ -18,15 +18,15 @@ export class CLibraries {
 
   constructor() {
     const pack = ['pack', '--silent', '--workspace', 'packages/c-client', '--pack-destination', this.folder];
-    const tarball = execFileSync('npm', pack, { cwd: project, encoding: 'utf8' }).trim();
+    const tarball = execFileSync('npm', pack, { cwd: ROOT, encoding: 'utf8' }).trim();
     execFileSync('tar', ['xzf', tarball], { cwd: this.folder });
     const options = ['-C', 'package', `PREFIX=${this.prefix}`, 'CFLAGS=-O2 -Werror'];
     execFileSync('make', [...options, 'install'], { cwd: this.folder });
   }
 
-  /** Compiles test/clients/NAME.c, and returns the path of the program. */
+  /** Compiles test/support/c/NAME.c, and returns the path of the program. */
   compile(name: string, ...libraries: string[]): string {
-    return this.compileFile(join(project, 'test/clients', `${name}.c`), name, ...libraries);
+    return this.compileFile(cSource(name), name, ...libraries);
   }
 
   compileFile(source: string, name: string, ...libraries: string[]): string {

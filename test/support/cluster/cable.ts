@@ -1,5 +1,5 @@
+import { ip } from '../index.js';
 import { Delay } from './delay.js';
-import { ip } from './ip.js';
 
 const SOUND_MTU = 1500;
 

@@ -1,8 +1,14 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import type { CaptureReport, decodeCapture } from '../../packages/totem/test/decode-capture.js';
+import { ROOT_URL } from '../index.js';
 import type { Hosts } from './hosts.js';
 import { inThread } from './in-thread.js';
+
+/** A part of what packages/totem/test/decode-capture.ts returns. */
+interface CaptureReport {
+  readonly datagrams: number;
+  readonly problems: readonly string[];
+}
 
 /** Records all packets that a host sends and receives over UDP. The faults of the network act behind the recorder. */
 export class Capture {
@@ -26,8 +32,8 @@ export class Capture {
     this.child.kill('SIGTERM');
     await once(this.child, 'close');
     // The decoder belongs to the tests of the package totem, which exports nothing. So this file imports its built test code.
-    const decoder = new URL('../../../packages/totem/dist-test/decode-capture.js', import.meta.url).href;
-    return inThread<typeof decodeCapture>(decoder, 'decodeCapture', this.file);
+    const decoder = new URL('packages/totem/dist-test/decode-capture.js', ROOT_URL).href;
+    return inThread<(file: string) => CaptureReport>(decoder, 'decodeCapture', this.file);
   }
 
   kill(): void {

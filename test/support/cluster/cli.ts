@@ -1,9 +1,10 @@
 import { join } from 'node:path';
-import { project, type ClusterNode, type Outcome } from '../interop/nodes.js';
+import { ROOT } from '../index.js';
+import type { ClusterNode, Outcome } from './nodes.js';
 
 /** The command line of `coterie` for the daemon of a node. */
 export function coterieLine(node: ClusterNode, ...args: readonly string[]): string[] {
-  const program = join(project, 'packages/cli/bin/coterie.js');
+  const program = join(ROOT, 'packages/cli/bin/coterie.js');
   return ['env', `COTERIE_RUN_DIR=${node.runDir}`, process.execPath, program, ...args];
 }
 

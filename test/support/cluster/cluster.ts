@@ -1,17 +1,16 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { checkRecorded } from '@coterie/testkit';
-import { keepFolder, temporaryFolder } from '@coterie/test-support';
+import { keepFolder, ROOT, temporaryFolder, untilNone } from '../index.js';
 import { check } from './checker.js';
 import { corosyncConf } from './corosync-conf.js';
 import type { Wiring } from './hosts.js';
 import { inThread } from './in-thread.js';
 import { encryption, newKey, writeKey } from './keys.js';
 import type { Network } from './network.js';
-import { ClusterNode, CoterieNode, RealNode, project } from './nodes.js';
+import { ClusterNode, CoterieNode, RealNode } from './nodes.js';
 import type { TrafficClient } from './traffic-client.js';
 import { trafficProgram } from './traffic-program.js';
-import { until } from './until.js';
 
 const CONF = 'corosync.conf';
 
@@ -133,14 +132,18 @@ export class Cluster {
   async agree(ids: readonly number[], patience: number): Promise<number> {
     const nodes = ids.map((id) => this.node(id));
     const quorate = 2 * nodes.length > this.nodes.length;
-    await until(`agreement of ${ids.join()}`, patience, async () => {
-      this.mustBeSound();
-      return (
-        disagreement(nodes, quorate) ??
-        (await disagreementOfGroups(nodes, this.slowness)) ??
-        disagreement(nodes, quorate)
-      );
-    });
+    await untilNone(
+      async () => {
+        this.mustBeSound();
+        return (
+          disagreement(nodes, quorate) ??
+          (await disagreementOfGroups(nodes, this.slowness)) ??
+          disagreement(nodes, quorate)
+        );
+      },
+      `agreement of ${ids.join()}`,
+      patience,
+    );
     const { ring } = nodes[0]!.client;
     const installed = nodes.map(
       ({ client }) =>
@@ -246,7 +249,7 @@ export class Cluster {
     const folder = join(this.folder, `${id}`);
     const configuration = join(folder, CONF);
     const node = plan.node ?? [process.execPath];
-    const installed = { node, project: plan.project?.(id) ?? project, cpg: plan.cpg };
+    const installed = { node, project: plan.project?.(id) ?? ROOT, cpg: plan.cpg };
     const place = { id, hosts, folder, configuration, own: plan.own ?? {}, slowness, ...installed };
     return kind === 'corosync'
       ? new RealNode(place, trafficProgram())
@@ -260,16 +263,20 @@ export class Cluster {
 
   private async drain(patience: number): Promise<void> {
     const clients = this.running.map((node) => node.client);
-    await until('delivery of everything', patience, () => {
-      this.mustBeSound();
-      const busy = clients.find((client) => client.sending);
-      if (busy !== undefined) return `${busy.self} still sends`;
-      for (const sender of clients) {
-        const lacking = clients.find((client) => !hasLast(client, sender));
-        if (lacking !== undefined) return `${lacking.self} lacks messages of ${sender.self}`;
-      }
-      return undefined;
-    });
+    await untilNone(
+      () => {
+        this.mustBeSound();
+        const busy = clients.find((client) => client.sending);
+        if (busy !== undefined) return `${busy.self} still sends`;
+        for (const sender of clients) {
+          const lacking = clients.find((client) => !hasLast(client, sender));
+          if (lacking !== undefined) return `${lacking.self} lacks messages of ${sender.self}`;
+        }
+        return undefined;
+      },
+      'delivery of everything',
+      patience,
+    );
   }
 }
 
@@ -308,10 +315,14 @@ async function disagreementOfGroups(
   const expected = nodes.map(({ client }) => `interop/${client.self}`).sort();
   for (const { client } of nodes) client.askGroups();
   try {
-    await until('groups', 2000 * slowness, () => {
-      const silent = nodes.find(({ client }) => client.groups === undefined);
-      return silent && `node ${silent.id} does not answer`;
-    });
+    await untilNone(
+      () => {
+        const silent = nodes.find(({ client }) => client.groups === undefined);
+        return silent && `node ${silent.id} does not answer`;
+      },
+      'groups',
+      2000 * slowness,
+    );
   } catch (error) {
     return (error as Error).message;
   }

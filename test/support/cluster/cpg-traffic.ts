@@ -10,7 +10,7 @@ import { crc32 } from 'node:zlib';
 import { formatRing } from '@coterie/sdk';
 import type { Change, Group, Process } from '@coterie/engine-cpg/client';
 import { QuorumClient } from '@coterie/engine-quorum/client';
-import { now, until } from './until.js';
+import { now, untilNone } from '../index.js';
 
 /** Bytes of the header of a message: counter, node id, pid, size and the crc of the message with zeros instead of the crc; u32 each. */
 const HEADER = 20;
@@ -50,14 +50,18 @@ input.on('close', () => end('input closed'));
 
 async function patiently<T>(attempt: () => Promise<T>): Promise<T> {
   let result: { readonly value: T } | undefined;
-  await until('the daemon', PATIENCE, async () => {
-    try {
-      result = { value: await attempt() };
-      return undefined;
-    } catch (error) {
-      return `says ${(error as Error).message}`;
-    }
-  }).catch((error: Error) => end(error.message));
+  await untilNone(
+    async () => {
+      try {
+        result = { value: await attempt() };
+        return undefined;
+      } catch (error) {
+        return `says ${(error as Error).message}`;
+      }
+    },
+    'the daemon',
+    PATIENCE,
+  ).catch((error: Error) => end(error.message));
   return result!.value;
 }
 

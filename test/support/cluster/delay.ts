@@ -2,9 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { program, type Need } from '@coterie/test-support';
-import { ip } from './ip.js';
-import { until } from './until.js';
+import { ip, type Need, program, untilNone } from '../index.js';
 
 /** The needs of a test with delayed packets. */
 export const delayNeeds: readonly Need[] = ['vde_switch', 'wirefilter'].map(program);
@@ -48,13 +46,21 @@ export class Delay {
     }
     const hub = join(this.folder, 'hub');
     this.run('vde_switch', '--hub', '--tap', near, '--sock', hub);
-    await until('the hub', PATIENCE, () => (existsSync(join(hub, 'ctl')) ? undefined : 'it is not there'));
+    await untilNone(
+      () => (existsSync(join(hub, 'ctl')) ? undefined : 'it is not there'),
+      'the hub',
+      PATIENCE,
+    );
     this.run('wirefilter', '-v', `${hub}:tap://${far}`, '-d', `${milliseconds}`);
     // A tap device has a carrier while a program has it open.
-    await until('the delay', PATIENCE, async () => {
-      const state = await ip('-n', namespace, '-o', 'link', 'show', far);
-      return state.includes('LOWER_UP') ? undefined : state;
-    });
+    await untilNone(
+      async () => {
+        const state = await ip('-n', namespace, '-o', 'link', 'show', far);
+        return state.includes('LOWER_UP') ? undefined : state;
+      },
+      'the delay',
+      PATIENCE,
+    );
   }
 
   async end(): Promise<void> {

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { ip, Namespaces, type Wiring } from '@coterie/test-support';
+import { ip, Namespaces, type Wiring } from '../index.js';
 import { Cable } from './cable.js';
 import type { Endpoint, Network } from './network.js';
 

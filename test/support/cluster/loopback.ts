@@ -2,7 +2,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import type { Endpoint, Network } from '../interop/network.js';
+import type { Endpoint, Network } from './network.js';
 import { NO_FAULTS, type RelayPorts, type Fault, type Order } from './relay.js';
 
 const ADDRESS = '127.0.0.1';

@@ -1,4 +1,4 @@
-import type { Hosts, Wiring } from '../interop/hosts.js';
+import type { Hosts, Wiring } from './hosts.js';
 
 /** How a cluster differs from what pcs sets up: three nodes by host name, knet, encrypted, default timeouts. */
 export interface Setup {

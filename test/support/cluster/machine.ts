@@ -2,8 +2,8 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { Hosts } from '../interop/hosts.js';
-import type { Outcome } from '../interop/nodes.js';
+import type { Hosts } from './hosts.js';
+import type { Outcome } from './nodes.js';
 
 /** Milliseconds that a program may run. */
 const RUN_PATIENCE = 60_000;

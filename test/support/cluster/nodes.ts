@@ -3,11 +3,10 @@ import { chmodSync, mkdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { killSilently, launch } from '@coterie/test-support';
+import { killSilently, launch, untilNone } from '../index.js';
 import type { Network } from './network.js';
 import { hasEnded, threadStates } from './thread-states.js';
 import { TrafficClient } from './traffic-client.js';
-import { until } from './until.js';
 
 /** Milliseconds to wait for the process of a daemon. */
 const START_PATIENCE = 20_000;
@@ -22,7 +21,6 @@ export const coteried = join(
   'bin',
   'coteried.js',
 );
-export const project = fileURLToPath(new URL('../../..', import.meta.url));
 
 export interface NodePlace {
   readonly id: number;
@@ -197,17 +195,21 @@ export abstract class ClusterNode {
 
   /** Waits until the process has reached its host and runs the daemon. */
   private async settled(pid: number): Promise<void> {
-    await until(`start of node ${this.id}`, START_PATIENCE * this.place.slowness, () => {
-      if (this.crash !== undefined)
-        throw new Error(`${this.crash}\n${this.log().trimEnd().split('\n').slice(-10).join('\n')}`);
-      try {
-        const arrived = this.place.hosts.arrived(pid) && this.isDaemon(readCommand(pid));
-        return arrived ? undefined : 'it is not there';
-      } catch {
-        // The process has ended. The next check reports the reason.
-        return 'it is gone';
-      }
-    });
+    await untilNone(
+      () => {
+        if (this.crash !== undefined)
+          throw new Error(`${this.crash}\n${this.log().trimEnd().split('\n').slice(-10).join('\n')}`);
+        try {
+          const arrived = this.place.hosts.arrived(pid) && this.isDaemon(readCommand(pid));
+          return arrived ? undefined : 'it is not there';
+        } catch {
+          // The process has ended. The next check reports the reason.
+          return 'it is gone';
+        }
+      },
+      `start of node ${this.id}`,
+      START_PATIENCE * this.place.slowness,
+    );
   }
 
   protected abstract isDaemon(command: string[]): boolean;

@@ -8,7 +8,7 @@
 import { randomInt } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { Prng } from '@coterie/testkit';
-import { Mutator } from '../fuzz/mutate.js';
+import { Mutator } from '../hostile-input/mutate.js';
 
 const ADDRESS = '127.0.0.1';
 /** Bytes of the receive buffer. It must hold the messages of a whole window even if the machine is busy. */

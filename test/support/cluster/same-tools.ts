@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { untilNone } from '../index.js';
 import type { ClusterNode } from './nodes.js';
 import { runBeside, type Outcome, type Twins } from './twins.js';
-import { until } from './until.js';
 
 const PATIENCE = 20_000;
 
@@ -94,14 +94,18 @@ export class SameTools {
   /** Like {@link same}, for commands that change nothing. It repeats them, because one cluster may learn of a change later. */
   async shows(command: string, comparison?: Comparison): Promise<string> {
     let text = '';
-    await until(command, PATIENCE, async () => {
-      try {
-        text = await this.same(command, comparison);
-        return undefined;
-      } catch (error) {
-        return (error as Error).message;
-      }
-    });
+    await untilNone(
+      async () => {
+        try {
+          text = await this.same(command, comparison);
+          return undefined;
+        } catch (error) {
+          return (error as Error).message;
+        }
+      },
+      command,
+      PATIENCE,
+    );
     return text;
   }
 }

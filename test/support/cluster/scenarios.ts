@@ -1,6 +1,7 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { now, untilNone } from '../index.js';
 import type { Cluster } from './cluster.js';
 import { Stopwatch } from './stopwatch.js';
-import { delay, now, until } from './until.js';
 
 /** A part of a cluster's life. It begins and ends with all nodes in one ring. */
 export interface Scenario {
@@ -152,10 +153,14 @@ export const processes: Scenario = {
         const gone = node.client;
         const others = cluster.nodes.filter((other) => other !== node);
         end();
-        await until(`everybody's hearing of ${gone.self}`, patience(cluster), () => {
-          const deaf = others.find(({ client }) => !client.sawLeave(`${gone.self}:${reason}`));
-          return deaf && `node ${deaf.id} saw last that ${deaf.client.view?.left.join()} left`;
-        });
+        await untilNone(
+          () => {
+            const deaf = others.find(({ client }) => !client.sawLeave(`${gone.self}:${reason}`));
+            return deaf && `node ${deaf.id} saw last that ${deaf.client.view?.left.join()} left`;
+          },
+          `everybody's hearing of ${gone.self}`,
+          patience(cluster),
+        );
         if (reason === LEAVE) await gone.close();
         node.startClient();
         await cluster.agree(ids(cluster), patience(cluster));
@@ -210,8 +215,10 @@ export function pause(paused: readonly number[], tokens: number): Scenario {
           cluster.node(id).pause();
           await delay(tokens * cluster.token);
           cluster.node(id).resume();
-          await until(`another ring for ${id}`, patience(cluster), () =>
-            cluster.node(id).client.ring === ring ? `it is still in ${ring}` : undefined,
+          await untilNone(
+            () => (cluster.node(id).client.ring === ring ? `it is still in ${ring}` : undefined),
+            `another ring for ${id}`,
+            patience(cluster),
           );
           await cluster.agree(ids(cluster), patience(cluster) + cluster.failover);
         }

@@ -1,4 +1,4 @@
-import { now } from './until.js';
+import { now } from '../index.js';
 
 /** Milliseconds between two looks at the clock. */
 const TICK = 10;

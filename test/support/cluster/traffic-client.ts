@@ -1,8 +1,8 @@
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
+import { untilNone } from '../index.js';
 import { type Delivery, type Line, type Quorum, type View, readLine } from './lines.js';
-import { until } from './until.js';
 
 /** A running traffic client, which is cpg-traffic.c or cpg-traffic.ts. It keeps the client's events and sends it commands. */
 export class TrafficClient {
@@ -75,7 +75,7 @@ export class TrafficClient {
   async close(): Promise<void> {
     this.tell('quit');
     const ended = () => (this.over === undefined ? 'it still runs' : undefined);
-    await until(`end of the client of node ${this.nodeId}`, 2000, ended).catch(() => this.kill());
+    await untilNone(ended, `end of the client of node ${this.nodeId}`, 2000).catch(() => this.kill());
   }
 
   kill(): void {

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { cSource } from '../index.js';
 
 let compiled: string | undefined;
 
@@ -12,7 +12,7 @@ export function trafficProgram(): string {
 }
 
 function compile(): string {
-  const source = fileURLToPath(new URL('../../clients/cpg-traffic.c', import.meta.url));
+  const source = cSource('cpg-traffic');
   const program = join(mkdtempSync(join(tmpdir(), 'coterie-clients-')), 'cpg-traffic');
   execFileSync('gcc', ['-O1', '-Wall', '-o', program, source, '-lcpg', '-lquorum']);
   process.once('exit', () => rmSync(join(program, '..'), { recursive: true, force: true }));

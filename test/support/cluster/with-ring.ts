@@ -1,5 +1,5 @@
-import { Cluster, type ClusterPlan } from '../interop/cluster.js';
-import { boot } from '../interop/scenarios.js';
+import { Cluster, type ClusterPlan } from './cluster.js';
+import { boot } from './scenarios.js';
 import { Loopback } from './loopback.js';
 
 export interface RingPlan extends Pick<

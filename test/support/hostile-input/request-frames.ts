@@ -13,7 +13,7 @@ import { type Codec } from '@coterie/sdk';
 import { engineIdentity, requestHandlers, type RequestHandler } from '@coterie/sdk/host';
 import { REQUEST_HEADER, SIZE_AT } from '@coterie/sdk/client';
 import type { Prng } from '@coterie/testkit';
-import { Mutator, type Material } from '../mutate.js';
+import { Mutator, type Material } from './mutate.js';
 
 const CMAP = 0;
 const CFG = 1;

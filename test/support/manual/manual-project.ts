@@ -2,9 +2,8 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryFolder } from '@coterie/test-support';
+import { ROOT, temporaryFolder } from '../index.js';
 import { listings, type Listing } from './manual.js';
-import { root } from './sources.js';
 
 const UPGRADE = 'docs/upgrading.md';
 
@@ -22,9 +21,9 @@ export class ManualProject {
 
   constructor() {
     for (const name of ['src', 'node_modules']) mkdirSync(this.path(name));
-    symlinkSync(root, this.path('node_modules/coterie'));
+    symlinkSync(ROOT, this.path('node_modules/coterie'));
     for (const name of ['@types', 'express', 'fastify'])
-      symlinkSync(join(root, 'node_modules', name), this.path(`node_modules/${name}`));
+      symlinkSync(join(ROOT, 'node_modules', name), this.path(`node_modules/${name}`));
     writeFileSync(this.path('package.json'), '{ "type": "module" }');
     for (const listing of projectFiles) if (listing.page !== UPGRADE) this.save(listing);
   }
@@ -40,11 +39,11 @@ export class ManualProject {
   }
 
   compile(...flags: readonly string[]): void {
-    this.node(join(root, 'node_modules/typescript/bin/tsc'), ...flags);
+    this.node(join(ROOT, 'node_modules/typescript/bin/tsc'), ...flags);
   }
 
   coterie(...args: readonly string[]): string {
-    return this.node(join(root, 'bin/coterie.js'), ...args);
+    return this.node(join(ROOT, 'bin/coterie.js'), ...args);
   }
 
   /** Returns the output of a program that has to succeed. */

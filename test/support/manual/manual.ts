@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import MarkdownIt from 'markdown-it';
-import { text } from './sources.js';
+import { text } from '../sources.js';
 
 export interface Listing {
   readonly page: string;

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { project } from '../interop/nodes.js';
+import { ROOT } from '../index.js';
 
 /** Returns the files of one language in docs/programs.md, by the names in their first lines. */
 export function programsIn(language: 'ts' | 'js' | 'c'): ReadonlyMap<string, string> {
@@ -15,5 +15,5 @@ export function compilerCalls(): readonly string[] {
 }
 
 function page(): string {
-  return readFileSync(join(project, 'docs/programs.md'), 'utf8');
+  return readFileSync(join(ROOT, 'docs/programs.md'), 'utf8');
 }

@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { until } from '@coterie/test-support';
+import { until } from '../index.js';
 
 /** A code block of a page: commands to type, or a file to write. */
 interface Step {

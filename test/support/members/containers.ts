@@ -1,9 +1,9 @@
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { program, root, type Need } from '@coterie/test-support';
-import { Machine } from '../faults/machine.js';
-import { Hosts } from '../interop/hosts.js';
+import { Machine } from '../cluster/machine.js';
+import { Hosts } from '../cluster/hosts.js';
+import { type Need, program, root } from '../index.js';
 import { MemberProject, type MemberProgram } from './member-program.js';
 
 export const CONTAINER_NEEDS: readonly Need[] = [

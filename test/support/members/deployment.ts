@@ -4,18 +4,18 @@ import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { serviceOf, use, type EngineClient, type EngineDefinition } from '@coterie/sdk/define';
+import { DaemonFolder } from '../projects/daemon-folder.js';
+import { encryption, newKey, writeKey } from '../cluster/keys.js';
 import {
   freeTcpPort,
   freeUdpPorts,
   keepFolder,
   killAll,
   launch,
+  ROOT,
   temporaryFolder,
   until,
-} from '@coterie/test-support';
-import { DaemonFolder } from '../author/daemon-folder.js';
-import { encryption, newKey, writeKey } from '../interop/keys.js';
-import { project } from '../interop/nodes.js';
+} from '../index.js';
 
 export const HOSTS = ['member', 'daemon'] as const;
 export type Host = (typeof HOSTS)[number];
@@ -26,7 +26,7 @@ export const NAME = 'app';
 export const TOKEN = 'token-of-the-test-cluster';
 
 /** The built checkout whose nodes run: another one shows that a test has failed before. */
-const CHECKOUT = process.env['SCENARIO_PROJECT'] ?? project;
+const CHECKOUT = process.env['SCENARIO_PROJECT'] ?? ROOT;
 
 const MEMBER_PROGRAM = `
 import { createServer } from 'node:http';
@@ -82,7 +82,7 @@ export class Deployment {
     const deployment = new Deployment(host, source, ringPorts, httpPorts, options.patience ?? PATIENCE_MS);
     const { folder, clients } = deployment;
     try {
-      const module = join(deployment.install(source, project), 'node_modules', NAME, 'plugin.js');
+      const module = join(deployment.install(source, ROOT), 'node_modules', NAME, 'plugin.js');
       deployment.engine = ((await import(pathToFileURL(module).href)) as { plugin: EngineDefinition }).plugin;
       writeKey(folder, newKey());
       writeFileSync(join(folder, 'tokens'), TOKEN);

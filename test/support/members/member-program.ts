@@ -2,8 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { until } from '@coterie/test-support';
-import { project } from '../interop/nodes.js';
+import { ROOT, until } from '../index.js';
 
 /** Milliseconds. Several programs start at once on a busy machine. */
 export const PATIENCE = 60_000;
@@ -73,7 +72,7 @@ export class MemberProject {
   private readonly programs: MemberProgram[] = [];
 
   /** @param packages the folder whose node_modules the project has */
-  constructor(packages: string = process.env['SCENARIO_PROJECT'] ?? project) {
+  constructor(packages: string = process.env['SCENARIO_PROJECT'] ?? ROOT) {
     symlinkSync(join(packages, 'node_modules'), join(this.folder, 'node_modules'));
   }
 

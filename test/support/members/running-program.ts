@@ -1,6 +1,6 @@
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
-import { until } from '../interop/until.js';
+import { untilNone } from '../index.js';
 
 /** Milliseconds to wait for an expected line. */
 const PATIENCE = 30_000;
@@ -39,12 +39,16 @@ export class RunningProgram {
 
   /** Waits for this number of matching lines. @throws Error if they do not come or the program ends first */
   async says(pattern: RegExp, times = 1): Promise<void> {
-    await until(`${times} x ${pattern} from ${this.file}`, PATIENCE, () => {
-      if (this.lines(pattern).length >= times) return undefined;
-      const said = `it said:\n${this.text}`;
-      if (this.code !== undefined) throw new Error(`it ended with ${this.code}; ${said}`);
-      return said;
-    });
+    await untilNone(
+      () => {
+        if (this.lines(pattern).length >= times) return undefined;
+        const said = `it said:\n${this.text}`;
+        if (this.code !== undefined) throw new Error(`it ended with ${this.code}; ${said}`);
+        return said;
+      },
+      `${times} x ${pattern} from ${this.file}`,
+      PATIENCE,
+    );
   }
 
   type(line: string): void {
@@ -62,8 +66,10 @@ export class RunningProgram {
 
   /** Waits for the end of the program. @returns its exit code, or null if a signal ended it */
   async ended(): Promise<number | null> {
-    await until(`the end of ${this.file}`, PATIENCE, () =>
-      this.code === undefined ? `it still runs:\n${this.text}` : undefined,
+    await untilNone(
+      () => (this.code === undefined ? `it still runs:\n${this.text}` : undefined),
+      `the end of ${this.file}`,
+      PATIENCE,
     );
     return this.code!;
   }

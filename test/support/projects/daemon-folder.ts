@@ -1,6 +1,6 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from './workshop.js';
+import { ROOT } from '../index.js';
 
 interface PackageJson {
   readonly name: string;

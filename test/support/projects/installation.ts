@@ -1,9 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
-
-export const ROOT = resolve(import.meta.dirname, '../../..');
+import { dirname, join } from 'node:path';
+import { ROOT } from '../index.js';
 
 export interface PackageJson {
   readonly name: string;

@@ -1,6 +1,6 @@
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from './workshop.js';
+import { ROOT } from '../index.js';
 
 /** The dependencies of the daemon project that release 8205474 generates. */
 export const RELEASED_DEPENDENCIES = [

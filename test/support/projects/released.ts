@@ -2,21 +2,20 @@ import { execFile, execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { project } from '../../interop/nodes.js';
-import type { Stored } from '../../released/pinning/pin.js';
-import { pinsOf, readPin, releases, type Release } from '../../released/releases.js';
+import { ROOT } from '../index.js';
+import { pinsOf, readPin, releases, type Release } from './releases.js';
 
 function commitOf(release: Release): string {
   if (release.commit !== undefined) return release.commit;
   const args = ['log', '--diff-filter=A', '--format=%h', '--', join(pinsOf(release), 'stored.json')];
-  return execFileSync('git', args, { cwd: project, encoding: 'utf8' }).trim().split('\n').at(-1)!;
+  return execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' }).trim().split('\n').at(-1)!;
 }
 
 /** The earlier releases that tests run beside today's code: those with members, which came with the history. */
 export const RELEASES = releases
   .map((release) => ({
     commit: commitOf(release),
-    features: readPin<Stored>(release, 'stored.json').features,
+    features: readPin<{ features: readonly string[] }>(release, 'stored.json').features,
   }))
   .filter(({ features }) => features.includes('history'));
 
@@ -33,7 +32,7 @@ export async function releasedProject(commit: string): Promise<string> {
 
 async function build(commit: string): Promise<string> {
   const run = async (script: string, ...args: string[]): Promise<string> =>
-    (await promisify(execFile)('sh', ['-ec', script, ...args], { cwd: project, maxBuffer: 1 << 26 })).stdout;
+    (await promisify(execFile)('sh', ['-ec', script, ...args], { cwd: ROOT, maxBuffer: 1 << 26 })).stdout;
   const folder = join((await run('git rev-parse --absolute-git-dir')).trim(), `release-${commit}`);
   if (existsSync(folder)) return folder;
   const draft = mkdtempSync(`${folder}-`);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
+import { ROOT } from '../index.js';
 
-export const ROOT = resolve(import.meta.dirname, '../../..');
 export const LIST = join(ROOT, 'test/released/releases.json');
 
 export interface Release {

@@ -1,10 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { generate, type Kind } from 'create-coterie';
-
-export const ROOT = resolve(import.meta.dirname, '../../..');
+import { ROOT } from '../index.js';
 
 /** A temporary folder for projects, which can import everything that this repository has installed. */
 export class Workshop {

@@ -3,8 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { use } from '@coterie/sdk/define';
-import { describeWith, program } from '@coterie/test-support';
-import { project } from '../../interop/nodes.js';
+import { describeWith, program, ROOT } from '@coterie/test-support';
 import { definedLedger } from '../ledger.js';
 import { ALL } from '../scenarios.js';
 import { NEEDS } from './driver.js';
@@ -21,7 +20,7 @@ describeWith([...NEEDS, program('gcc')], 'A durable call in flight when a member
     Trial.of({ host: 'member', replication: 'tables' }, async (trial) => {
       const { driver } = trial;
       const [library, slow] = [join(driver.folder, 'slow-store.so'), join(driver.folder, 'slow')];
-      const source = join(project, 'test/survival/processes/slow-store.c');
+      const source = join(ROOT, 'test/survival/processes/slow-store.c');
       execFileSync('gcc', ['-shared', '-fPIC', '-Wall', '-o', library, source]);
       for (const node of MAJORITY) driver.at(node).env = { LD_PRELOAD: library, SLOW_STORE: slow };
       await trial.play({ do: 'start', nodes: ALL });

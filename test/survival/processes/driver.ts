@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '@coterie/sdk';
 import { program, root, type Need } from '@coterie/test-support';
-import { Hosts } from '../../interop/hosts.js';
-import type { Outcome } from '../../interop/nodes.js';
+import { Hosts } from '@coterie/test-support/cluster/hosts';
+import type { Outcome } from '@coterie/test-support/cluster/nodes';
 import {
   MACHINES,
   type DiskState,

@@ -11,11 +11,10 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeId } from '@coterie/sdk';
-import { killSilently, until } from '@coterie/test-support';
-import { confFile } from '../../faults/files.js';
-import type { Hosts } from '../../interop/hosts.js';
-import { writeKey } from '../../interop/keys.js';
-import { project as thisProject } from '../../interop/nodes.js';
+import { killSilently, ROOT, until } from '@coterie/test-support';
+import type { Hosts } from '@coterie/test-support/cluster/hosts';
+import { writeKey } from '@coterie/test-support/cluster/keys';
+import { confFile } from '@coterie/test-support/cluster/machine-files';
 import type { Ending, Launch, Setup } from '../driver.js';
 import { NAME } from '../ledger.js';
 import { CLUSTER } from '../schedule.js';
@@ -27,7 +26,7 @@ import { Volume } from './volume.js';
 export type Tuning = Readonly<Record<'totem' | 'quorum', Readonly<Record<string, number>>>>;
 
 /** The built checkout under test. */
-export const CHECKOUT = process.env['SCENARIO_PROJECT'] ?? thisProject;
+export const CHECKOUT = process.env['SCENARIO_PROJECT'] ?? ROOT;
 const CONFIG = 'corosync.conf';
 const DEADLINE_MS = 90_000;
 

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../e2e/loopback.js';
-import { RunningProgram } from '../../e2e/running-program.js';
-import { until } from '../../interop/until.js';
+import { untilNone } from '@coterie/test-support';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import { RunningProgram } from '@coterie/test-support/members/running-program';
 import { CHECKOUT } from './node.js';
 
 const DEADLINE_MS = 60_000;
@@ -40,7 +40,7 @@ describe('A shop on checkpoint tables and locks after all replicas were killed',
       SHOP_DATA: folder,
       SHOP_KEY: 'x'.repeat(32),
     };
-    const shop = join(CHECKOUT, 'test/dist-test/e2e/checkpoints-shop.js');
+    const shop = join(CHECKOUT, 'test/support/dist/members/checkpoints-shop.js');
     for (const port of ports.slice(0, count))
       replicas.push(new RunningProgram(shop, [], { ...settings, PORT: `${port}` }));
     for (const port of ports.slice(0, count)) await answers(port, '/readyz', /^ready/);
@@ -58,9 +58,13 @@ describe('A shop on checkpoint tables and locks after all replicas were killed',
   }
 
   async function answers(port: number, path: string, wanted: RegExp): Promise<void> {
-    await until(`${wanted} at ${path}`, DEADLINE_MS, async () => {
-      const text = await fetch(`http://127.0.0.1:${port}${path}`).then((answer) => answer.text(), String);
-      return wanted.test(text) ? undefined : text;
-    });
+    await untilNone(
+      async () => {
+        const text = await fetch(`http://127.0.0.1:${port}${path}`).then((answer) => answer.text(), String);
+        return wanted.test(text) ? undefined : text;
+      },
+      `${wanted} at ${path}`,
+      DEADLINE_MS,
+    );
   }
 });

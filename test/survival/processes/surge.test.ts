@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describeWith } from '@coterie/test-support';
-import { CONTAINER_NEEDS, Containers } from '../../e2e/containers.js';
-import { joining, type MemberProgram } from '../../e2e/member-program.js';
+import { CONTAINER_NEEDS, Containers } from '@coterie/test-support/members/containers';
+import { joining, type MemberProgram } from '@coterie/test-support/members/member-program';
 
 /** Prints its node id and readiness whenever they change. Each line of input is a key to write, and lists the table. */
 const REPLICA = `${joining({ discover: { name: 'shop.test', size: 3 }, settings: {} })}

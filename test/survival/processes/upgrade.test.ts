@@ -3,7 +3,7 @@ import { CheckpointsClient } from '@coterie/engine-checkpoints/client';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { u32, value, type NodeId } from '@coterie/sdk';
 import { describeWith } from '@coterie/test-support';
-import { releasedProject } from '../../faults/replicas/released.js';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import type { Setup } from '../driver.js';
 import { ALL, PROBE, RECOVER, STALE_THIRD, THREE_DAEMONS } from '../scenarios.js';
 import { describeSetup } from '../schedule.js';

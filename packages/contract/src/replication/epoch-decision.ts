@@ -32,7 +32,7 @@ export interface Round extends Peers {
 
 /**
  * Decides whether one ring may accept writes, and who the voters are. It depends on the reports only, which all members
- * get in the same order, so all reach the same decision. docs/replication.md explains the rules, and test/model/ checks
+ * get in the same order, so all reach the same decision. docs/replication.md explains the rules, and test/survival/simulation/model/ checks
  * them.
  *
  * An epoch is writable when a majority of the voters has saved it. So any later majority knows of it, and waits until a

@@ -11,7 +11,7 @@ import { knownQuorumBugs } from './known-quorum.js';
 import { knownSynchronisationBugs } from './known-synchronisation.js';
 import { knownTransportBugs } from './known-transport.js';
 
-/** Bugs that corosync, libqb or kronosnet had: test/known-bugs finds them again. */
+/** Bugs that corosync, libqb or kronosnet had: test/simulation/known-bugs finds them again. */
 export const knownBugs: readonly PlantedBug[] = [
   ...knownOrderingBugs,
   ...knownMembershipBugs,

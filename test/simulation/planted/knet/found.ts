@@ -1,7 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
+import { ROOT_URL } from '@coterie/test-support';
 import type { Found } from '../programs/search.js';
 
-const file = new URL('../../../planted/knet/found.json', import.meta.url);
+const file = new URL('test/simulation/planted/knet/found.json', ROOT_URL);
 
 /** What found each bug, by its name. */
 export type FoundBugs = Readonly<Record<string, Found>>;

@@ -1,5 +1,5 @@
 /**
- * `node test/dist-test/planted/knet/hunt.js [BUG...]`: looks with random schedules for the bugs that are planted in transport knet, and
+ * `node test/dist-test/simulation/planted/knet/hunt.js [BUG...]`: looks with random schedules for the bugs that are planted in transport knet, and
  * writes down which seed found each, from seed 1 on.
  */
 import { knetBugs } from './bugs.js';

@@ -1,4 +1,5 @@
 import { register } from 'node:module';
+import { ROOT_URL } from '@coterie/test-support';
 import { PARAMETER } from '../../known-bugs/graphs.js';
 import { findBug } from '../bugs.js';
 import type { Found, Search } from './search.js';
@@ -11,7 +12,7 @@ export interface Trial extends Search {
 /** Tries many bugs in one process, each in a graph of modules of its own: what each trial found, in turn. */
 export default async function replay(trials: readonly Trial[]): Promise<(Found | null)[]> {
   const bugs = trials.flatMap(({ bug }) => (bug === undefined ? [] : [findBug(bug)]));
-  const root = new URL('../../../../', import.meta.url).href;
+  const root = ROOT_URL.href;
   register('../../known-bugs/graphs.js', import.meta.url, { data: { bugs, root } });
   const found: (Found | null)[] = [];
   for (const { bug, ...seeds } of trials) {

@@ -2,8 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ROOT } from '@coterie/test-support';
 
-const MODELS = join(import.meta.dirname, '../../model');
+const MODELS = join(ROOT, 'test/survival/simulation/model');
 
 type Run = (file: string, ...args: string[]) => string;
 

@@ -1,11 +1,12 @@
 import type { NodeId } from '@coterie/sdk';
-import type * as decisions from '../../packages/contract/dist/replication/epoch-decision.js';
-import type * as epochs from '../../packages/contract/dist/replication/epoch.js';
-import type * as reporting from '../../packages/contract/dist/replication/report.js';
+import { ROOT_URL } from '@coterie/test-support';
+import type * as decisions from '../../../../packages/contract/dist/replication/epoch-decision.js';
+import type * as epochs from '../../../../packages/contract/dist/replication/epoch.js';
+import type * as reporting from '../../../../packages/contract/dist/replication/report.js';
 import { execute } from './spin.js';
 
 const internal = (name: string): Promise<unknown> =>
-  import(new URL(`../../../packages/contract/dist/replication/${name}.js`, import.meta.url).href);
+  import(new URL(`packages/contract/dist/replication/${name}.js`, ROOT_URL).href);
 const { EpochDecision } = (await internal('epoch-decision')) as typeof decisions;
 const { Flag, has, longestList } = (await internal('report')) as typeof reporting;
 const { Origin, compareConfigs } = (await internal('epoch')) as typeof epochs;

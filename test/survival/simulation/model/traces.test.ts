@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '@coterie/sdk';
 import { describeWith, program } from '@coterie/test-support';
-import { generate } from '../survival/generate.js';
-import { simulate } from '../survival/simulation/simulate.js';
+import { generate } from '../../generate.js';
+import { simulate } from '../simulate.js';
 import { methodOf, patched, record, rejected, type Decision, type Transition } from './trace.js';
 
 const SCHEDULES = 100;

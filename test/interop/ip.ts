@@ -1,1 +1,0 @@
-export { ip } from '@coterie/test-support';
