@@ -22,10 +22,10 @@ jobs:
           # A change gets the short tier. Every night, and on request, all tests run, except those on
           # Kubernetes: they need cgroup v1, which these runners lack.
           - node: 24
-            suites: ${{ contains(fromJSON('["push", "pull_request"]'), github.event_name) && 'ci' || 'lint quick slow install infiniband' }}
-          - { node: 20, suites: quick }
-          - { node: 22, suites: quick }
-          - { node: 26, suites: quick }
+            suites: ${{ contains(fromJSON('["push", "pull_request"]'), github.event_name) && 'ci' || 'lint quick long slow install infiniband' }}
+          - { node: 20, suites: quick long }
+          - { node: 22, suites: quick long }
+          - { node: 26, suites: quick long }
     timeout-minutes: ${{ contains(matrix.suites, 'slow') && 240 || 40 }}
     # The tests need root, namespaces and the packages of Debian 12.
     container:

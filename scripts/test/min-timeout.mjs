@@ -1,5 +1,5 @@
 /**
- * Raises mocha's timeouts for the quick tests. They compute, and wait for conditions, so a timeout only has to end a hang: it must
+ * Raises mocha's timeouts for the quick and long tests. They compute, and wait for conditions, so a timeout only has to end a hang: it must
  * not fail a test on a slow or busy machine.
  */
 import Mocha from 'mocha';

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 import { root } from '../build/ready.mjs';
-import { FIXED_PART, GROUPS } from './suites.mjs';
+import { FIXED_PART, GROUPS, PORTABLE } from './suites.mjs';
 
 /**
  * @typedef {{ path: string, titles?: readonly string[] }} Selection A test file or a folder, or some tests of it.
@@ -57,11 +57,12 @@ export function plan(targets, fixedPart = FIXED_PART) {
   })).filter(({ files }) => files.length > 0);
 }
 
-/** A package stands for its tests in `npm test`, and its folder `test` for all. */
+/** A package stands for its quick and long tests, and its folder `test` for all. */
 function matcherOf(target) {
   if (GROUPS.some(({ suite }) => suite === target)) return (file) => groupOf(file).suite === target;
   const path = sourceOf(target);
-  if (PACKAGE.test(path)) return (file) => file.startsWith(`${path}/`) && groupOf(file).suite === 'quick';
+  if (PACKAGE.test(path))
+    return (file) => file.startsWith(`${path}/`) && PORTABLE.includes(groupOf(file).suite);
   return (file) => file === path || file.startsWith(`${path}/`);
 }
 

@@ -7,6 +7,7 @@ import { mainRuntime, ownRuntime } from '../run/main-runtime.mjs';
 import { compiledOf, plan, projectOf } from './plan.mjs';
 import { build, buildOnly, install, root } from '../build/ready.mjs';
 import { runProgram } from '../run/run-program.mjs';
+import { PORTABLE } from './suites.mjs';
 import { Verdict } from './verdict.mjs';
 
 /**
@@ -29,7 +30,7 @@ async function runStages(targets, title, resumes, verdict) {
   const jobs = plan(targets.filter((target) => target !== 'lint' && target !== 'infiniband'));
   const of = (...suites) => jobs.filter(({ suite }) => suites.includes(suite));
   const infiniband = targets.includes('infiniband');
-  const runtime = infiniband || of('quick').length < jobs.length ? mainRuntime() : ownRuntime;
+  const runtime = infiniband || of(...PORTABLE).length < jobs.length ? mainRuntime() : ownRuntime;
 
   if (!(await install({ tools: true }))) throw new Error('the installation');
   // Lint reads the sources of all packages, so it need not wait for the build.
@@ -44,14 +45,14 @@ async function runStages(targets, title, resumes, verdict) {
   const inTurn = async (waiting, background = false) => {
     for (const job of waiting) {
       const files = job.files.filter(({ path }) => !progress?.earlier.has(path));
-      const how = { ...(job.suite === 'quick' ? ownRuntime : runtime), background, progress };
+      const how = { ...(PORTABLE.includes(job.suite) ? ownRuntime : runtime), background, progress };
       if (files.length > 0) await mocha({ ...job, files }, title, how, verdict);
     }
   };
   // More would compete for the processors of a small machine, and rings of daemons have to answer in time.
   const twoAtATime = (waiting) => Promise.all([inTurn(waiting), linted.then(() => inTurn(waiting))]);
 
-  await twoAtATime(of('quick').values());
+  await twoAtATime(of(...PORTABLE).values());
   // Simulations do not depend on real time, so they take what the real processes leave of the CPUs.
   const simulations = of('simulation').values();
   const background = inTurn(simulations, true);
@@ -93,7 +94,7 @@ async function mocha({ suite, files }, title, { node, env, background, progress 
     [
       ...[node, join(root, 'node_modules', 'mocha', 'bin', 'mocha.js')],
       ...['--require', script('seed.mjs'), '--require', script('select.mjs')],
-      ...(suite === 'quick' ? ['--require', script('min-timeout.mjs')] : []),
+      ...(PORTABLE.includes(suite) ? ['--require', script('min-timeout.mjs')] : []),
       ...['--reporter', script('reporter.mjs'), '--reporter-option', `account=${file}`],
       ...(progress?.file === undefined ? [] : ['--reporter-option', `progress=${progress.file}`]),
       ...files.map(({ path }) => compiledOf(path)),

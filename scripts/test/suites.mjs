@@ -1,15 +1,18 @@
 /**
  * Which tests run when. A test's folder decides its suite. In a package, `test/simulation/` is for long runs of the
  * simulated cluster, `test/processes/` for tests that start daemons and other processes, and all else belongs to `npm test`.
+ * Only a file `NAME.long.test.ts` there does not: it takes over four seconds, and is in the suite `long`.
  */
 
 /**
- * What `.ci/run` runs after `npm test`: the fixed part of the real-process suites. With `titles`, only the scenarios or
+ * What `.ci/run` runs after `npm test`: the suite `long`, and a part of the real-process suites. With `titles`, only the scenarios or
  * tests of a file whose titles contain one of them. An entry or a title that matches nothing is a failure.
  *
  * @type {readonly import('./plan.mjs').Selection[]}
  */
 export const FIXED_PART = [
+  { path: 'long' },
+
   { path: 'test/faults/crashes.test.ts' },
   { path: 'test/faults/failover.test.ts' },
   { path: 'test/faults/members.test.ts' },
@@ -51,6 +54,7 @@ export const FIXED_PART = [
   { path: 'test/e2e/version.test.ts' },
   { path: 'test/e2e/author/compositions.test.ts' },
   { path: 'test/e2e/author/containment-member.test.ts' },
+  { path: 'test/e2e/author/released-sdk.test.ts' },
   { path: 'test/deployment/packaging/imports.test.ts' },
   { path: 'test/deployment/packaging/platforms.test.ts' },
   { path: 'test/deployment/packaging/prebuilds.test.ts' },
@@ -97,10 +101,16 @@ export const GROUPS = [
   { suite: 'simulation', files: /^test\/simulation\// },
   { suite: 'install', files: /^test\/deployment\/install\// },
   { suite: 'kubernetes', files: /^test\/deployment\/kubernetes\// },
+  { suite: 'long', files: /^packages\/(engine-[^/]+|testkit)\/.*\.long\./ },
+  { suite: 'long', files: /^(packages|examples)\/.*\.long\./ },
+  { suite: 'long', files: /\.long\./ },
   { suite: 'quick', files: /^packages\/(core|engine-[^/]+|testkit)\// },
   { suite: 'quick', files: /^(packages|examples)\// },
   { suite: 'quick', files: /^test\// },
 ];
+
+/** The suites that need nothing but Node.js, and run on any version of it. */
+export const PORTABLE = ['quick', 'long'];
 
 const slow = ['simulation', 'e2e', 'interop', 'faults'];
 
@@ -108,5 +118,5 @@ const slow = ['simulation', 'e2e', 'interop', 'faults'];
 export const TIERS = {
   ci: ['lint', 'quick', 'fixed'],
   slow,
-  all: ['lint', 'quick', ...slow, 'install', 'kubernetes', 'infiniband'],
+  all: ['lint', ...PORTABLE, ...slow, 'install', 'kubernetes', 'infiniband'],
 };

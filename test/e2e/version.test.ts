@@ -47,7 +47,7 @@ describe('npm version patch', function () {
       changed.trim().split('\n'),
       [...pins, 'releases.json'].map((path) => `test/released/${path}`),
     );
-    const mocha = `node_modules/.bin/mocha --no-config --exit test/dist-test/released/stored.test.js -f 'release ${NEXT} '`;
+    const mocha = `node_modules/.bin/mocha --no-config --exit test/dist-test/released/stored.long.test.js -f 'release ${NEXT} '`;
     assert.match(await release.type(release.clone, mocha), /opens from its backup[^]* 7 passing/);
   });
 

@@ -35,9 +35,15 @@ describe('The test runner', () => {
     );
   });
 
-  it('has a fixed part of each real-process suite', () => {
+  it('has a fixed part of each real-process suite, and the long tests', () => {
     const suites = plan(['fixed']).map(({ suite }) => suite);
-    for (const suite of ['e2e', 'faults', 'interop']) assert.ok(suites.includes(suite), suite);
+    for (const suite of ['long', 'e2e', 'faults', 'interop']) assert.ok(suites.includes(suite), suite);
+  });
+
+  it('runs the long tests of a package with it, and not in npm test', () => {
+    const isLong = (path: string): boolean => path.endsWith('.long.test.ts');
+    assert.ok(filesOf('packages/define').some(isLong));
+    assert.deepEqual(filesOf('quick').filter(isLong), []);
   });
 
   it('refuses an entry that matches no file', () => {

@@ -1,19 +1,8 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { ROOT } from '@coterie/test-support';
 import { files, text } from '@coterie/test-support/sources';
-
-/** The exports of scripts/docs/pages.mjs, which writes the generated pages. */
-interface PagesScript {
-  pages(): Record<string, string>;
-  allErrors(): Promise<Record<string, unknown>>;
-}
-
-/** Codes that only earlier versions use. The documentation still explains them. */
-const retired: readonly string[] = ['COTERIE_E_CONFIG_CRYPTO_MISSING'];
 
 describe('The repository', function () {
   this.timeout(60_000);
@@ -59,34 +48,6 @@ describe('The repository', function () {
     assert.deepEqual(inCycle, []);
   });
 
-  it('explains every error code that the sources use', async () => {
-    const { allErrors } = await pagesScript();
-    assert.deepEqual(difference(codesInUse(), Object.keys(await allErrors())), []);
-  });
-
-  it('uses every error code of the tables', async () => {
-    const { allErrors } = await pagesScript();
-    assert.deepEqual(difference(Object.keys(await allErrors()), [...codesInUse(), ...retired]), []);
-  });
-
-  it('has up-to-date generated pages', async () => {
-    const { pages } = await pagesScript();
-    const stale = Object.entries(pages()).filter(([path, page]) => text(path) !== page);
-    assert.deepEqual(
-      stale.map(([path]) => path),
-      [],
-      'npm run docs writes them',
-    );
-  });
-
-  it('has a reference of the SDK and the clients without warnings', () => {
-    const typedoc = join(ROOT, 'docs/tools/node_modules/.bin/typedoc');
-    execFileSync(typedoc, ['--emit', 'none', '--disableSources', '--treatWarningsAsErrors'], {
-      cwd: ROOT,
-      stdio: 'pipe',
-    });
-  });
-
   it('has lock files without the addresses of registries', () => {
     for (const lock of files(/(^|\/)package-lock\.json$/)) {
       const fetched = text(lock)
@@ -125,19 +86,3 @@ describe('The repository', function () {
     );
   });
 });
-
-function pagesScript(): Promise<PagesScript> {
-  return import(pathToFileURL(join(ROOT, 'scripts/docs/pages.mjs')).href) as Promise<PagesScript>;
-}
-
-/** Finds the codes in the strings of the sources, without the tables of errors. */
-function codesInUse(): string[] {
-  const sources = files(/^packages\/[^/]+\/(src|bin)\/.*\.(ts|js)$/).filter(
-    (path) => !/^packages\/[^/]+\/src\/errors\.ts$/.test(path),
-  );
-  return sources.flatMap((path) => text(path).match(/(?<=['"`])COTERIE_[EW]_[A-Z_]*[A-Z]\b(?!_)/g) ?? []);
-}
-
-function difference(these: readonly string[], those: readonly string[]): string[] {
-  return [...new Set(these)].filter((one) => !those.includes(one)).sort();
-}

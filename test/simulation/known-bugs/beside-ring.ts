@@ -112,7 +112,7 @@ export const rows: readonly KnownBug[] = [
     symptom: 'The receive buffer truncated datagrams, and the node treated them as complete.',
     tests: [
       {
-        file: 'packages/transport-udp/test/udpu.test.ts',
+        file: 'packages/transport-udp/test/udpu.long.test.ts',
         test: 'carries empty and the largest datagrams, and counts larger ones',
         property: 'Datagrams of every size arrive complete.',
         finds: [],
@@ -125,7 +125,7 @@ export const rows: readonly KnownBug[] = [
     symptom: 'A node behind a firewall that blocked everything did not receive its own packets.',
     tests: [
       {
-        file: 'packages/transport-udp/test/udpu.test.ts',
+        file: 'packages/transport-udp/test/udpu.long.test.ts',
         test: 'delivers packets to itself from the event loop, and never during flush',
         property: 'Packets from a node to itself do not use the network.',
         finds: ['6c3b337b-hears-itself-by-network'],

@@ -15,7 +15,7 @@ export const rows: readonly KnownBug[] = [
     finds: ['d6cbfe25-strangers-delivered'],
   }),
   found('9c69184c', 'A process that joined received changes in another order than the others.', {
-    file: `${cpg}/synchronisation.test.ts`,
+    file: `${cpg}/synchronisation.long.test.ts`,
     test: 'announces all processes of a lost node in one event for each group, and then those of new nodes',
     property:
       'There is one event for the processes that left, and one for those that joined, in the same order everywhere.',

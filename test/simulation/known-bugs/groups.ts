@@ -1,7 +1,7 @@
 /** E: process groups. */
 import type { KnownBug } from './known-bug.js';
 
-const synchronisation = 'packages/engine-cpg/test/synchronisation.test.ts';
+const synchronisation = 'packages/engine-cpg/test/synchronisation.long.test.ts';
 const membership = 'packages/engine-cpg/test/membership.test.ts';
 
 export const rows: readonly KnownBug[] = [

@@ -9,7 +9,7 @@ export const rows: readonly KnownBug[] = [
     symptom: 'With auto_tie_breaker and an odd number of nodes, both sides of a split were quorate.',
     tests: [
       {
-        file: 'packages/engine-quorum/test/partitions.test.ts',
+        file: 'packages/engine-quorum/test/partitions.long.test.ts',
         test: 'never makes both sides of a split quorate: auto_tie_breaker lowest and wait_for_all',
         property: 'No split of 2 to 7 nodes has two quorate sides.',
         finds: ['g2-tie-breaker-against-majority'],

@@ -13,7 +13,7 @@ export const rows: readonly KnownBug[] = [
       'A node that had been removed from the nodelist came back. The filter against that then dropped packets from a node to itself while its interface was down.',
     tests: [
       {
-        file: 'packages/transport-udp/test/udpu.test.ts',
+        file: 'packages/transport-udp/test/udpu.long.test.ts',
         test: 'drops and counts what comes from an unlisted address',
         property: 'Packets from unlisted addresses are counted and dropped.',
         finds: ['d1-strangers-heard'],
@@ -57,7 +57,7 @@ export const rows: readonly KnownBug[] = [
     ],
     tests: [
       {
-        file: 'packages/transport-udp/test/udpu.test.ts',
+        file: 'packages/transport-udp/test/udpu.long.test.ts',
         test: 'applies changes of the nodelist',
         property: 'Members that stay receive every packet, wherever they are in the list.',
         finds: [],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile, type ChildProcess } from 'node:child_process';
-import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { serviceOf, use, type EngineClient, type EngineDefinition } from '@coterie/sdk/define';
@@ -45,6 +45,8 @@ export interface StartOptions {
   readonly withEngine?: boolean;
   /** Further options of `join`. */
   readonly join?: object;
+  /** The folder of an SDK that the engine's package has in its own node_modules. */
+  readonly ownSdk?: string;
   /** Further code for a member's program, which has `member` and `plugin`. */
   readonly program?: string;
 }
@@ -128,9 +130,21 @@ export class Deployment {
 
   start(
     node: number,
-    { source = this.source, flags = [], withEngine = true, join: more, program = '' }: StartOptions = {},
+    {
+      source = this.source,
+      flags = [],
+      withEngine = true,
+      join: more,
+      program = '',
+      ownSdk,
+    }: StartOptions = {},
   ): void {
     const cwd = this.install(source, CHECKOUT);
+    if (ownSdk !== undefined) {
+      const scope = join(cwd, 'node_modules', NAME, 'node_modules/@coterie');
+      mkdirSync(scope, { recursive: true });
+      symlinkSync(ownSdk, join(scope, 'sdk'));
+    }
     if (!withEngine) copyFileSync(join(CHECKOUT, 'package.json'), join(cwd, 'package.json'));
     const state = this.stateDir(node);
     mkdirSync(state, { recursive: true, mode: 0o700 });
