@@ -148,7 +148,7 @@ describe('Lint', function () {
       const write = (file: string, other: string) =>
         writeFileSync(
           join(folder, 'packages', name, 'src', `${file}.ts`),
-          `${form} { ${other} } from '../house/${other}.js';\nexport class ${file} { other?: ${other}; }\n`,
+          `${form} { ${other} } from './${other}.js';\nexport class ${file} { other?: ${other}; }\n`,
         );
       write('Hen', 'Egg');
       write('Egg', 'Hen');

@@ -278,7 +278,7 @@ describe('an engine with tables', function () {
       [error['statusCode'], error['left'], error['socket'], (error.cause as typeof error)['code']],
       [409, { a: 1n }, undefined, 'E_SOLD'],
     );
-    assert.match(error.stack!, /^CoterieError: sold out\n[^]*at placeOrder .*tables\.test/);
+    assert.match(error.stack!, /^CoterieError: sold out\n[^]*at placeOrder .*tables\.long\.test/);
   });
 
   it('runs a call with an idempotency key once for all clients and nodes, for a day', async () => {
