@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { CheckpointsClient } from '@coterie/engine-checkpoints/client';
 import { LocksClient } from '@coterie/engine-locks/client';
 import { join } from '@coterie/member';
+import { retry } from './retry.js';
 
 export interface ReplicaOptions {
   readonly node: number;
@@ -37,7 +38,7 @@ const commands = {
   inMemory: async () => (await checkpoints.open('memory')).set('k', Buffer.from('v')),
   /** Those with an intact value. */
   keys: async () => {
-    await table.get('', { fresh: true });
+    await retry(() => table.get('', { fresh: true }));
     const keys: string[] = [];
     for await (const [key, { value }] of table)
       if (Buffer.alloc(value.length, key).equals(value)) keys.push(key);

@@ -259,7 +259,9 @@ describe('a simulated node', () => {
     assert.deepEqual(
       found.map(
         (line) =>
-          /^rows: delivery 0 \(put\) calls (.*) at Rows.put .*author-bugs.test.[jt]s:\d+/.exec(line)?.[1],
+          /^rows: delivery 0 \(put\) calls (.*) at Rows.put .*author-bugs.long.test.[jt]s:\d+/.exec(
+            line,
+          )?.[1],
       ),
       ['Math.random()', 'new Date()', 'Date.now()'],
     );
@@ -276,6 +278,6 @@ describe('the conformance suite', () => {
     });
     const demands = engineConformance({ definition, change: (client) => client.roll() });
     const { run } = demands.find(({ title }) => title.startsWith('does the same on every member'))!;
-    await assert.rejects(run, /dice: .* calls Math.random\(\) at .*roll .*author-bugs.test.[jt]s:\d+/);
+    await assert.rejects(run, /dice: .* calls Math.random\(\) at .*roll .*author-bugs.long.test.[jt]s:\d+/);
   });
 });
