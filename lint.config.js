@@ -23,6 +23,7 @@ const arrows = {
     'engine-confdb',
     'engine-cpg',
     'engine-history',
+    'engine-locks',
     'engine-quorum',
     'udp-sockets',
     'transport-udp',

@@ -9,6 +9,7 @@ export {
   requestHandlers,
 } from './plugin/engine.js';
 export { type InjectedParameter, injectedParameters } from './plugin/inject.js';
+export { describeToken, type TokenDescription } from './ports/token.js';
 
 // The parts of `Agreement` and `Outbox` that ordinary engines do not need
 export type { Audit } from './ports/audit.js';
@@ -17,6 +18,7 @@ export type { Durability, Keeper } from './ports/durability.js';
 export type { TokenOutbox } from './ports/token-hook.js';
 
 // Ports that a host may offer
+export { CallMonitor, type MonitoredCall } from './ports/call-hooks.js';
 export { ImportableEngines } from './ports/importable-engines.js';
 export { type MemoryLimits, type MemoryUser, NodeMemory } from './ports/node-memory.js';
 export { systemMemory } from './system/system-memory.js';

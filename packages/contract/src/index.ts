@@ -16,10 +16,24 @@ export { inject } from './plugin/inject.js';
 export {
   definePlugin,
   type Injectable,
+  type Lifecycle,
   type Plugin,
   type PluginDefinition,
   type Provision,
 } from './plugin/plugin.js';
+export { type Dependencies, extend, provide, type Recipe, type Resolved } from './plugin/provide.js';
+
+// What plugins give to each other
+export { type CallHook, CallHooks, type CallOutcome, type EngineCall } from './ports/call-hooks.js';
+export {
+  ClusterMap,
+  type GroupListener,
+  type GroupProcess,
+  type HeldLock,
+  Locks,
+  type ProcessGroupMember,
+  ProcessGroups,
+} from './ports/services.js';
 
 // What the executive gives to plugins
 export { AgreedTime } from './ports/agreed-time.js';
@@ -106,7 +120,7 @@ export { Slab, SlabPool } from './ports/slab.js';
 export { SafeDelivery } from './ports/safe-delivery.js';
 export { Stability } from './ports/stability.js';
 export { Storage } from './ports/storage.js';
-export { type Token, token } from './ports/token.js';
+export { type ExtensionPoint, extensionPoint, type Token, token } from './ports/token.js';
 export {
   KeyChange,
   type DeclaredSettings,

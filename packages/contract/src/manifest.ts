@@ -18,7 +18,7 @@ export interface ManifestService {
 /** The `coterie` key of a plugin's package.json, checked, with defaults filled in. */
 export interface Manifest {
   readonly manifest: 1;
-  readonly kind: 'engine' | 'transport' | 'ipc';
+  readonly kind: 'engine' | 'transport' | 'ipc' | 'service';
   readonly name: string;
   /** The module that exports `plugin`: a path relative to the package. */
   readonly entry: string;
@@ -111,7 +111,10 @@ export const manifestSchema = {
   type: 'object',
   properties: {
     manifest: { const: 1, description: '1, the version of the manifest that this SDK knows' },
-    kind: { enum: ['engine', 'transport', 'ipc'], description: '"engine", "transport" or "ipc"' },
+    kind: {
+      enum: ['engine', 'transport', 'ipc', 'service'],
+      description: '"engine", "transport", "ipc" or "service"',
+    },
     name,
     entry: {
       type: 'string',
@@ -172,10 +175,10 @@ export const manifestSchema = {
     { if: kindIs('engine'), then: { anyOf: [{ required: ['service'] }, { required: ['services'] }] } },
     { if: kindIs('transport'), then: { required: ['transports'] } },
     {
-      if: kindIs('transport', 'ipc'),
+      if: kindIs('transport', 'ipc', 'service'),
       then: { properties: { service: misplaced('engine'), services: misplaced('engine') } },
     },
-    { if: kindIs('engine', 'ipc'), then: { properties: { transports: misplaced('transport') } } },
+    { if: kindIs('engine', 'ipc', 'service'), then: { properties: { transports: misplaced('transport') } } },
     {
       if: { required: ['services'] },
       then: { properties: { service: { not: {}, description: 'allowed beside coterie.services' } } },

@@ -1,6 +1,27 @@
 import { declareErrors } from '@coterie/contract';
 
 export const errors = declareErrors({
+  COTERIE_E_PLUGIN_CHOICE: {
+    meaning:
+      'An entry of "replace" or "providers" names a package that is no installed plugin, or that does not provide the token.',
+    remedy:
+      'Install the package, or correct the entry: a daemon has it below "coterie" in its package.json, and a member in the options of join.',
+  },
+  COTERIE_E_PLUGIN_START: {
+    meaning: 'The start hook of a service has thrown, so the node does not start.',
+    remedy: 'Remove the cause that the message names, or the plugin.',
+  },
+  COTERIE_W_PLUGIN_PROVIDERS: {
+    meaning: 'Several plugins provide one token. All plugins get the service of the one that starts last.',
+    remedy:
+      'Choose one in "providers": a daemon has that below "coterie" in its package.json, and a member in the options of join.',
+  },
+  COTERIE_W_SDK_MISSING: {
+    meaning:
+      'A plugin depends on @coterie/sdk, but cannot import it. In a project with the package coterie, the SDK is inside that package.',
+    remedy:
+      'Install the plugin with "npx coterie plugins add NAME", which makes the SDK of the host available under that name.',
+  },
   COTERIE_E_STATE_DIVERGED: {
     meaning:
       'Nodes have different digests of the replicated state of an engine after the same messages: a handler is not deterministic.',

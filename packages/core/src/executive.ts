@@ -3,6 +3,7 @@ import { describeNode, type MemoryDatabase } from '@coterie/observe';
 import { CoterieError, CsError, formatRing, value, type Injectable, type Transport } from '@coterie/contract';
 import './errors.js';
 import { NodeParts } from './assembly/node.js';
+import type { Part } from './assembly/services.js';
 import { closeFollowers } from './engines/running-engine.js';
 import { START_TIMEOUT, STOP_TIMEOUT, within } from './plugins/load.js';
 import type { Ending, ExecutivePorts } from './executive-ports.js';
@@ -10,12 +11,6 @@ import type { LoadedPlugin } from './plugins/plugin-package.js';
 
 /** Milliseconds that the last messages of the engines may take to go out. */
 const FAREWELL_TIMEOUT = 300;
-
-/** A part of a node that the executive starts and stops. */
-interface Part {
-  start?(): unknown;
-  stop(): unknown;
-}
 
 /** One node of the cluster: boot, run, leave. */
 export class Executive {
@@ -67,6 +62,7 @@ export class Executive {
     const { engines, plugins, observations, monitor, progress, totem, state } = this.node;
     const { frontEnds, transport } = plugins;
     try {
+      for (const [what, service] of plugins.serviceParts) await this.begin(what, service);
       for (const frontEnd of frontEnds) await this.begin('a front-end', frontEnd);
       for (const running of engines.all) {
         const { name } = running.identity;

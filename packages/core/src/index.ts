@@ -7,6 +7,7 @@ export { Executive } from './executive.js';
 export type { Ending, ExecutivePorts, Logs, RingObserver } from './executive-ports.js';
 export type { ByteStream, ByteStreamEvents, StreamListener } from '@coterie/contract/internal';
 export type { HostSdk } from './plugins/compatibility.js';
+export type { PluginChoices } from './plugins/choices.js';
 export { PluginContainers, PluginContainer, type Ports } from './plugins/container.js';
 export { findPackage, findProject, type ListedPackage } from './plugins/installed.js';
 export { LISTED_PROJECT, listedProject } from './plugins/listed-project.js';

@@ -129,9 +129,13 @@ function checkFirstState({ name, state }: Spec): void {
 
 /** Builds the decorated engine class that an author would write with the low-level SDK. */
 function classOf(description: EngineDescription, versions: readonly Version[]): Injectable<DefinedEngine> {
-  const wanted = versions.flatMap(({ spec }) => Object.values(spec.inject ?? {}));
+  const wanted = new Map<symbol, string>(
+    versions.flatMap(({ spec }) =>
+      Object.entries(spec.inject ?? {}).map(([key, token]) => [token, key] as const),
+    ),
+  );
   const optional: symbol[] = Object.values(OPTIONAL_PORTS);
-  const tokens = [...new Set<symbol>([...Object.values(PORTS), ...optional, ...wanted])];
+  const tokens = [...new Set<symbol>([...Object.values(PORTS), ...optional, ...wanted.keys()])];
   const pick = (named: Tokens, values: readonly unknown[]): object =>
     Object.fromEntries(Object.entries(named).map(([key, token]) => [key, values[tokens.indexOf(token)]]));
   const { name, service } = description;
@@ -149,7 +153,7 @@ function classOf(description: EngineDescription, versions: readonly Version[]): 
     }
   }
   tokens.forEach((token, index) =>
-    inject(token, { optional: optional.includes(token) })(Defined, undefined, index),
+    inject(token, { optional: optional.includes(token), key: wanted.get(token) })(Defined, undefined, index),
   );
   return Object.defineProperty(Defined, 'name', { value: name });
 }

@@ -25,8 +25,9 @@ export const errors = declareErrors({
   },
   COTERIE_E_CALL_FORBIDDEN: {
     meaning:
-      'An end user has asked for a command, query or event that the engine does not expose, or a program that may only read has named a user. Nothing has changed.',
-    remedy: 'List the name in "expose" of the definition, if every user may have it.',
+      'An end user has asked for a command, query or event that the engine does not expose, a program that may only read has named a user, or a call hook of the node has refused the call. Nothing has changed.',
+    remedy:
+      'List the name in "expose" of the definition, if every user may have it. A hook gives its reason in the message.',
   },
   COTERIE_E_CALL_FULL: {
     meaning: 'The rows, indexes and timers of an engine would exceed its "maxBytes". Nothing has changed.',

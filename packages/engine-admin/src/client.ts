@@ -26,7 +26,7 @@ export class AdminClient implements AsyncDisposable {
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
   static async connect({ signal, ...daemon }: DaemonOptions = {}): Promise<AdminClient> {
     const connections = new Connections(daemon);
-    const service = { service: SERVICE, requests: AdminRequest };
+    const service = { service: SERVICE, requests: AdminRequest, plugin: '@coterie/engine-admin' };
     return new AdminClient(connections, await Channel.open(connections, service, signal));
   }
 

@@ -9,7 +9,7 @@ import type { ReloadResult } from './reload-wire.js';
 export type { NodeLink } from './link-wire.js';
 export type { NodeReport, ReloadResult } from './reload-wire.js';
 
-const CFG = { service: 1, requests: CfgRequest };
+const CFG = { service: 1, requests: CfgRequest, plugin: '@coterie/engine-cfg' };
 /** The number of the service `reload`, which gives more details than cfg. */
 const RELOAD = 72;
 

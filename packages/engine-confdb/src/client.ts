@@ -57,7 +57,7 @@ export class ConfdbClient implements AsyncDisposable {
       if (map !== 'icmap')
         await connection.call(MapRequest.selectMap, lib.SelectMap, { map: MapNumber[map] }, empty);
     };
-    const service = { service: SERVICE, requests: MapRequest, prepare };
+    const service = { service: SERVICE, requests: MapRequest, plugin: '@coterie/engine-confdb', prepare };
     return new ConfdbClient(connections, await Channel.open(connections, service, signal));
   }
 

@@ -4,7 +4,7 @@ import { read, written } from './answers.js';
 import * as lib from './objects-wire.js';
 import { ObjectsEvent, ObjectsRequest, ROOT, type KeyChange, type ReloadPhase } from './objects-wire.js';
 
-const OBJECTS = { service: 70, requests: ObjectsRequest };
+const OBJECTS = { service: 70, requests: ObjectsRequest, plugin: '@coterie/engine-confdb' };
 
 export type ObjectClientOptions = DaemonOptions;
 

@@ -1,4 +1,5 @@
-import { definePlugin } from '@coterie/sdk';
+import { ClusterMap, definePlugin, provide } from '@coterie/sdk';
+import { ClusterMapService } from './cluster-map-service.js';
 import { ClusterMapEngine } from './cluster-map.js';
 import { CmapEngine } from './cmap.js';
 import { ObjectsEngine } from './objects.js';
@@ -6,5 +7,8 @@ import { Replicated, ReplicatedMap } from './replicated-map.js';
 
 export const plugin = definePlugin({
   engines: [CmapEngine, ObjectsEngine, ClusterMapEngine],
-  provides: [{ token: Replicated, useClass: ReplicatedMap, scope: 'plugin' }],
+  provides: [
+    { token: Replicated, useClass: ReplicatedMap, scope: 'plugin' },
+    provide(ClusterMap, { useClass: ClusterMapService }),
+  ],
 });

@@ -37,7 +37,7 @@ export class HistoryClient implements AsyncDisposable {
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
   static async connect({ signal, ...daemon }: HistoryClientOptions = {}): Promise<HistoryClient> {
     const connections = new Connections(daemon);
-    const service = { service: SERVICE, requests: HistoryRequest };
+    const service = { service: SERVICE, requests: HistoryRequest, plugin: '@coterie/engine-history' };
     return new HistoryClient(connections, await Channel.open(connections, service, signal));
   }
 

@@ -14,7 +14,7 @@ import {
 } from './quorum-wire.js';
 import { Info, InfoFlag, InfoOf, SetExpected, SetVotes, VoteRequest } from './votequorum-wire.js';
 
-const QUORUM = { service: 3, requests: QuorumRequest };
+const QUORUM = { service: 3, requests: QuorumRequest, plugin: '@coterie/engine-quorum' };
 const VOTEQUORUM = { service: 5, requests: VoteRequest };
 
 export type { Explanation, QuorumChange } from './explanation.js';

@@ -1,4 +1,5 @@
 import { hkdfSync } from 'node:crypto';
+import { isChoice, type PluginChoices } from '@coterie/core/project';
 import { LARGEST_SIZE } from './discovery/roster.js';
 import { localEnginesOf, type LocalEngine } from './local-engines.js';
 import { nodelistOf, ownNodes, type Host, type ListedNode } from './nodelist.js';
@@ -44,6 +45,7 @@ export interface MemberConfiguration {
   /** Names of packages. */
   readonly engines: readonly string[];
   readonly localEngines: readonly LocalEngine[];
+  readonly choices: PluginChoices;
   /** Where the engines are looked for, beside this package. */
   readonly from: string;
   readonly folder: string | undefined;
@@ -91,6 +93,7 @@ export function configurationOf(
     nonVoter: listed && nonVoterOf(listed, nodes, host),
     engines: engines.filter((engine) => typeof engine === 'string'),
     localEngines: localEnginesOf(options),
+    choices: choicesOf(options),
     folder: listed?.folder,
     sections,
     candidates: listed === undefined ? [] : ownNodes(listed, nodes, host),
@@ -98,6 +101,11 @@ export function configurationOf(
     handover: Number(settings['quorum']?.['handover_timeout']) || undefined,
     listens: 'metrics' in settings,
   };
+}
+
+function choicesOf({ replace = {}, providers = {} }: Partial<JoinOptions>): PluginChoices {
+  if (isChoice(replace) && isChoice(providers)) return { replace, providers };
+  throw refused('"replace" and "providers" are objects whose values are names of packages');
 }
 
 function discoverOf(options: Partial<JoinOptions & DiscoverOptions>): Discover | undefined {

@@ -77,12 +77,18 @@ export class MemberNode {
   ): Promise<MemberNode> {
     const plan = await planOf(options);
     const { configuration, read } = await configure(options, node, plan, log);
-    const { plugins, problems } = await loadPlugins(plan.order, {
-      importModule: plan.importModule,
-      timers,
-      clock: systemClock,
-    });
-    if (problems.length > 0) throw refused(problems.map(({ message }) => message).join('\n'));
+    const { plugins, problems, warnings } = await loadPlugins(
+      plan.order,
+      {
+        importModule: plan.importModule,
+        timers,
+        clock: systemClock,
+      },
+      options.choices.providers,
+    );
+    const lacksSdk = plan.problems.filter(({ code }) => code === 'COTERIE_W_SDK_MISSING');
+    if (problems.length > 0)
+      throw refused([...problems, ...lacksSdk].map(({ message }) => message).join('\n'));
     const recentLog = new RecentLines(systemClock);
     const logs = logsTo((level, message, { subsystem, code }) => {
       // The plugin would announce an address on which nobody listens.
@@ -92,6 +98,7 @@ export class MemberNode {
       const apart = code === SESSIONS_ENDED_CODE;
       outsideOfEngines(() => log(apart ? 'info' : level, message));
     });
+    for (const { message, code } of warnings) logs('main').warn(message, { code });
     const folder = options.folder && folderOf(options, options.folder, node);
     if (folder) refuseIgnoredData(options.folder!, folder, configuration.local.nodeId);
     // Only a member with a folder opens LevelDB.

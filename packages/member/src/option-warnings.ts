@@ -3,7 +3,7 @@ import type { DiscoverOptions, JoinOptions } from './options.js';
 const OPTIONS: Readonly<Record<keyof JoinOptions | keyof DiscoverOptions, true>> = {
   ...{ cluster: true, members: true, key: true, node: true, port: true, engines: true, folder: true },
   ...{ history: true, runDir: true, stallTimeout: true, thread: true, log: true, signal: true },
-  ...{ settings: true, discover: true, secondaryKey: true },
+  ...{ settings: true, discover: true, secondaryKey: true, replace: true, providers: true },
 };
 
 const MAKE_A_KEY = 'Give all replicas the same random key, such as the output of "openssl rand -hex 32".';

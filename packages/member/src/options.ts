@@ -52,10 +52,14 @@ export interface JoinOptions {
   /** The UDP port of the members. Default 5405. */
   readonly port?: number;
   /**
-   * Further engines: definitions from `defineEngine`, URLs of modules that export such definitions, or names of npm packages. The
+   * Further engines: definitions from `defineEngine`, URLs of modules that export such definitions, or names of plugins of any kind. The
    * member's thread imports the module of a definition, so that module must not be the program itself.
    */
   readonly engines?: readonly (EngineDefinition | URL | string)[];
+  /** For a built-in plugin, the installed package that takes its place: `{ '@coterie/engine-quorum': '@acme/quorum' }`. */
+  readonly replace?: Readonly<Record<string, string>>;
+  /** For the name of a token that several plugins provide, the package that counts. */
+  readonly providers?: Readonly<Record<string, string>>;
   /**
    * A folder for the state that outlives the program. Without it, ring sequence numbers are derived from the wall
    * clock.

@@ -33,15 +33,22 @@ export interface MemberPlan extends PluginPlan {
 }
 
 /** Finds and checks the plugins of a member. @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
-export async function planOf({ engines, localEngines, from }: MemberConfiguration): Promise<MemberPlan> {
+export async function planOf({
+  engines,
+  localEngines,
+  from,
+  choices,
+}: MemberConfiguration): Promise<MemberPlan> {
   const sdk = hostSdk();
-  const packages = [...ENGINES, ...engines].map((packageName): ListedPackage => {
-    const directory =
-      findPackage(packageName, import.meta.dirname, packageFiles) ??
-      findPackage(packageName, from, packageFiles);
-    if (directory === undefined) throw refused(`the engine ${packageName} is not installed`);
-    return { packageName, directory };
-  });
+  const packages = [...new Set([...ENGINES, ...engines].map((name) => choices.replace[name] ?? name))].map(
+    (packageName): ListedPackage => {
+      const directory =
+        findPackage(packageName, import.meta.dirname, packageFiles) ??
+        findPackage(packageName, from, packageFiles);
+      if (directory === undefined) throw refused(`the engine ${packageName} is not installed`);
+      return { packageName, directory };
+    },
+  );
   // The manifest is not in package.json, because the engine is not for daemons.
   const listed = (packageName: string, manifest: object): ListedPackage => ({
     packageName,
@@ -60,7 +67,7 @@ export async function planOf({ engines, localEngines, from }: MemberConfiguratio
     (each) => [`engine ${each.name}`, each] as const,
   );
   const local = definitions.map(([name, { manifest }]) => listed(name, manifest));
-  const plan = planPlugins([own, ...packages, ...local], sdk, packageFiles);
+  const plan = planPlugins([own, ...packages, ...local], sdk, packageFiles, choices);
   const errors = plan.problems.filter(({ severity }) => severity === 'error');
   if (errors.length > 0) throw refused(errors.map(({ message }) => message).join('\n'));
   const defined = new Map<string, EngineDefinition>(definitions);
@@ -74,6 +81,7 @@ export async function planOf({ engines, localEngines, from }: MemberConfiguratio
     found: plan.found.map(unmask),
     order: plan.order.map(unmask),
     problems: plan.problems,
+    choices,
     importModule: async (entry) =>
       defined.get(entry) ?? ((await import(pathToFileURL(entry).href)) as unknown),
   };

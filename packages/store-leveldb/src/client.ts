@@ -17,7 +17,10 @@ export async function backup(file: string, { signal, ...daemon }: DaemonOptions 
   if (existsSync(file)) throw failure(`${file} exists already`);
   const connections = new Connections(daemon);
   try {
-    const connection = await connections.connect({ service: SERVICE, requests: StoreRequest }, signal);
+    const connection = await connections.connect(
+      { service: SERVICE, requests: StoreRequest, plugin: '@coterie/store-leveldb' },
+      signal,
+    );
     await connection.call(StoreRequest.backup, empty, undefined, empty).catch(async (error: unknown) => {
       if (!isAnswer(error, CsError.FAILED_OPERATION)) throw error;
       const engines = await connection.call(StoreRequest.omissions, empty, undefined, raw);

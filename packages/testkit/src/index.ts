@@ -27,7 +27,7 @@ export { socketTransports, type SocketTransportName } from './simulation/socket-
 export type { Line, LineConditions, Route } from './simulation/line.js';
 export type { NetworkInterface } from './simulation/interface.js';
 export type { SimulatedNode } from './simulation/node.js';
-export { classicPlugins, type SimulatedPlugin } from './simulation/plugins.js';
+export { classicPlugins, locksPlugin, type SimulatedPlugin } from './simulation/plugins.js';
 export { type Behaviour, SimulatedProgram, SimulatedPrograms } from './simulation/programs.js';
 export { Prng } from './simulation/prng.js';
 export * from './trace/event.js';
@@ -60,5 +60,5 @@ export type { Plan } from './campaign/plan.js';
 export type { DefinitionSubject } from './conformance/definition-subject.js';
 export type { Demand } from './conformance/demand.js';
 export { engineConformance, type EngineSubject } from './conformance/engine.js';
-export { pluginIn } from './conformance/package-under-test.js';
+export { pluginIn, type PluginContext } from './conformance/package-under-test.js';
 export { transportConformance, type TransportSubject } from './conformance/transport.js';

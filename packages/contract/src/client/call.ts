@@ -2,7 +2,7 @@ import type { Codec } from '../codec/codec.js';
 import { CsError } from '../diagnostics/cs-error.js';
 import { CoterieError } from '../diagnostics/coterie-error.js';
 import { withEffect } from './effect.js';
-import { ERROR_AT, RESPONSE_HEADER } from './frames.js';
+import { ERROR_AT, ID_AT, REFUSED_ID, RESPONSE_HEADER } from './frames.js';
 import { type RequestNames, requestName } from './request-name.js';
 import { ServiceError } from './service-error.js';
 
@@ -34,14 +34,15 @@ export class Call<T> {
   /** Takes the response frame. */
   settle(view: DataView, offset: number, length: number): void {
     const error = view.getInt32(offset + ERROR_AT, true);
-    if (error === CsError.LIBRARY && length > RESPONSE_HEADER) {
-      // The executive answers for a delivery handler that has thrown, perhaps after it changed the state.
+    const isRefused = error === CsError.ACCESS && view.getInt32(offset + ID_AT, true) === REFUSED_ID;
+    if ((error === CsError.LIBRARY || isRefused) && length > RESPONSE_HEADER) {
+      // The executive answers for a call hook, or for a delivery handler that has thrown, perhaps after it changed the state.
       const why = Buffer.from(view.buffer, view.byteOffset + offset, length).toString(
         'utf8',
         RESPONSE_HEADER,
       );
       return this.fail(() =>
-        withEffect(new ServiceError('COTERIE_E_CLIENT_REQUEST', error, `${this.name}: ${why}`), true),
+        withEffect(new ServiceError('COTERIE_E_CLIENT_REQUEST', error, `${this.name}: ${why}`), !isRefused),
       );
     }
     if (error !== CsError.OK) {

@@ -60,8 +60,11 @@ export class Channel<S = undefined> {
     signal?: AbortSignal,
   ): Promise<Channel<S>> {
     const channel = new Channel(connections, options);
-    const { service, requests } = options;
-    await channel.retry(() => channel.connect({ service, ...(requests && { requests }) }, signal), signal);
+    const { service, requests, plugin } = options;
+    await channel.retry(
+      () => channel.connect({ service, ...(requests && { requests }), ...(plugin && { plugin }) }, signal),
+      signal,
+    );
     return channel;
   }
 

@@ -4,7 +4,7 @@ import { CsError } from '../diagnostics/cs-error.js';
 import { CoterieError } from '../diagnostics/coterie-error.js';
 import { Connection } from './connection.js';
 import { SOCKET_NAME } from './frames.js';
-import { shakeHands, type Greeted, type Refusal } from './handshake.js';
+import { shakeHands, type Greeted, Refusal } from './handshake.js';
 import { localSockets, rememberSocket } from './local-daemon.js';
 import type { RequestNames } from './request-name.js';
 import { ServiceError } from './service-error.js';
@@ -46,6 +46,8 @@ export interface ServiceOptions {
   readonly service: number;
   /** The names of the service's requests, with their ids. Error messages use them. */
   readonly requests?: RequestNames;
+  /** The package with the service's engine, which the error names if the daemon lacks that. */
+  readonly plugin?: string;
 }
 
 export interface ConnectOptions extends DaemonOptions, ServiceOptions {}
@@ -80,6 +82,12 @@ export async function connect(options: ConnectOptions): Promise<Connection> {
       if (named === undefined) rememberSocket(at);
       return new Connection(inflow, reader, welcome.nodeId, welcome.maxMessageSize, at, requests);
     } catch (error) {
+      if (options.plugin !== undefined && error instanceof Refusal && error.csError === CsError.NOT_EXIST)
+        throw new Refusal(
+          error.csError,
+          `the daemon at ${at} does not run the plugin ${options.plugin}`,
+          error.reason,
+        );
       // The system's daemon does not want this user, whose own daemon may be starting.
       const ownIsDue = wait !== undefined && at !== sockets[0] && isForbidden(error);
       if (ownIsDue && performance.now() + RETRY_DELAY_MS > deadline) throw error;

@@ -28,6 +28,7 @@ export {
   Welcome,
 } from './frames.js';
 export { leavable } from './leavable.js';
+export { LocalLink, type Soon, soonOn } from './local-link.js';
 export { SystemProcesses, type SystemProcessesOptions } from './processes.js';
 export { ReconnectPolicy } from './reconnect-policy.js';
 export { type RequestNames } from './request-name.js';

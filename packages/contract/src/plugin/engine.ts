@@ -117,12 +117,20 @@ export interface RequestOptions<T = never> {
    * passes views of memory that it will overwrite. Default false.
    */
   readonly zeroCopy?: boolean;
+  /**
+   * Hides the request from call hooks, because it is no call, or because the engine shows the calls in it to `CallMonitor`.
+   * Default false.
+   */
+  readonly unmonitored?: boolean;
 }
 
-export interface RequestHandler extends Required<Omit<RequestOptions, 'paced' | 'readOnly' | 'zeroCopy'>> {
+export interface RequestHandler extends Required<
+  Omit<RequestOptions, 'paced' | 'readOnly' | 'zeroCopy' | 'unmonitored'>
+> {
   readonly paced?: ((request: unknown) => boolean) | undefined;
   readonly readOnly?: boolean;
   readonly zeroCopy?: boolean;
+  readonly unmonitored?: boolean;
   readonly id: number;
   readonly codec: Codec<unknown>;
   readonly method: string | symbol;
@@ -195,6 +203,7 @@ export function Request<T>(id: number, codec: Codec<T>, options: RequestOptions<
       oneWay: options.oneWay ?? false,
       ...(options.readOnly === undefined ? {} : { readOnly: options.readOnly }),
       ...(options.zeroCopy === undefined ? {} : { zeroCopy: options.zeroCopy }),
+      ...(options.unmonitored === undefined ? {} : { unmonitored: options.unmonitored }),
       ...(options.paced === undefined ? {} : { paced: options.paced as RequestHandler['paced'] }),
     });
   };

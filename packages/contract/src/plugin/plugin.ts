@@ -6,11 +6,21 @@ import type { TransportClass } from '../ports/transport.js';
 /** A class with `@inject` at all of its constructor parameters. */
 export type Injectable<T> = new (...args: never[]) => T;
 
-/** An object that a plugin makes for its own engines (`scope: plugin`) or for every plugin (`scope: daemon`). */
+/** An object that a plugin makes for itself (`scope: plugin`) or for every plugin (`scope: daemon`). `provide` makes one. */
 export interface Provision<T = unknown> {
   readonly token: Token<T>;
   readonly useClass: Injectable<T>;
   readonly scope: 'plugin' | 'daemon';
+  /** Set by `provide`, whose services are made at the start. Without it, the object is made when it is first injected. */
+  readonly lifecycle?: Lifecycle;
+}
+
+/** What the executive does with the instance of a provision's class. */
+export interface Lifecycle {
+  /** Returns the service. A value or a factory has a class only to hold that. */
+  serviceOf(instance: unknown): unknown;
+  start?(service: unknown): unknown;
+  stop?(service: unknown): unknown;
 }
 
 /** The export `plugin` of the module that a manifest names as its `entry`. */

@@ -32,6 +32,8 @@ export const BEHIND = 4 * 1024 * 1024;
  */
 export interface Connection {
   readonly peer: Peer;
+  /** Whether the peer is a plugin of this node. Call hooks do not see its calls. */
+  readonly internal?: boolean;
   /** Whether the peer has {@link BEHIND} or more unread bytes. Requests that need no answer are then throttled. */
   readonly behind: boolean;
   /** Bytes that the peer has not read yet. If this is known, a peer that reads as much as it adds to the traffic never waits. */

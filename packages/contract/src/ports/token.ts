@@ -1,4 +1,5 @@
 declare const provides: unique symbol;
+declare const collects: unique symbol;
 
 /**
  * Names an object that the executive can inject. A token is a registered symbol: a second copy of the SDK in a
@@ -6,7 +7,48 @@ declare const provides: unique symbol;
  */
 export type Token<T> = symbol & { readonly [provides]?: T };
 
-/** The token for `name`. The suffix `@1` is the major version of the SDK's contract. */
-export function token<T>(name: string): Token<T> {
-  return Symbol.for(`@coterie/sdk/${name}@1`) as Token<T>;
+/** A token with any number of providers. Whoever injects it gets all their objects, in the order of the plugins. */
+export type ExtensionPoint<T> = Token<readonly T[]> & { readonly [collects]: true };
+
+const PREFIX = '@coterie/sdk/';
+/** The major version of the SDK's contract. */
+const SUFFIX = '@1';
+const MANY = '[]';
+const PROVIDERS = Symbol.for('@coterie/sdk/usualProviders@1');
+
+/** All copies of the SDK in a process share this table. */
+const usualProviders = ((globalThis as { [PROVIDERS]?: Map<symbol, string> })[PROVIDERS] ??= new Map());
+
+/**
+ * Returns the token for `name`. Equal names give the same token in all plugins, so begin yours with the name of its package.
+ * @param providedBy the package that usually provides it, which the error names if nothing does
+ */
+export function token<T>(name: string, providedBy?: string): Token<T> {
+  const made = Symbol.for(PREFIX + name + SUFFIX);
+  if (providedBy !== undefined) usualProviders.set(made, providedBy);
+  return made as Token<T>;
+}
+
+/** Returns the extension point for `name`. Plugins add to it with `extend`. */
+export function extensionPoint<T>(name: string): ExtensionPoint<T> {
+  return token(name + MANY) as ExtensionPoint<T>;
+}
+
+export interface TokenDescription {
+  /** As it was given to {@link token} or {@link extensionPoint}. */
+  readonly name: string;
+  readonly isExtensionPoint: boolean;
+  readonly providedBy: string | undefined;
+}
+
+export function describeToken(described: symbol): TokenDescription {
+  const text = described.description ?? 'a token without name';
+  const name =
+    text.startsWith(PREFIX) && text.endsWith(SUFFIX) ? text.slice(PREFIX.length, -SUFFIX.length) : text;
+  const isExtensionPoint = name.endsWith(MANY);
+  return {
+    name: isExtensionPoint ? name.slice(0, -MANY.length) : name,
+    isExtensionPoint,
+    providedBy: usualProviders.get(described),
+  };
 }

@@ -26,4 +26,4 @@ export interface Votes {
   /** Returns the current votes, or undefined if another provider, or none, decides about quorum. */
   count(): VoteCount | undefined;
 }
-export const Votes = token<Votes>('Votes');
+export const Votes = token<Votes>('Votes', '@coterie/engine-quorum');

@@ -2,9 +2,8 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { formatProblem, readConfiguration, type Configuration, type Problem } from '@coterie/config';
-import { ConfigurationEditor, CoterieError, LocalSocket, type ErrorCode } from '@coterie/contract';
+import { CoterieError, type ErrorCode } from '@coterie/contract';
 import { SOCKET_NAME } from '@coterie/contract/client';
-import { ImportableEngines, NodeMemory, systemMemory } from '@coterie/contract/host';
 import { defaultStateDir, LOOP } from '@coterie/contract/internal';
 import {
   closeOnExec,
@@ -38,6 +37,7 @@ import type { PluginProblem } from '../plugins/plugin-package.js';
 import { reportKeys, reportPlugins } from '../plugins/report.js';
 import { USAGE, parseCommandLine, type CommandLine } from './command-line.js';
 import { DaemonConfigurationFile } from './configuration-file.js';
+import { daemonPorts } from './daemon-ports.js';
 import { letHeapGrow } from './heap.js';
 import { runDetached, tellParent } from './detach.js';
 import { ExitCode, exitCodeAfter, exitCodeOf } from './exit-codes.js';
@@ -69,7 +69,8 @@ export async function main(args: readonly string[], program: string): Promise<nu
     if (line.action === 'run' && !line.foreground && !line.detached) return await runDetached(program, args);
     const { configuration, plan } = await check(line);
     if (line.action === 'test') {
-      const { plugins } = await load(plan);
+      const { plugins, warnings } = await load(plan);
+      for (const warning of warnings) await complain(formatPluginProblem(warning), line);
       const problems = await rehearse(configuration, plugins, line);
       refuse(problems);
       for (const warning of problems) await complain(formatProblem(warning), line);
@@ -124,7 +125,11 @@ async function check(line: CommandLine): Promise<{ configuration: Configuration;
 /** @throws Refused */
 async function load(plan: PluginPlan): Promise<LoadResult> {
   const importModule = (path: string): Promise<unknown> => import(pathToFileURL(path).href);
-  const loaded = await loadPlugins(plan.order, { importModule, timers, clock: systemClock });
+  const loaded = await loadPlugins(
+    plan.order,
+    { importModule, timers, clock: systemClock },
+    plan.choices?.providers,
+  );
   if (loaded.problems.length > 0) {
     throw new Refused(ExitCode.PLUGINS, loaded.problems.map(formatPluginProblem));
   }
@@ -156,7 +161,8 @@ class Daemon {
     this.prioritize(() => takePriority(this.configuration.system.nice ?? 0));
     closeOnExec(this.log);
     const { logs } = this.logging;
-    const { plugins, importTimes } = await load(this.plan);
+    const { plugins, warnings, importTimes } = await load(this.plan);
+    for (const { message, code } of warnings) this.log.warn(message, { code });
     const configuration = await settleNetmtu(this.configuration, plugins, timers);
     const file = new DaemonConfigurationFile(this.line, this.plan, configuration, this.logging);
     const idleVisits = new IdleVisits();
@@ -168,12 +174,7 @@ class Daemon {
       logs,
       processes: systemProcesses,
       configurationFile: file,
-      hostPorts: new Map<symbol, unknown>([
-        [ConfigurationEditor, file.editor],
-        [ImportableEngines, true],
-        [NodeMemory, systemMemory()],
-        [LocalSocket, { path: join(this.line.runDir, SOCKET_NAME) }],
-      ]),
+      hostPorts: daemonPorts(file.editor, this.line.runDir),
       httpListener: new SystemHttpListener(),
       clientFiles: new SharedFolders(),
       ringIds: this.ringIds(),
@@ -184,7 +185,7 @@ class Daemon {
       supervisor: new SystemSupervisor(this.log, this.plan.order),
       recentLog: this.logging.recent,
     });
-    for (const [key, entry] of reportKeys(reportPlugins(this.plan, [], importTimes)))
+    for (const [key, entry] of reportKeys(reportPlugins(this.plan, warnings, importTimes, plugins)))
       executive.database.set(key, entry);
     publishVersion(executive.database);
     refuse(executive.check());

@@ -3,7 +3,14 @@ import { dirname, resolve } from 'node:path';
 import { addedProject, findProject } from '../plugins/installed.js';
 import { packageFiles } from './package-files.js';
 
-export { installedPackages, readPackageJson, type InstalledPackage } from '../plugins/installed.js';
+export { choicesOf, isChoice, type PluginChoices } from '../plugins/choices.js';
+export {
+  addedProject,
+  findPackage,
+  installedPackages,
+  readPackageJson,
+  type InstalledPackage,
+} from '../plugins/installed.js';
 export { packageFiles };
 
 /**

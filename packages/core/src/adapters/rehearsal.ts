@@ -1,6 +1,8 @@
-import type { Configuration, Problem } from '@coterie/config';
+import { type Configuration, FileEditor, type Problem } from '@coterie/config';
+import { defaultRunDir } from '@coterie/contract/client';
 import { loggerOf } from '@coterie/contract/host';
 import {
+  RecentLines,
   SharedFolders,
   systemClock,
   SystemHttpListener,
@@ -11,6 +13,7 @@ import {
 import { Executive } from '../executive.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
+import { daemonPorts } from './daemon-ports.js';
 import { placeProblems, type Places } from './places.js';
 
 const silent = loggerOf(() => undefined);
@@ -27,6 +30,12 @@ export async function rehearse(
   places?: Places,
 ): Promise<readonly Problem[]> {
   const timers = new SystemTimers(systemClock);
+  const idle = (): Promise<never> => Promise.reject(new Error('this daemon only checks its configuration'));
+  const editor = new FileEditor(
+    configuration.file,
+    { inForce: () => configuration, check: idle, reload: idle },
+    silent,
+  );
   const executive = new Executive(await settleNetmtu(configuration, plugins, timers), plugins, {
     clock: systemClock,
     timers,
@@ -38,6 +47,9 @@ export async function rehearse(
     processes: systemProcesses,
     clientFiles: new SharedFolders(),
     httpListener: new SystemHttpListener(),
+    configurationFile: { check: idle, reload: idle, reopenLogs: () => undefined },
+    recentLog: new RecentLines(systemClock),
+    hostPorts: daemonPorts(editor, places?.runDir ?? defaultRunDir()),
     listener: undefined,
     uid: -1,
   });

@@ -25,20 +25,23 @@ import {
   type KeptLines,
   type Transport,
 } from '@coterie/contract';
-import { engineIdentity } from '@coterie/contract/host';
+import { CallMonitor, engineIdentity } from '@coterie/contract/host';
 import { EngineTimers } from '../engines/engine-timers.js';
 import { Guard } from '../engines/guard.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { PluginContainers, type PluginContainer, type Ports } from '../plugins/container.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
+import type { HookedCalls } from '../routing/call-monitor.js';
 import { EngineHost } from './engine-host.js';
 import { LiveNodelist, LiveSection } from './live.js';
 import type { EngineOffer, PluginOffer } from './offer.js';
+import { monitorOf, type Part, partOf, superviseServices } from './services.js';
 
 interface OpenPlugin extends LoadedPlugin {
   readonly container: PluginContainer;
   readonly section: LiveSection;
   readonly timers: EngineTimers;
+  readonly guard: Guard;
 }
 
 /** Everything that plugins contribute to this node, built and connected, not started. */
@@ -49,6 +52,7 @@ export class Composition {
   readonly frontEnds: FrontEnd[] = [];
   private readonly hosts = new Map<RunningEngine, EngineHost>();
   private readonly all: readonly OpenPlugin[];
+  private monitor: HookedCalls | undefined;
 
   /**
    * Opens a container for each plugin and constructs the transport, from which the ring is built.
@@ -87,13 +91,13 @@ export class Composition {
         [Counters, counters.of(name)],
         [Timers, timers],
       );
-      return { ...plugin, container: this.containers.open(plugin, own), section, timers };
+      return { ...plugin, container: this.containers.open(plugin, own), section, timers, guard };
     });
     this.transport = this.constructTransport(configuration);
   }
 
   /**
-   * Constructs the engines and front-ends, once there is a ring. Returns the engines in the order in which they start.
+   * Constructs the services, engines and front-ends, once there is a ring. Returns the engines in the order in which they start.
    * @throws CoterieError COTERIE_E_INJECT_*
    */
   constructServices(offer: EngineOffer): readonly RunningEngine[] {
@@ -104,6 +108,11 @@ export class Composition {
     };
     containers.add(given([ClientRouter, offer.clientRouter], [Observations, offer.observations]));
     containers.add(given([Links, links], [KeyChange, transport.keyChange]));
+    for (const open of this.all) superviseServices(open, open.guard, offer);
+    for (const { container, guard } of this.all)
+      guard.enclose('the constructor', () => container.constructServices(), false)();
+    this.monitor = offer.clientRouter.monitor = monitorOf(containers.services, offer);
+    containers.add(given([CallMonitor, this.monitor]));
     const engines: RunningEngine[] = [];
     for (const { plugin, manifest, container } of this.all) {
       for (const type of plugin.engines) {
@@ -119,6 +128,13 @@ export class Composition {
     return engines;
   }
 
+  /** The services with hooks, in the order of their start. */
+  get serviceParts(): [what: string, part: Part][] {
+    return this.containers.services.flatMap((service) =>
+      partOf(service, this.all.find(({ plugin }) => plugin === service.plugin.plugin)!.guard),
+    );
+  }
+
   /** See {@link EngineHost.load}. */
   load(running: RunningEngine): Promise<boolean> {
     return this.hosts.get(running)!.load(running);
@@ -132,6 +148,7 @@ export class Composition {
 
   /** Stops the timers of all plugins and engines, and removes the engines' listeners. */
   end(): void {
+    this.monitor?.flush();
     for (const { timers } of this.all) timers.end();
     for (const host of this.hosts.values()) host.end();
   }

@@ -2,7 +2,7 @@ import parse from 'semver/functions/parse.js';
 import prerelease from 'semver/functions/prerelease.js';
 import satisfies from 'semver/functions/satisfies.js';
 import { FIRST_FOREIGN_SERVICE, FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
-import { findPackage, packageVersion } from './installed.js';
+import { findPackage, neededBy, packageVersion, readPackageJson } from './installed.js';
 import type { PackageFiles, PluginPackage, PluginProblem } from './plugin-package.js';
 import { problemOf } from './problems.js';
 
@@ -13,11 +13,15 @@ export interface HostSdk {
   readonly directory: string;
 }
 
-/** Finds manifests that do not fit this daemon, or each other. */
+/**
+ * Finds manifests that do not fit this daemon, or each other.
+ * @param replacements the packages that the owner of the daemon has put in the place of others
+ */
 export function checkCompatibility(
   plugins: readonly PluginPackage[],
   sdk: HostSdk,
   files: PackageFiles,
+  replacements: readonly string[] = [],
 ): PluginProblem[] {
   const problems: PluginProblem[] = [];
   // A prerelease of the SDK satisfies the ranges that its release will satisfy.
@@ -28,7 +32,8 @@ export function checkCompatibility(
       const message = `it works with SDK ${manifest.sdk}, but this daemon has SDK ${sdk.version}`;
       problems.push(problemOf(packageName, 'COTERIE_E_PLUGIN_SDK_VERSION', message));
     }
-    problems.push(...checkCopy(plugin, sdk, files), ...checkReserved(plugin));
+    problems.push(...checkCopy(plugin, sdk, files));
+    if (!replacements.includes(packageName)) problems.push(...checkReserved(plugin));
   }
   return [...problems, ...checkDuplicates(plugins)];
 }
@@ -36,7 +41,9 @@ export function checkCompatibility(
 /** Finds a plugin that uses another copy of the SDK. That is harmless if the versions are compatible. */
 function checkCopy(plugin: PluginPackage, sdk: HostSdk, files: PackageFiles): PluginProblem[] {
   const copy = findPackage('@coterie/sdk', plugin.directory, files);
-  if (copy === undefined || copy === sdk.directory) return [];
+  if (copy === undefined)
+    return neededBy(plugin.directory, files).includes('@coterie/sdk') ? [lacksSdk(plugin)] : [];
+  if (copy === sdk.directory || readPackageJson(copy, files)?.aliasOf !== undefined) return [];
   const version = packageVersion(copy, files) ?? 'of unknown version';
   const both = `it uses the SDK ${version} in ${copy}, but the daemon uses ${sdk.version} in ${sdk.directory}`;
   const remedy =
@@ -44,6 +51,12 @@ function checkCopy(plugin: PluginPackage, sdk: HostSdk, files: PackageFiles): Pl
   const problem = problemOf(plugin.packageName, 'COTERIE_E_SDK_DUPLICATE', `${both}; ${remedy}`);
   if (!sameLine(version, sdk.version)) return [problem];
   return [{ ...problem, code: 'COTERIE_W_SDK_DUPLICATE', severity: 'warning' }];
+}
+
+/** Only a warning, because the plugin may have bundled the SDK. */
+function lacksSdk({ packageName }: PluginPackage): PluginProblem {
+  const message = `it needs @coterie/sdk, which it cannot import here; run "npx coterie plugins add ${packageName}"`;
+  return { ...problemOf(packageName, 'COTERIE_W_SDK_MISSING', message), severity: 'warning' };
 }
 
 /** True: the versions are compatible. They have the same major version, or before 1.0 the same minor version. */
@@ -61,7 +74,7 @@ function checkReserved(plugin: PluginPackage): PluginProblem[] {
   return plugin.manifest.services
     .filter(({ number }) => number >= FIRST_FOREIGN_SERVICE && number < FIRST_FREE_SERVICE)
     .map(({ number }) => {
-      const message = `service number ${number} is reserved for Coterie's own engines: take one from ${FIRST_FREE_SERVICE} on`;
+      const message = `service number ${number} is reserved for Coterie's own engines: take one from ${FIRST_FREE_SERVICE} on, or name the plugin that it forks in "replace"`;
       return problemOf(plugin.packageName, 'COTERIE_E_PLUGIN_RESERVED', message);
     });
 }

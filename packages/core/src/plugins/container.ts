@@ -1,6 +1,6 @@
 import 'reflect-metadata';
-import { CoterieError, type Injectable, type Token } from '@coterie/contract';
-import { injectedParameters, type InjectedParameter } from '@coterie/contract/host';
+import { CoterieError, type Injectable, type Provision, type Token } from '@coterie/contract';
+import { describeToken, injectedParameters, type InjectedParameter } from '@coterie/contract/host';
 import {
   container as globalContainer,
   inject,
@@ -12,13 +12,27 @@ import {
 import { typeInfo } from 'tsyringe/dist/cjs/dependency-container.js';
 import { parameterProblems } from './parameters.js';
 import type { LoadedPlugin } from './plugin-package.js';
+import { whyMissing } from './providers.js';
 import { describeThrown } from './thrown.js';
 
 /** Values by token: the ports that the executive gives to all plugins, to one, or to an engine. */
 export type Ports = ReadonlyMap<Token<unknown>, unknown>;
 
-/** The construction that is in progress. */
-interface Building {
+/** An object that a plugin has provided. */
+export interface Service {
+  readonly plugin: LoadedPlugin;
+  readonly provision: Provision;
+  readonly value: unknown;
+}
+
+/** What the containers of one executive share. */
+interface Shared {
+  readonly root: DependencyContainer;
+  readonly plugins: LoadedPlugin[];
+  /** In the order in which they were complete, so each follows those that it injects. */
+  readonly services: Service[];
+  /** For each extension point, the tokens under which its objects are registered. */
+  readonly extensions: Map<symbol, symbol[]>;
   /** Classes under construction, the outermost first. They make a cycle visible. */
   readonly stack: Injectable<unknown>[];
   /** The innermost error: tsyringe replaces it by a plain Error at each level. */
@@ -31,8 +45,14 @@ interface Building {
  */
 export class PluginContainers {
   private readonly root = globalContainer.createChildContainer();
-  private readonly opened: PluginContainer[] = [];
-  private readonly building: Building = { stack: [], failure: undefined };
+  private readonly shared: Shared = {
+    root: this.root,
+    plugins: [],
+    services: [],
+    extensions: new Map(),
+    stack: [],
+    failure: undefined,
+  };
 
   /** @param ports for every plugin */
   constructor(ports: Ports) {
@@ -45,9 +65,13 @@ export class PluginContainers {
    * @param ports for everything that the plugin constructs
    */
   open(plugin: LoadedPlugin, ports: Ports): PluginContainer {
-    const own = new PluginContainer(plugin, this.root, ports, this.opened, this.building);
-    this.opened.push(own);
-    return own;
+    this.shared.plugins.push(plugin);
+    return new PluginContainer(plugin, ports, this.shared);
+  }
+
+  /** What has been constructed so far. Each service follows those that it injects. */
+  get services(): readonly Service[] {
+    return this.shared.services;
   }
 
   /** Adds ports for every plugin. Objects that are constructed from now on can use them. */
@@ -63,23 +87,32 @@ export class PluginContainers {
 
 export class PluginContainer {
   private readonly container: DependencyContainer;
+  /** The tokens of the services that are made at the start. */
+  private readonly eager: symbol[] = [];
 
   /** Use {@link PluginContainers.open}. */
   constructor(
     private readonly plugin: LoadedPlugin,
-    private readonly root: DependencyContainer,
     ports: Ports,
-    private readonly siblings: readonly PluginContainer[],
-    private readonly building: Building,
+    private readonly shared: Shared,
   ) {
-    this.container = root.createChildContainer();
+    this.container = shared.root.createChildContainer();
     registerAll(this.container, ports);
-    for (const { token, useClass, scope } of plugin.plugin.provides) {
-      const target = scope === 'daemon' ? root : this.container;
-      target.register(token, {
-        useFactory: instanceCachingFactory(() => this.construct(useClass, new Map())),
-      });
+    for (const provision of plugin.plugin.provides) {
+      const token = describeToken(provision.token).isExtensionPoint
+        ? this.extend(provision.token)
+        : provision.token;
+      const target = provision.scope === 'daemon' ? shared.root : this.container;
+      // The factory caches the service and not its value, which may be undefined.
+      const service = instanceCachingFactory(() => this.make(provision));
+      target.register(token, { useFactory: (container) => service(container).value });
+      if (provision.lifecycle !== undefined) this.eager.push(token);
     }
+  }
+
+  /** Makes the services of `provide` and `extend`, also those that nobody injects. @throws CoterieError COTERIE_E_INJECT_* */
+  constructServices(): void {
+    for (const token of this.eager) this.container.resolve(token);
   }
 
   /**
@@ -89,39 +122,66 @@ export class PluginContainer {
    * constructor itself passes unchanged.
    */
   construct<T>(type: Injectable<T>, ports: Ports): T {
-    const { building } = this;
-    const start = building.stack.indexOf(type);
-    building.stack.push(type);
+    const { shared } = this;
+    const start = shared.stack.indexOf(type);
+    shared.stack.push(type);
     try {
       if (start >= 0) {
-        const cycle = building.stack.slice(start).map(nameOf).join(' -> ');
+        const cycle = shared.stack.slice(start).map(nameOf).join(' -> ');
         throw new CoterieError('COTERIE_E_INJECT_CYCLE', `${this.who(type)} needs itself: ${cycle}.`);
       }
       return this.scopeFor(type, ports).resolve(type as new () => T);
     } catch (error) {
-      building.failure ??= error instanceof CoterieError ? error : this.thrownBy(type, error);
-      throw building.failure;
+      shared.failure ??= error instanceof CoterieError ? error : this.thrownBy(type, error);
+      throw shared.failure;
     } finally {
       // tsyringe would keep the class for ever, and with a class that was made for one node, that whole node.
       (typeInfo as Map<unknown, unknown>).delete(type);
-      building.stack.pop();
-      if (building.stack.length === 0) building.failure = undefined;
+      shared.stack.pop();
+      if (shared.stack.length === 0) shared.failure = undefined;
     }
+  }
+
+  /** Returns a token for one more object of an extension point. */
+  private extend(point: symbol): symbol {
+    const { extensions } = this.shared;
+    const own = Symbol(point.description);
+    extensions.set(point, [...(extensions.get(point) ?? []), own]);
+    return own;
+  }
+
+  private make(provision: Provision): Service {
+    const instance = this.construct(provision.useClass, new Map());
+    const value = provision.lifecycle === undefined ? instance : provision.lifecycle.serviceOf(instance);
+    const service = { plugin: this.plugin, provision, value };
+    this.shared.services.push(service);
+    return service;
   }
 
   /** Checks the parameters of `type`, declares them to tsyringe, and returns a container that can construct it. */
   private scopeFor(type: Injectable<unknown>, ports: Ports): DependencyContainer {
     const [problem] = parameterProblems(type, this.who(type));
     if (problem !== undefined) throw new CoterieError(problem.code, `${problem.message}.`);
+    const { root, extensions, plugins } = this.shared;
     const scope = this.container.createChildContainer();
     registerAll(scope, ports);
     injectedParameters(type).forEach((parameter, index) => {
-      const { token, optional } = parameter as InjectedParameter;
+      const { token, optional, key } = parameter as InjectedParameter;
       inject(token)(type, undefined, index);
       // Do not search recursively: above the root is tsyringe's global container.
-      if ([scope, this.container, this.root].some((each) => each.isRegistered(token))) return;
-      if (!optional) throw new CoterieError('COTERIE_E_INJECT_TOKEN', this.unknownToken(type, index, token));
-      scope.register(token, { useFactory: () => undefined });
+      if ([scope, this.container, root].some((each) => each.isRegistered(token))) return;
+      if (describeToken(token).isExtensionPoint) {
+        const all = (): unknown[] => (extensions.get(token) ?? []).map((own) => scope.resolve(own));
+        scope.register(token, { useFactory: all });
+      } else if (optional) scope.register(token, { useFactory: () => undefined });
+      else {
+        const as = key === undefined ? `parameter ${index}` : `"${key}"`;
+        const wanted = `${this.who(type)} injects ${describeToken(token).name} as ${as}`;
+        throw new CoterieError(
+          'COTERIE_E_INJECT_TOKEN',
+          `${wanted}, ${whyMissing(token, this.plugin, plugins)}.`,
+        );
+      }
     });
     // Only tokens count. With emitDecoratorMetadata, tsyringe would also construct parameters that have a default.
     Reflect.defineMetadata('design:paramtypes', [], type);
@@ -133,17 +193,6 @@ export class PluginContainer {
   private thrownBy(type: Injectable<unknown>, cause: unknown): CoterieError {
     const message = `${this.who(type)} threw an error in its constructor: ${describeThrown(cause)}`;
     return new CoterieError('COTERIE_E_INJECT_CONSTRUCTOR', message, { cause });
-  }
-
-  private unknownToken(type: Injectable<unknown>, index: number, token: symbol): string {
-    const wanted = `${this.who(type)} asks for ${describe(token)} as parameter ${index}, which no installed plugin provides for it`;
-    const owner = this.siblings.find(
-      (sibling) =>
-        sibling !== this && sibling.plugin.plugin.provides.some((provision) => provision.token === token),
-    );
-    return owner === undefined
-      ? `${wanted}. A plugin can provide it: definePlugin({ provides: [{ token, useClass, scope: 'daemon' }] }).`
-      : `${wanted}. Plugin ${owner.plugin.manifest.name} provides it only for itself (scope: plugin).`;
   }
 
   private who(type: Injectable<unknown>): string {
@@ -158,8 +207,4 @@ function registerAll(container: DependencyContainer, ports: Ports): void {
 
 function nameOf(type: Injectable<unknown>): string {
   return type.name || 'a class without name';
-}
-
-function describe(token: symbol): string {
-  return token.description ?? 'a token without name';
 }

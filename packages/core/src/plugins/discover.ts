@@ -1,8 +1,16 @@
 import { isAbsolute, join, relative, resolve } from 'node:path';
 import { compileSchema, totemSchemaFor, type SectionSchema } from '@coterie/config';
 import type { Manifest } from '@coterie/contract/manifest';
-import { installedPackages, type InstalledPackage, type ListedPackage } from './installed.js';
-import { parseJson } from './json.js';
+import type { PluginChoices } from './choices.js';
+import {
+  findPackage,
+  type InstalledPackage,
+  installedPackages,
+  type ListedPackage,
+  neededBy,
+  readPackageJson,
+} from './installed.js';
+import { objectOrEmpty, parseJson } from './json.js';
 import { readManifest } from './manifest.js';
 import type { PackageFiles, PluginPackage, PluginProblem } from './plugin-package.js';
 import { problemOf, type Report } from './problems.js';
@@ -13,20 +21,77 @@ export interface Discovered {
   readonly problems: readonly PluginProblem[];
 }
 
-/** Finds the plugins of the daemon's project. Packages without a `coterie` key are no plugins. */
-export function discover(project: string | readonly ListedPackage[], files: PackageFiles): Discovered {
+/**
+ * Finds the plugins of the daemon's project, and those that they bring. Packages without a `coterie` key are no plugins.
+ * @param replace as in `PluginChoices`
+ */
+export function discover(
+  project: string | readonly ListedPackage[],
+  files: PackageFiles,
+  replace: PluginChoices['replace'] = {},
+): Discovered {
   const plugins: PluginPackage[] = [];
   const problems: PluginProblem[] = [];
-  for (const found of installedPackages(project, files)) {
-    if ('code' in found) {
-      problems.push(found);
-      continue;
-    }
+  const seen = new Set(Object.keys(replace));
+  const add = (found: InstalledPackage): void => {
+    seen.add(found.packageName);
     const report: Report = (code, message) => problems.push(problemOf(found.packageName, code, message));
     const plugin = readPackage(found, files, report);
     if (plugin !== undefined) plugins.push(plugin);
+  };
+  for (const found of installedPackages(project, files)) {
+    if (Object.hasOwn(replace, found.packageName ?? '')) continue;
+    if ('code' in found) problems.push(found);
+    else add(found);
   }
-  return { plugins, problems };
+  // The list grows meanwhile.
+  const dependencies = new Map<PluginPackage, InstalledPackage[]>();
+  for (const plugin of plugins) {
+    dependencies.set(plugin, pluginsBelow(plugin, seen, files));
+    for (const found of dependencies.get(plugin)!) if (isBrought(found, plugin, plugins)) add(found);
+  }
+  for (const [old, by] of Object.entries(replace)) {
+    if ([...plugins, ...problems].some(({ packageName }) => packageName === by)) continue;
+    problems.push(
+      problemOf(by, 'COTERIE_E_PLUGIN_CHOICE', `it is to replace ${old}, but is no installed plugin`),
+    );
+  }
+  const withUnused = (plugin: PluginPackage): PluginPackage => {
+    const names = dependencies.get(plugin)!.map(({ packageName }) => packageName);
+    const unusedDependencies = names.filter((name) => !seen.has(name));
+    return unusedDependencies.length === 0 ? plugin : { ...plugin, unusedDependencies };
+  };
+  return { plugins: plugins.map(withUnused), problems };
+}
+
+/** The plugins among the npm dependencies of a plugin, without those that are known. */
+function pluginsBelow(
+  plugin: PluginPackage,
+  known: ReadonlySet<string>,
+  files: PackageFiles,
+): InstalledPackage[] {
+  return neededBy(plugin.directory, files).flatMap((packageName) => {
+    const directory = known.has(packageName) ? undefined : findPackage(packageName, plugin.directory, files);
+    const json = directory === undefined ? undefined : readPackageJson(directory, files);
+    return objectOrEmpty(json?.coterie)['manifest'] === undefined
+      ? []
+      : [{ packageName, directory: directory!, json }];
+  });
+}
+
+/** A plugin may depend on an engine only for its client. So an engine runs only for a required capability that no other provides. */
+function isBrought(
+  { json }: InstalledPackage,
+  by: PluginPackage,
+  plugins: readonly PluginPackage[],
+): boolean {
+  const { kind, provides } = objectOrEmpty(json?.coterie);
+  const lacking = by.manifest.requires.filter(
+    (wanted) => !plugins.some(({ manifest }) => manifest.provides.includes(wanted)),
+  );
+  return (
+    kind === 'service' || (Array.isArray(provides) && lacking.some((wanted) => provides.includes(wanted)))
+  );
 }
 
 function readPackage(

@@ -23,6 +23,9 @@ export interface PackageJson {
   readonly name?: unknown;
   readonly version?: unknown;
   readonly dependencies?: unknown;
+  readonly peerDependencies?: unknown;
+  /** Marks a package that has no code, and exports that of the package with this name. */
+  readonly aliasOf?: unknown;
   readonly coterie?: unknown;
 }
 
@@ -127,6 +130,15 @@ export function readPackageJson(directory: string, files: PackageFiles): Package
 
 function dependencies(json: PackageJson): string[] {
   return Object.keys(objectOrEmpty(json.dependencies)).sort();
+}
+
+/** The names of the packages that a package needs at run time. */
+export function neededBy(directory: string, files: PackageFiles): string[] {
+  const json = readPackageJson(directory, files);
+  return Object.keys({
+    ...objectOrEmpty(json?.dependencies),
+    ...objectOrEmpty(json?.peerDependencies),
+  }).sort();
 }
 
 /** The folder of an installed package, symlinks resolved, as seen from a folder. */

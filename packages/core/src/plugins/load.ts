@@ -1,9 +1,11 @@
 import { CoterieError, type Clock, type Plugin, type Timers } from '@coterie/contract';
 import { engineIdentity } from '@coterie/contract/host';
+import type { PluginChoices } from './choices.js';
 import { parameterProblems } from './parameters.js';
 import type { LoadedPlugin, PluginPackage, PluginProblem } from './plugin-package.js';
 import { describeThrown } from './thrown.js';
 import { problemOf, type Report } from './problems.js';
+import { chooseProviders } from './providers.js';
 
 /** Milliseconds that the import of a plugin's module, or the `start` of an engine, may take. */
 export const START_TIMEOUT = 10_000;
@@ -21,17 +23,26 @@ export interface LoadResult {
   /** In the given order. Empty: there are problems. */
   readonly plugins: readonly LoadedPlugin[];
   readonly problems: readonly PluginProblem[];
+  /** What the owner of the daemon should know, but does not keep it from starting. */
+  readonly warnings: readonly PluginProblem[];
   /** Milliseconds, by package name. */
   readonly importTimes: ReadonlyMap<string, number>;
 }
 
-/** Imports plugins that have passed all static checks, one after the other, and compares each with its manifest. */
-export async function loadPlugins(packages: readonly PluginPackage[], ports: LoadPorts): Promise<LoadResult> {
+/**
+ * Imports plugins that have passed all static checks, one after the other, and compares each with its manifest.
+ * @param providers as in `PluginChoices`
+ */
+export async function loadPlugins(
+  packages: readonly PluginPackage[],
+  ports: LoadPorts,
+  providers: PluginChoices['providers'] = {},
+): Promise<LoadResult> {
   const plugins: LoadedPlugin[] = [];
   const problems: PluginProblem[] = [];
   const importTimes = new Map<string, number>();
   for (const found of packages) {
-    const { manifest, packageName, version, entry } = found;
+    const { manifest, packageName, version, entry, unusedDependencies } = found;
     const report: Report = (code, message) => problems.push(problemOf(packageName, code, message));
     const started = ports.clock.now();
     try {
@@ -39,13 +50,17 @@ export async function loadPlugins(packages: readonly PluginPackage[], ports: Loa
       const module = await within(START_TIMEOUT, ports.timers, `importing ${entry}`, importing);
       importTimes.set(packageName, ports.clock.now() - started);
       const plugin = checkPlugin(module, found, report);
-      if (plugin !== undefined) plugins.push({ manifest, packageName, version, plugin });
+      if (plugin !== undefined) plugins.push({ manifest, packageName, version, unusedDependencies, plugin });
     } catch (error) {
       if (error instanceof CoterieError) report(error.code, error.message);
       else report('COTERIE_E_PLUGIN_IMPORT', `importing ${entry} failed: ${describeThrown(error)}`);
     }
   }
-  return { plugins: problems.length > 0 ? [] : plugins, problems, importTimes };
+  if (problems.length > 0) return { plugins: [], problems, warnings: [], importTimes };
+  const chosen = chooseProviders(plugins, providers);
+  const errors = chosen.problems.filter(({ severity }) => severity === 'error');
+  const warnings = chosen.problems.filter(({ severity }) => severity === 'warning');
+  return { plugins: errors.length > 0 ? [] : chosen.plugins, problems: errors, warnings, importTimes };
 }
 
 /**
@@ -102,6 +117,8 @@ function checkPlugin(
   if (manifest.kind === 'ipc' && frontEnds.length === 0) {
     report('COTERIE_E_PLUGIN_MISMATCH', 'its kind is "ipc", but its plugin has no frontEnds');
   }
+  if (manifest.kind === 'service' && provides.length === 0)
+    report('COTERIE_E_PLUGIN_MISMATCH', 'its kind is "service", but its plugin provides nothing');
   const provided = provides.map(({ useClass }) => useClass);
   // Finds parameters that a container would refuse, before anything is constructed.
   for (const type of [...engines, ...Object.values(transports), ...frontEnds, ...provided]) {

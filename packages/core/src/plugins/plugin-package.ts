@@ -13,6 +13,8 @@ export interface PluginPackage {
   readonly entry: string;
   /** The schema of its section of corosync.conf. Undefined: it has none. */
   readonly schema: SectionSchema | undefined;
+  /** The plugins among its npm dependencies that the daemon does not run. */
+  readonly unusedDependencies?: readonly string[] | undefined;
 }
 
 /** A problem of a plugin. */
@@ -25,7 +27,10 @@ export interface PluginProblem {
 }
 
 /** A plugin whose entry was imported and agrees with its manifest. */
-export interface LoadedPlugin extends Pick<PluginPackage, 'manifest' | 'packageName' | 'version'> {
+export interface LoadedPlugin extends Pick<
+  PluginPackage,
+  'manifest' | 'packageName' | 'version' | 'unusedDependencies'
+> {
   readonly plugin: Plugin;
 }
 

@@ -1,7 +1,8 @@
 import { describeError, value, type DatabaseValue } from '@coterie/contract';
 import type { Manifest } from '@coterie/contract/manifest';
 import type { PluginPlan } from './plan.js';
-import type { PluginProblem, PluginPackage } from './plugin-package.js';
+import type { LoadedPlugin, PluginPackage, PluginProblem } from './plugin-package.js';
+import { tokensOf } from './providers.js';
 
 /** A problem with what to do about it. */
 export interface ReportedProblem extends PluginProblem {
@@ -18,6 +19,8 @@ export interface ReportedPlugin
   readonly order: number | undefined;
   /** Milliseconds that its import has taken. Undefined: it was not imported. */
   readonly importTime: number | undefined;
+  /** The names of the tokens that it provides for all plugins, and of those that it injects from others. Empty before its import. */
+  readonly tokens: { readonly services: readonly string[]; readonly injects: readonly string[] };
   readonly problems: readonly ReportedProblem[];
 }
 
@@ -36,6 +39,7 @@ export function reportPlugins(
   plan: PluginPlan,
   later: readonly PluginProblem[] = [],
   importTimes: ReadonlyMap<string, number> = new Map(),
+  loaded: readonly LoadedPlugin[] = [],
 ): PluginReport {
   const problems = [...plan.problems, ...later].map((problem) => ({
     ...problem,
@@ -44,12 +48,14 @@ export function reportPlugins(
   const plugins = plan.found.map((found) => {
     const { name, kind, services, transports, provides, requires } = found.manifest;
     const { packageName, version, directory } = found;
+    const own = loaded.find((each) => each.packageName === packageName);
     const position = plan.order.indexOf(found);
     return {
       ...{ name, kind, packageName, version, directory, services, transports, provides, requires },
       configured: found.schema !== undefined,
       order: position < 0 ? undefined : position + 1,
       importTime: importTimes.get(packageName),
+      tokens: own === undefined ? { services: [], injects: [] } : tokensOf(own, loaded),
       problems: problems.filter((problem) => problem.packageName === packageName),
     };
   });
@@ -69,6 +75,8 @@ export function reportKeys({ plugins }: PluginReport): Map<string, DatabaseValue
     set('kind', value.string(plugin.kind));
     set('provides', value.string(plugin.provides.join(' ')));
     set('requires', value.string(plugin.requires.join(' ')));
+    for (const [key, names] of Object.entries(plugin.tokens))
+      if (names.length > 0) set(key, value.string(names.join(' ')));
     if (plugin.configured) set('section', value.string(plugin.name));
     if (plugin.order !== undefined) set('order', value.u32(plugin.order));
     if (plugin.importTime !== undefined) set('import_time_ms', value.u32(Math.round(plugin.importTime)));

@@ -15,7 +15,7 @@ import {
   type Timer,
   type Timers,
 } from '@coterie/contract';
-import { type RequestHandler } from '@coterie/contract/host';
+import type { CallMonitor, RequestHandler } from '@coterie/contract/host';
 import type { HandlerWatch } from '../engines/handler-watch.js';
 import type { ClusterState } from '../engines/cluster-state.js';
 import { SESSIONS_ENDED } from '../engines/engine-sessions.js';
@@ -99,6 +99,9 @@ export class LocalClientRouter implements ClientRouter {
     behind: 0,
     closed: 0,
   };
+
+  /** Undefined: the node has no call hooks. */
+  monitor: CallMonitor | undefined;
 
   private readonly refusals: Complaints;
   /** Runs out when the turn of a client has come that is slow to read. */
@@ -223,6 +226,7 @@ export class LocalClientRouter implements ClientRouter {
     if (!oneWay) client.expects();
     client.counts.requests++;
     client.asks();
+    if (this.monitor !== undefined && !this.passesHooks(this.monitor, found, route)) return 'taken';
     const before = this.ports.sent();
     this.ports.watch.begin();
     try {
@@ -294,6 +298,24 @@ export class LocalClientRouter implements ClientRouter {
   closeAll(reason: string): void {
     this.leaving = true;
     for (const { client } of [...this.connected.values()]) client.close(reason);
+  }
+
+  private passesHooks(monitor: CallMonitor, { client, service }: Connected, { handler }: Route): boolean {
+    if (handler.unmonitored) return true;
+    const method = String(handler.method);
+    const call = monitor.begin(client, { engine: service.running.identity.name, method, user: undefined });
+    if (call === undefined) return true;
+    if (call.refusal === undefined) {
+      if (handler.oneWay) call.end('sent');
+      else client.monitor(call);
+      return true;
+    }
+    call.end('refused', call.refusal);
+    this.refused.access++;
+    // There is no other way to tell the sender of a request without an answer.
+    if (handler.oneWay) client.close(`a call hook has refused its request ${method}: ${call.refusal}`);
+    else client.refuse(call.refusal);
+    return false;
   }
 
   private await(handling: Promise<unknown>, found: Connected, route: Route): void {

@@ -1,13 +1,16 @@
-import { ConnectionCounts, type CountedConnection } from '@coterie/observe';
 import {
-  CsError,
-  EVENT_QUEUE_LIMIT,
-  raw,
   type Clients,
   type Codec,
   type Connection,
+  CsError,
+  csErrorName,
+  EVENT_QUEUE_LIMIT,
   type Observations,
+  raw,
 } from '@coterie/contract';
+import type { MonitoredCall } from '@coterie/contract/host';
+import { REFUSED_ID } from '@coterie/contract/internal';
+import { ConnectionCounts, type CountedConnection } from '@coterie/observe';
 import type { Answerable } from '../engines/callers.js';
 import { Backlog, OWN_BACKLOG, type Borrower, type Reserve } from './backlog.js';
 import { Pace } from './pace.js';
@@ -24,6 +27,8 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
+  /** Whether it is a plugin of this node. */
+  readonly internal: boolean;
   state: unknown = undefined;
   readonly counts = new ConnectionCounts();
   /** True: the engine has answered the request that it is handling. */
@@ -33,8 +38,10 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
   /** Why its connection ends: as in `Observations.disconnected`. */
   ending: keyof Observations['disconnected'] = 'left';
   lastRequest = 0;
-  /** The reasons of requests that have failed while earlier ones wait for their answers. */
-  private failed: Map<number, string> | undefined;
+  /** The answers to requests that have failed while earlier ones wait for theirs. */
+  private failed: Map<number, () => void> | undefined;
+  /** The requests whose outcomes call hooks wait for, by number. */
+  private monitored: Map<number, MonitoredCall> | undefined;
   /** Requests that the engine has not refused, and events. */
   private dealings = 0;
   private open = true;
@@ -56,6 +63,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     private readonly disconnected: (client: LocalClient, reason: string) => void,
   ) {
     ({ pid: this.pid, uid: this.uid, gid: this.gid } = connection.peer);
+    this.internal = connection.internal ?? false;
   }
 
   /** The engine has told it nothing and owes it nothing. */
@@ -73,6 +81,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     this.awaiting = false;
     if (error !== CsError.OK) this.dealings--;
     this.send('response', id, error, codec, value, tail);
+    if (this.monitored !== undefined) this.endMonitored(this.monitored, error);
     if (this.failed !== undefined) this.answerFailed();
   }
 
@@ -85,14 +94,38 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
   fail(request: number, reason: string): void {
     // A message has only the lower 32 bits of the number.
     const number = this.lastRequest - ((this.lastRequest - request) >>> 0);
-    if (number > this.counts.responses) (this.failed ??= new Map()).set(number, reason);
+    this.answerInTurn(number, () => this.respond(0, CsError.LIBRARY, raw, Buffer.from(reason)));
+  }
+
+  /** Ends the call when the latest request has its answer. */
+  monitor(call: MonitoredCall): void {
+    (this.monitored ??= new Map()).set(this.lastRequest, call);
+  }
+
+  /** Refuses the latest request for a call hook. corosync's libraries have no room for the reason. */
+  refuse(reason: string): void {
+    const body = Buffer.from(this.blocking ? '' : reason);
+    this.answerInTurn(this.lastRequest, () => this.respond(REFUSED_ID, CsError.ACCESS, raw, body));
+  }
+
+  private answerInTurn(number: number, answer: () => void): void {
+    if (number > this.counts.responses) (this.failed ??= new Map()).set(number, answer);
     this.answerFailed();
   }
 
   private answerFailed(): void {
     const next = this.counts.responses + 1;
-    const reason = this.failed?.get(next);
-    if (this.failed?.delete(next)) this.respond(0, CsError.LIBRARY, raw, Buffer.from(reason!));
+    const answer = this.failed?.get(next);
+    if (this.failed?.delete(next)) answer!();
+  }
+
+  private endMonitored(monitored: Map<number, MonitoredCall>, error: CsError): void {
+    for (const [number, call] of monitored) {
+      if (number > this.counts.responses) return;
+      monitored.delete(number);
+      if (error === CsError.OK) call.end('ok');
+      else call.end('failed', csErrorName(error));
+    }
   }
 
   dispatch<T>(id: number, codec: Codec<T>, value: T, tail?: Uint8Array): boolean {
@@ -187,6 +220,8 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
   gone(): void {
     this.open = false;
     this.reserve.release(this);
+    for (const call of this.monitored?.values() ?? []) call.end('unknown');
+    this.monitored = undefined;
   }
 
   private send<T>(

@@ -114,7 +114,7 @@ describe('PluginContainers', () => {
     assert.equal(own.construct(NeedsGreeter, none).greeter.greet(), 'Hello, x');
     assert.throws(
       () => other.construct(NeedsGreeter, none),
-      refused('COTERIE_E_INJECT_TOKEN', 'NeedsGreeter', 'plugin other', 'parameter 0', 'Plugin provider'),
+      refused('COTERIE_E_INJECT_TOKEN', 'NeedsGreeter', 'plugin other', 'parameter 0', '@test/provider'),
     );
   });
 

@@ -12,30 +12,31 @@ import { Calls, type Call, type ClientOptions } from './calls.js';
 import type { EngineDescription } from '../definition/spec.js';
 import type { ClientHost, Link } from './host.js';
 import { NO_VALUE } from '../handlers/query-job.js';
-import type { Subscriptions } from './subscriptions.js';
-import { writeValue } from '../wire/values.js';
 import {
-  ANSWER_UNDER_KEY,
   Again,
+  ANSWER_UNDER_KEY,
   AnswerBatch,
   Attach,
   CallBatch,
+  encodeKeyedCommand,
   EventBatch,
   EventId,
+  inBatches,
+  isIdempotencyKey,
   Leave,
   Listen,
   MIGRATE_LINE,
   Missed,
+  NO_OP_CALL,
+  type QueryOutcome,
   QueryRequest,
   QueryResult,
   RequestId,
   WINDOW,
-  encodeKeyedCommand,
-  inBatches,
-  isIdempotencyKey,
   withIdentity,
-  type QueryOutcome,
 } from '../wire/index.js';
+import type { Subscriptions } from './subscriptions.js';
+import { writeValue } from '../wire/values.js';
 
 /** The delay before a refused call is retried. */
 const RESEND_DELAY_MS = 50;
@@ -44,8 +45,6 @@ const MAX_PENDING_CALLS = 100_000;
 const QUERY_WINDOW = 32;
 /** Limits the commands in flight, because a refusal makes the client resend them all. */
 const MAX_SENT_CHARS = 2 * 1024 * 1024;
-/** An invalid call that replaces an abandoned one, because call numbers must have no gaps. */
-const NO_OP_CALL = 'j[]';
 
 const NO_QUORUM = 'the node has no quorum, or its ring changes';
 const NO_INDEX = 'an index is being built';

@@ -64,6 +64,7 @@ import {
   sessionEnded,
   type StepOf,
 } from '../wire/index.js';
+import { MonitoredCalls } from './monitored-calls.js';
 
 /** How long a leaving node waits for the snapshot to reach the disks. */
 const FINAL_SNAPSHOT_TIMEOUT_MS = 5000;
@@ -183,10 +184,13 @@ export class DefinedEngine implements Engine {
   }
 
   onConnect(client: Client): void {
+    const { CallMonitor } = this.ports;
+    client.state = CallMonitor && new MonitoredCalls(CallMonitor, this.description.name, client);
     this.tablesForm?.loopback.connected(client);
   }
 
   onDisconnect(client: Client): void {
+    MonitoredCalls.of(client)?.disconnected();
     this.listeners.set(client, []);
     this.watches.drop(client);
     this.tablesForm?.drop(client);
@@ -219,7 +223,7 @@ export class DefinedEngine implements Engine {
     return { ...own, now: machine.now, callers: machine.callers.size };
   }
 
-  @Request(RequestId.attach, Attach, { flowControl: true })
+  @Request(RequestId.attach, Attach, { flowControl: true, unmonitored: true })
   attach({ callerId, mustBeKnown }: Attach, client: Client): void {
     const refusal =
       callerId.length === 0 || callerId.length > MAX_CALLER_ID_CHARS
@@ -229,37 +233,48 @@ export class DefinedEngine implements Engine {
     else client.respond(RequestId.attach, refusal);
   }
 
-  @Request(RequestId.calls, CallBatch, { flowControl: true, oneWay: true })
-  calls(batch: CallBatch, client: Client): void {
-    if (batch.firstCall > MAX_CALL_NUMBER) client.close('the number of its call is out of range');
-    else if (this.sender.writable()) this.form.submit(batch, client);
+  @Request(RequestId.calls, CallBatch, { flowControl: true, oneWay: true, unmonitored: true })
+  calls(sent: CallBatch, client: Client): void {
+    if (sent.firstCall > MAX_CALL_NUMBER) return client.close('the number of its call is out of range');
+    const batch = MonitoredCalls.of(client)?.submit(sent) ?? sent;
+    if (this.sender.writable()) this.form.submit(batch, client);
     else refuseBatch(client, batch);
   }
 
-  @Request(RequestId.leave, Leave, { oneWay: true })
+  @Request(RequestId.leave, Leave, { oneWay: true, unmonitored: true })
   leave(_: undefined, client: Client): void {
     this.tablesForm?.drop(client);
     this.sender.trySend({ kind: 'leave' }, client);
   }
 
-  @Request(RequestId.query, QueryRequest, { oneWay: true, readOnly: true })
+  @Request(RequestId.query, QueryRequest, { oneWay: true, readOnly: true, unmonitored: true })
   query({ query, call: line, linearizable }: QueryRequest, client: Client): void {
-    const answer: Query['answer'] = (outcome) =>
-      void client.dispatch(EventId.result, QueryResult, { query, outcome });
-    if (!mayAsk(client, line)) return answer({ kind: 'answered', answer: NO_DELEGATION });
+    const monitored = MonitoredCalls.of(client);
+    const answer: Query['answer'] = (outcome) => {
+      if (outcome.kind === 'answered') monitored?.queryAnswered(query, outcome.answer);
+      client.dispatch(EventId.result, QueryResult, { query, outcome });
+    };
+    const refusal = mayAsk(client, line) ? monitored?.query(query, line) : NO_DELEGATION;
+    if (refusal !== undefined) return answer({ kind: 'answered', answer: refusal });
     this.queries.add({ line, linearizable, watcher: undefined, answer }, this.replica.usesTables);
   }
 
-  @Request(RequestId.share, Share)
+  /** Reads from shared memory would get past the call hooks. */
+  @Request(RequestId.share, Share, { unmonitored: true })
   share({ channel }: Share, client: Client): void {
-    this.tablesForm?.feed.add(client, channel);
-    client.respond(RequestId.share, this.tablesForm === undefined ? CsError.NOT_SUPPORTED : CsError.OK);
+    const feed = this.ports.CallMonitor === undefined ? this.tablesForm?.feed : undefined;
+    feed?.add(client, channel);
+    client.respond(RequestId.share, feed === undefined ? CsError.NOT_SUPPORTED : CsError.OK);
   }
 
-  @Request(RequestId.watch, WatchRequest, { oneWay: true, readOnly: true })
+  @Request(RequestId.watch, WatchRequest, { oneWay: true, readOnly: true, unmonitored: true })
   watch(request: WatchRequest, client: Client): void {
-    if (request.kind === 'end' || mayAsk(client, request.call)) this.watches.set(client, request);
-    else client.dispatch(EventId.watched, WatchResult, { watch: request.watch, answer: NO_DELEGATION });
+    if (request.kind === 'end') return this.watches.set(client, request);
+    const answer = mayAsk(client, request.call)
+      ? MonitoredCalls.of(client)?.watch(request.call)
+      : NO_DELEGATION;
+    if (answer === undefined) this.watches.set(client, request);
+    else client.dispatch(EventId.watched, WatchResult, { watch: request.watch, answer });
   }
 
   /** Not `readOnly`: a scan shows what the engine's queries may hide. */
@@ -285,7 +300,7 @@ export class DefinedEngine implements Engine {
   }
 
   /** Nodes with later code may emit events that this one does not declare. */
-  @Request(RequestId.listen, Listen, { oneWay: true, readOnly: true })
+  @Request(RequestId.listen, Listen, { oneWay: true, readOnly: true, unmonitored: true })
   listen({ events }: Listen, client: Client): void {
     this.listeners.set(client, events);
   }

@@ -14,7 +14,13 @@ import {
   Timers,
   token,
 } from '@coterie/contract';
-import { type Audit, ImportableEngines, NodeMemory, type TokenOutbox } from '@coterie/contract/host';
+import {
+  type Audit,
+  CallMonitor,
+  ImportableEngines,
+  NodeMemory,
+  type TokenOutbox,
+} from '@coterie/contract/host';
 import { TimeLimits, type TimeLimit } from '../handlers/time-limit/port.js';
 import { ActionFakes } from '../definition/action.js';
 import type { Injected } from '../definition/spec.js';
@@ -41,7 +47,14 @@ export const PORTS = {
   ClientRouter,
   Database,
 };
-export const OPTIONAL_PORTS = { ActionFakes, ImportableEngines, NodeMemory, StaleReads, TimeLimits };
+export const OPTIONAL_PORTS = {
+  ActionFakes,
+  CallMonitor,
+  ImportableEngines,
+  NodeMemory,
+  StaleReads,
+  TimeLimits,
+};
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;
 
 /** 128 random bits in hexadecimal. */

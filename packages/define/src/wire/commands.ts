@@ -7,6 +7,8 @@ import { hasIdentity, identityIn, withIdentity, withoutIdentity } from './identi
 /** The command that every engine with tables has. */
 export const MIGRATE = 'migrate';
 export const MIGRATE_LINE = `j["${MIGRATE}"]`;
+/** An invalid call that replaces an abandoned or refused one, because call numbers must have no gaps. */
+export const NO_OP_CALL = 'j[]';
 /** An operator's commands, which take the number of a timer, or a `WorkSelection`. */
 export const RETRY_ACTION = '$retry';
 export const DROP_ACTION = '$drop';

@@ -17,6 +17,7 @@ export interface Session {
 
 export const CHECKPOINTS: ChannelOptions<Session> = {
   service: SERVICE,
+  plugin: '@coterie/engine-checkpoints',
   requests: CheckpointsRequest,
   grace: RESTART,
   async prepare(connection: Connection): Promise<Session> {

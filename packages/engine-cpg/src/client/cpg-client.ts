@@ -14,7 +14,7 @@ import type { Process } from './events.js';
 import { Group, type JoinOptions } from './group.js';
 import { decodeName, encodeName } from './names.js';
 
-const CPG = { service: 2, requests: ClientRequest };
+const CPG = { service: 2, requests: ClientRequest, plugin: '@coterie/engine-cpg' };
 
 /** The address of the daemon: `path` or `runDir`. See `DaemonOptions` for the defaults. */
 export type CpgConnectOptions = DaemonOptions;

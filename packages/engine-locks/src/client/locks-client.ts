@@ -28,6 +28,7 @@ import type { Lock, LockMode } from './lock.js';
 
 const LOCKS = {
   service: SERVICE,
+  plugin: '@coterie/engine-locks',
   requests: LockRequest,
   prepare: (connection: Connection) => new Link(connection),
 };

@@ -3,7 +3,7 @@ import { Connections, type Connection } from '@coterie/sdk/client';
 import { Quorum, Register, Report, SERVICE, SamEvent, SamRequest } from '../client-wire.js';
 import type { SamClientOptions } from './sam-client.js';
 
-const SAM = { service: SERVICE, requests: SamRequest };
+const SAM = { service: SERVICE, requests: SamRequest, plugin: '@coterie/engine-sam' };
 /** The time in milliseconds until a lost connection to the daemon is retried. */
 const RETRY = 1000;
 /** The time in milliseconds in which the daemon has to accept the last report. */

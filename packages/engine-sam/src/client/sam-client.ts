@@ -20,7 +20,11 @@ export class SamClient implements AsyncDisposable {
     const connections = new Connections(daemon);
     return new SamClient(
       connections,
-      await Channel.open(connections, { service: SERVICE, requests: SamRequest }, signal),
+      await Channel.open(
+        connections,
+        { service: SERVICE, requests: SamRequest, plugin: '@coterie/engine-sam' },
+        signal,
+      ),
     );
   }
 

@@ -1,6 +1,7 @@
 import type { EngineClient, EngineDefinition } from '@coterie/sdk/define';
 import type { Settings } from '../simulation/configuration.js';
 import type { EngineSubject } from './engine-bench.js';
+import type { PluginContext } from './package-under-test.js';
 
 /** One version of an engine's code, and calls that its programs make. */
 export interface Release {
@@ -12,7 +13,7 @@ export interface Release {
 export interface DefinitionSubject<
   D extends EngineDefinition,
   Earlier extends EngineDefinition = EngineDefinition,
-> {
+> extends Pick<PluginContext, 'plugins'> {
   readonly definition: D;
   /** Makes calls that change the state permanently. `n` differs with each call, from 1. */
   change(client: EngineClient<D>, n: number): unknown;
@@ -42,10 +43,11 @@ export function subjectOf<D extends EngineDefinition>(
   subject: DefinitionSubject<D>,
   failed: (error: unknown) => void,
 ): EngineSubject<{ readonly state: unknown }> {
-  const { definition, folder, settings } = subject;
+  const { definition, folder, settings, plugins } = subject;
   return {
     ...(folder === undefined ? { plugin: definition } : { folder }),
     ...(settings && { settings }),
+    ...(plugins && { plugins }),
     engine: definition.engine,
     state: ({ state }) => state,
     change(program, n) {

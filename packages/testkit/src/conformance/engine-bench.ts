@@ -5,10 +5,10 @@ import type { SimulatedClient } from '../simulation/client.js';
 import { SimulatedCluster, type ClusterOptions } from '../simulation/cluster.js';
 import type { Settings } from '../simulation/configuration.js';
 import type { SimulatedPlugin } from '../simulation/plugins.js';
-import { pluginIn } from './package-under-test.js';
+import { pluginIn, type PluginContext } from './package-under-test.js';
 
 /** The subject of the conformance suite: an engine with a replicated state. */
-export interface EngineSubject<E extends object> {
+export interface EngineSubject<E extends object> extends PluginContext {
   /** The folder of the plugin's package. The suite tests what its manifest names, so the package must be built. */
   readonly folder?: string | URL;
   /** Replaces `folder`, for an engine without a package. */
@@ -55,7 +55,7 @@ export class EngineBench<E extends object> {
 
   static async of<E extends object>(subject: EngineSubject<E>): Promise<EngineBench<E>> {
     const { folder, engine } = subject;
-    const plugin = folder === undefined ? subject.plugin : await pluginIn(folder);
+    const plugin = folder === undefined ? subject.plugin : await pluginIn(folder, subject);
     assert.ok(plugin, 'the subject needs a "folder" or a "plugin"');
     assert.ok(
       plugin.plugin.engines.includes(engine),
@@ -65,7 +65,7 @@ export class EngineBench<E extends object> {
     const earlier =
       subject.earlier === undefined
         ? { ...plugin, wire: { min, max: min } }
-        : await pluginIn(subject.earlier);
+        : await pluginIn(subject.earlier, subject);
     return new EngineBench(subject, plugin, earlier);
   }
 
@@ -75,10 +75,10 @@ export class EngineBench<E extends object> {
     instead: ReadonlyMap<NodeId, Partial<SimulatedPlugin>> = new Map(),
     listed?: readonly NodeId[],
   ): Promise<SimulatedCluster> {
-    const { settings = {} } = this.subject;
+    const { settings = {}, plugins = [] } = this.subject;
     const cluster = new SimulatedCluster({
       ...options,
-      plugins: (node) => [{ ...this.plugin, ...instead.get(node) }],
+      plugins: (node) => [...plugins, { ...this.plugin, ...instead.get(node) }],
       config: this.plugin.schema === undefined ? {} : { [this.plugin.name]: settings },
     });
     if (listed !== undefined) cluster.list(listed);

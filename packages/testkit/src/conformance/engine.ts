@@ -82,7 +82,7 @@ function demandsOn<E extends object>(subject: EngineSubject<E>): readonly Demand
       : [
           {
             title: 'passes the checks that a daemon makes before it runs a plugin',
-            run: async () => void (await packageUnderTest(folder)),
+            run: async () => void (await packageUnderTest(folder, subject)),
           },
         ]),
     on('does the same on every member, in the same order', sameEverywhere),

@@ -19,6 +19,14 @@ import type { SimulatedPlugin } from '../simulation/plugins.js';
 /** Engines that every simulated cluster has: a plugin may require them, and may not take what is theirs. */
 const CLASSIC = ['@coterie/engine-confdb', '@coterie/engine-cpg', '@coterie/engine-quorum'];
 
+/** The daemon in which a plugin is tested. */
+export interface PluginContext {
+  /** Further plugins, such as the providers of what it injects. Each has the capabilities that bear its name. */
+  readonly plugins?: readonly SimulatedPlugin[];
+  /** The package of Coterie that the plugin forks. */
+  readonly replaces?: string;
+}
+
 /** What a plugin's folder holds, after all checks that a daemon makes. */
 export interface PackageUnderTest {
   readonly found: PluginPackage;
@@ -29,10 +37,15 @@ export interface PackageUnderTest {
  * Reads and imports the plugin in `folder` as a daemon would that has it and the classic engines installed.
  * @throws AssertionError with all that a daemon would refuse
  */
-export async function packageUnderTest(folder: string | URL): Promise<PackageUnderTest> {
+export async function packageUnderTest(
+  folder: string | URL,
+  { plugins: others = [], replaces }: PluginContext = {},
+): Promise<PackageUnderTest> {
   const directory = realpathSync(typeof folder === 'string' ? folder : fileURLToPath(folder));
-  const { name } = parseJson(readFileSync(join(directory, 'package.json'), 'utf8')) as { name: string };
-  const plan = planPlugins(installedWith(name, directory), sdkOf(directory), packageFiles);
+  const { name, coterie } = parseJson(readFileSync(join(directory, 'package.json'), 'utf8')) as PackageJson;
+  const own = { packageName: name, directory, manifest: withoutRequirementsOn(others, coterie) };
+  const choices = { replace: replaces === undefined ? {} : { [replaces]: name }, providers: {} };
+  const plan = planPlugins(installedWith(own), sdkOf(directory), packageFiles, choices);
   const errors = plan.problems.filter(({ severity }) => severity === 'error');
   assert.deepEqual(errors.map(describe), [], 'a daemon refuses the package');
   const found = plan.found.find(({ packageName }) => packageName === name);
@@ -53,8 +66,8 @@ export async function packageUnderTest(folder: string | URL): Promise<PackageUnd
  * Loads the plugin in `folder` for the nodes of a simulated cluster.
  * @throws AssertionError with every problem for which a daemon would refuse it
  */
-export async function pluginIn(folder: string | URL): Promise<SimulatedPlugin> {
-  const { found, loaded } = await packageUnderTest(folder);
+export async function pluginIn(folder: string | URL, context?: PluginContext): Promise<SimulatedPlugin> {
+  const { found, loaded } = await packageUnderTest(folder, context);
   const { name, services } = found.manifest;
   const [{ wire } = { wire: undefined }] = services;
   return {
@@ -63,6 +76,22 @@ export async function pluginIn(folder: string | URL): Promise<SimulatedPlugin> {
     ...(wire === undefined ? {} : { wire }),
     ...(found.schema === undefined ? {} : { schema: found.schema }),
   };
+}
+
+interface PackageJson {
+  readonly name: string;
+  readonly coterie?: { readonly requires?: unknown };
+}
+
+/** Simulated plugins have no manifests, so the daemon's check would not find their capabilities. */
+function withoutRequirementsOn(
+  others: readonly SimulatedPlugin[],
+  manifest: PackageJson['coterie'],
+): unknown {
+  if (!Array.isArray(manifest?.requires)) return manifest;
+  const isMet = (capability: unknown): boolean =>
+    others.some(({ name }) => String(capability).startsWith(`${name}@`));
+  return { ...manifest, requires: manifest.requires.filter((each) => !isMet(each)) };
 }
 
 /** The copy of the SDK that the plugin itself uses: a daemon would share it. */
@@ -74,13 +103,13 @@ function sdkOf(directory: string): { version: string; directory: string } {
 }
 
 /** The plugin and the classic engines. */
-function installedWith(packageName: string, directory: string): ListedPackage[] {
+function installedWith(own: ListedPackage): ListedPackage[] {
   const { resolve } = createRequire(import.meta.url);
   const classic = CLASSIC.map((each) => ({
     packageName: each,
     directory: dirname(resolve(`${each}/package.json`)),
   }));
-  return [...classic.filter((each) => each.packageName !== packageName), { packageName, directory }];
+  return [...classic.filter((each) => each.packageName !== own.packageName), own];
 }
 
 function describe({ code, message }: PluginProblem): string {

@@ -15,13 +15,13 @@ const MIGRATION_TIMEOUT_MS = 60_000;
  * node makes a change with the code that it has, on rows that the other code has written. None may fail.
  */
 export async function rollsOutAndBack(subject: DefinitionSubject<EngineDefinition>): Promise<void> {
-  const { definition, settings = {}, earlier = subject } = subject;
+  const { definition, settings = {}, earlier = subject, plugins = [] } = subject;
   assertCompatible(earlier.definition, definition);
   const installed = new Map<NodeId, Release>();
   const releaseOf = (node: NodeId): Release => installed.get(node) ?? earlier;
   const cluster = new SimulatedCluster({
     nodes: 3,
-    plugins: (node) => [releaseOf(node).definition],
+    plugins: (node) => [...plugins, releaseOf(node).definition],
     config: Object.keys(settings).length === 0 ? {} : { [definition.name]: settings },
   });
   let changes = 0;

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import type { LoadedPlugin, SectionSchema } from '@coterie/core';
 import { plugin as confdb } from '@coterie/engine-confdb';
 import { plugin as cpg } from '@coterie/engine-cpg';
+import { plugin as locks } from '@coterie/engine-locks';
 import { plugin as quorum } from '@coterie/engine-quorum';
 import { type Plugin } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
@@ -26,6 +27,9 @@ export const classicPlugins: readonly SimulatedPlugin[] = [
   { name: 'confdb', plugin: confdb, wire: { min: 1, max: 2 } },
   { name: 'quorum', plugin: quorum, schema: schemaOf('@coterie/engine-quorum') },
 ];
+
+/** For an engine that injects `Locks`. */
+export const locksPlugin: SimulatedPlugin = { name: 'locks', plugin: locks, wire: { min: 1, max: 2 } };
 
 /** A plugin with the name of a classic one replaces that. */
 export function withClassicPlugins(plugins: readonly SimulatedPlugin[]): readonly SimulatedPlugin[] {

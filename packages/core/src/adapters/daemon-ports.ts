@@ -1,0 +1,15 @@
+import { join } from 'node:path';
+import { ConfigurationEditor, LocalSocket } from '@coterie/contract';
+import { SOCKET_NAME } from '@coterie/contract/client';
+import { ImportableEngines, NodeMemory, systemMemory } from '@coterie/contract/host';
+import type { Ports } from '../plugins/container.js';
+
+/** What a daemon offers its plugins beyond the executive's ports. `coteried -t` offers the same. */
+export function daemonPorts(editor: ConfigurationEditor, runDir: string): Ports {
+  return new Map<symbol, unknown>([
+    [ConfigurationEditor, editor],
+    [ImportableEngines, true],
+    [NodeMemory, systemMemory()],
+    [LocalSocket, { path: join(runDir, SOCKET_NAME) }],
+  ]);
+}

@@ -1,0 +1,45 @@
+import { join } from 'node:path';
+import { addedProject, readPackageJson } from './installed.js';
+import { objectOrEmpty } from './json.js';
+import type { PackageFiles, PluginProblem } from './plugin-package.js';
+
+/** What only the owner of a daemon may decide. A project has it in the key `coterie` of its package.json. */
+export interface PluginChoices {
+  /** For a plugin that is not to run, the package that takes its place, also with its reserved service numbers. */
+  readonly replace: Readonly<Record<string, string>>;
+  /** For the name of a token that several plugins provide, the package that counts. */
+  readonly providers: Readonly<Record<string, string>>;
+}
+
+export const NO_CHOICES: PluginChoices = { replace: {}, providers: {} };
+
+/** Reads the choices of a project, and those of the project that is added to it, which take precedence. */
+export function choicesOf(
+  project: string,
+  files: PackageFiles,
+): { choices: PluginChoices; problems: PluginProblem[] } {
+  const choices = { replace: {}, providers: {} };
+  const problems: PluginProblem[] = [];
+  for (const folder of [project, addedProject(project, files)]) {
+    if (folder === undefined) continue;
+    const written = objectOrEmpty(readPackageJson(folder, files)?.coterie);
+    for (const key of ['replace', 'providers'] as const) {
+      if (isChoice(written[key])) choices[key] = { ...choices[key], ...written[key] };
+      else if (written[key] !== undefined) {
+        const message = `${join(folder, 'package.json')}: coterie.${key} must be an object whose values are names of packages.`;
+        problems.push({
+          code: 'COTERIE_E_PLUGIN_CHOICE',
+          severity: 'error',
+          packageName: undefined,
+          message,
+        });
+      }
+    }
+  }
+  return { choices, problems };
+}
+
+export function isChoice(value: unknown): value is Readonly<Record<string, string>> {
+  const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
+  return isObject && Object.values(value).every((name) => typeof name === 'string');
+}

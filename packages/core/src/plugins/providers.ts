@@ -1,0 +1,92 @@
+/* Who provides a token: the choice among several plugins, and the advice if none does. */
+import type { Provision } from '@coterie/contract';
+import { describeToken, injectedParameters } from '@coterie/contract/host';
+import type { LoadedPlugin, PluginProblem } from './plugin-package.js';
+import { problemOf } from './problems.js';
+
+/**
+ * Leaves one provider for each token that all plugins share: the chosen one, or else the last.
+ * @param chosen packages by the names of tokens
+ */
+export function chooseProviders(
+  plugins: readonly LoadedPlugin[],
+  chosen: Readonly<Record<string, string>>,
+): { plugins: readonly LoadedPlugin[]; problems: readonly PluginProblem[] } {
+  const candidates = new Map<string, Set<string>>(Object.keys(chosen).map((name) => [name, new Set()]));
+  for (const { plugin, packageName } of plugins)
+    for (const name of plugin.provides.flatMap(sharedNameOf))
+      candidates.set(name, (candidates.get(name) ?? new Set<string>()).add(packageName));
+
+  const problems: PluginProblem[] = [];
+  const winners = new Map<string, string>();
+  for (const [name, packages] of candidates) {
+    const all = [...packages];
+    const choice = Object.hasOwn(chosen, name) ? chosen[name] : undefined;
+    const winner = choice ?? all.at(-1)!;
+    winners.set(name, winner);
+    if (!packages.has(winner)) {
+      const instead =
+        all.length === 0 ? 'no plugin provides that' : `only ${all.join(' and ')} can provide that`;
+      problems.push(
+        problemOf(winner, 'COTERIE_E_PLUGIN_CHOICE', `"providers" chooses it for ${name}, but ${instead}`),
+      );
+    } else if (choice === undefined && all.length > 1) {
+      const message = `it provides ${name} in place of ${all.slice(0, -1).join(' and ')}; choose one with "providers": ${JSON.stringify({ [name]: winner })}`;
+      problems.push({ ...problemOf(winner, 'COTERIE_W_PLUGIN_PROVIDERS', message), severity: 'warning' });
+    }
+  }
+  const withoutLosers = (loaded: LoadedPlugin): LoadedPlugin => {
+    const { plugin, packageName } = loaded;
+    const provides = plugin.provides.filter((each) =>
+      sharedNameOf(each).every((name) => winners.get(name) === packageName),
+    );
+    return provides.length === plugin.provides.length
+      ? loaded
+      : { ...loaded, plugin: { ...plugin, provides } };
+  };
+  return { plugins: plugins.map(withoutLosers), problems };
+}
+
+/** The name of the provision's token, unless that is private or may have many providers. */
+function sharedNameOf({ token, scope }: Provision): string[] {
+  const { name, isExtensionPoint } = describeToken(token);
+  return scope === 'daemon' && !isExtensionPoint ? [name] : [];
+}
+
+/** Completes the sentence about a token that `asker` injects in vain. */
+export function whyMissing(token: symbol, asker: LoadedPlugin, plugins: readonly LoadedPlugin[]): string {
+  const owner = plugins.find(({ plugin }) => plugin.provides.some((each) => each.token === token));
+  if (owner !== undefined) return `which ${owner.packageName} provides only for itself (scope: plugin)`;
+  const { providedBy } = describeToken(token);
+  const unused = (asker.unusedDependencies ?? []).filter(
+    (name) => providedBy === undefined || name === providedBy,
+  );
+  const none = 'which no plugin of this node provides';
+  if (unused.length > 0)
+    return `${none}. Its dependency ${unused.join(', ')} is a plugin that does not run: install it beside ${asker.packageName}, or name its capability in "requires"`;
+  if (providedBy !== undefined && !plugins.some(({ packageName }) => packageName === providedBy))
+    return `${none}. Add the plugin ${providedBy}`;
+  return `${none} for it. A plugin can: definePlugin({ provides: [provide(token, { useClass })] })`;
+}
+
+/** The names of the tokens that a plugin provides for all, and of those that it injects from other plugins. */
+export function tokensOf(
+  { plugin }: LoadedPlugin,
+  all: readonly LoadedPlugin[],
+): { services: string[]; injects: string[] } {
+  const sharedBy = ({ provides }: LoadedPlugin['plugin']): symbol[] =>
+    provides.flatMap(({ token, scope }) => (scope === 'daemon' ? token : []));
+  const ofOthers = new Set(all.flatMap((other) => (other.plugin === plugin ? [] : sharedBy(other.plugin))));
+  const { engines, transports, frontEnds, provides } = plugin;
+  const classes = [
+    ...engines,
+    ...Object.values(transports),
+    ...frontEnds,
+    ...provides.map(({ useClass }) => useClass),
+  ];
+  const injected = classes.flatMap((type) => injectedParameters(type).flatMap((each) => each?.token ?? []));
+  const names = (tokens: readonly symbol[]): string[] => [
+    ...new Set(tokens.map((each) => describeToken(each).name)),
+  ];
+  return { services: names(sharedBy(plugin)), injects: names(injected.filter((each) => ofOthers.has(each))) };
+}

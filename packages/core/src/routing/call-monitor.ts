@@ -1,0 +1,76 @@
+import type { CallHook, CallOutcome, Client, Clock, EngineCall, Timer, Timers } from '@coterie/contract';
+import type { CallMonitor, MonitoredCall } from '@coterie/contract/host';
+import type { Guard } from '../engines/guard.js';
+import type { LocalClient } from './clients.js';
+
+const MAX_REASON_CHARS = 1000;
+const BROKEN = 'a call hook of this node has failed: see its log';
+
+export interface GuardedHook {
+  readonly hook: CallHook;
+  readonly guard: Guard;
+  /** The watchdog has stopped the hook. It is not called again, because each call would hold up the ring. */
+  hasLooped: boolean;
+}
+
+/** Runs the call hooks of a node, and keeps their failures from everything else. */
+export class HookedCalls implements CallMonitor {
+  /** Calls end in deliveries, where no hook may run. */
+  private readonly outcomes: (() => void)[] = [];
+  private readonly turn: Timer;
+
+  constructor(
+    private readonly hooks: readonly GuardedHook[],
+    private readonly clock: Clock,
+    timers: Timers,
+  ) {
+    this.turn = timers.timer(() => this.flush());
+  }
+
+  begin(client: Client, what: Omit<EngineCall, 'caller'>): MonitoredCall | undefined {
+    const { internal, pid, uid, gid } = client as LocalClient;
+    if (internal) return undefined;
+    const began = this.clock.now();
+    const call = { ...what, caller: { pid, uid, gid } };
+    const listeners = this.hooks.map(({ hook, guard, hasLooped }) =>
+      hasLooped || hook.observe === undefined
+        ? undefined
+        : guard.runLocal('observe', () => hook.observe!(call), undefined),
+    );
+    return {
+      refusal: this.refusalOf(call),
+      end: (status, error) => {
+        const outcome: CallOutcome = { status, error, durationMs: this.clock.now() - began };
+        this.hooks.forEach((each, index) => {
+          const listener = listeners[index];
+          if (typeof listener !== 'function') return;
+          const tell = (): unknown =>
+            each.hasLooped || each.guard.runLocal('observe', () => listener(outcome), undefined);
+          if (this.outcomes.push(tell) === 1) this.turn.start(0);
+        });
+      },
+    };
+  }
+
+  /** Gives the hooks the outcomes that wait. */
+  flush(): void {
+    this.turn.stop();
+    for (const tell of this.outcomes.splice(0)) tell();
+  }
+
+  private refusalOf(call: EngineCall): string | undefined {
+    for (const { hook, guard, hasLooped } of this.hooks) {
+      if (hook.check === undefined) continue;
+      const reason = hasLooped ? BROKEN : guard.runLocal('check', () => verdictOf(hook.check!(call)), BROKEN);
+      if (reason !== undefined) return reason;
+    }
+    return undefined;
+  }
+}
+
+/** `false` or a promise must not pass for an admission. */
+function verdictOf(returned: unknown): string | undefined {
+  if (returned === undefined || typeof returned === 'string') return returned?.slice(0, MAX_REASON_CHARS);
+  if (returned instanceof Promise) returned.catch(() => undefined);
+  throw new TypeError('check must return a reason or undefined, and no promise');
+}

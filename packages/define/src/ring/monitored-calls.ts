@@ -1,0 +1,121 @@
+import type { Client } from '@coterie/contract';
+import type { CallMonitor, MonitoredCall } from '@coterie/contract/host';
+import { authOf, forbidden, nameOf } from '../handlers/invocation.js';
+import {
+  ANSWER_UNDER_KEY,
+  callsIn,
+  decodeAnswer,
+  NO_OP_CALL,
+  WINDOW,
+  type CallBatch,
+} from '../wire/index.js';
+
+/** A correct client has fewer calls pending. Beyond it, the oldest ones end as unknown. */
+const MAX_PENDING = 2 * WINDOW;
+
+/** By number. A client repeats a call until it has the answer, and the hooks see it once. */
+type Pending = Map<number, { readonly line: string; readonly call: MonitoredCall }>;
+
+/** Shows the commands and queries of one client to the call hooks of its node. A node without hooks has none of these. */
+export class MonitoredCalls {
+  private readonly commands: Pending = new Map();
+  private readonly queries: Pending = new Map();
+
+  constructor(
+    private readonly monitor: CallMonitor,
+    private readonly engine: string,
+    private readonly client: Client,
+  ) {}
+
+  static of(client: Client): MonitoredCalls | undefined {
+    return client.state as MonitoredCalls | undefined;
+  }
+
+  /**
+   * Returns the batch with a no-op in place of each refused command. It is not answered here: another node may have run it before
+   * a failover, and then the ring has its real answer.
+   */
+  submit(batch: CallBatch): CallBatch {
+    for (const [number, { call }] of this.commands) {
+      if (number >= batch.oldestPending) break;
+      this.commands.delete(number);
+      call.end('unknown');
+    }
+    const lines = callsIn(batch.lines).map((line, at) =>
+      line === NO_OP_CALL || this.begin(this.commands, batch.firstCall + at, line)?.refusal === undefined
+        ? line
+        : NO_OP_CALL,
+    );
+    return { ...batch, lines: lines.join('\n') };
+  }
+
+  /** Returns the answers for the client. */
+  commandsAnswered(first: number, answers: readonly string[]): readonly string[] {
+    return answers.map((answer, at) => end(this.commands, first + at, answer));
+  }
+
+  /** Returns the answer if the query is refused. */
+  query(number: number, line: string): string | undefined {
+    const call = this.begin(this.queries, number, line);
+    if (call?.refusal === undefined) return undefined;
+    this.queries.delete(number);
+    return refuse(call);
+  }
+
+  queryAnswered(number: number, answer: string): void {
+    end(this.queries, number, answer);
+  }
+
+  /** Returns the answer if the live query is refused. */
+  watch(line: string): string | undefined {
+    const call = this.show(line);
+    if (call?.refusal !== undefined) return refuse(call);
+    call?.end('sent');
+    return undefined;
+  }
+
+  disconnected(): void {
+    for (const pending of [this.commands, this.queries]) {
+      for (const { call } of pending.values()) call.end('unknown');
+      pending.clear();
+    }
+  }
+
+  private begin(pending: Pending, number: number, line: string): MonitoredCall | undefined {
+    const known = pending.get(number);
+    if (known?.line === line) return known.call;
+    // Another line under a number that was admitted must not get past the hooks.
+    const displaced =
+      known === undefined && pending.size >= MAX_PENDING ? pending.keys().next().value! : number;
+    pending.get(displaced)?.call.end('unknown');
+    pending.delete(displaced);
+    const call = this.show(line);
+    if (call !== undefined) pending.set(number, { line, call });
+    return call;
+  }
+
+  private show(line: string): MonitoredCall | undefined {
+    return this.monitor.begin(this.client, { engine: this.engine, method: nameOf(line), user: authOf(line) });
+  }
+}
+
+/** Ends a call, and returns its answer for the client. */
+function end(pending: Pending, number: number, answer: string): string {
+  const { call } = pending.get(number) ?? {};
+  if (call === undefined) return answer;
+  pending.delete(number);
+  const decoded = decodeAnswer(answer);
+  if (decoded.kind === 'value' || answer === ANSWER_UNDER_KEY) call.end('ok');
+  else if (call.refusal !== undefined && decoded.failure.kind === 'INVALID') return refuse(call);
+  else
+    call.end(
+      decoded.failure.kind === 'UNANSWERED' ? 'unknown' : 'failed',
+      `COTERIE_E_CALL_${decoded.failure.kind}`,
+    );
+  return answer;
+}
+
+function refuse(call: MonitoredCall): string {
+  call.end('refused', call.refusal);
+  return forbidden(call.refusal!);
+}

@@ -1,0 +1,139 @@
+import {
+  ClientRouter,
+  CoterieError,
+  CsError,
+  type GroupListener,
+  inject,
+  type ProcessGroupMember,
+  type ProcessGroups,
+  Timers,
+} from '@coterie/sdk';
+import { isBusy, LocalLink, ServiceError, type Soon, soonOn } from '@coterie/sdk/client';
+import {
+  ClientEvent,
+  ClientRequest,
+  Configuration,
+  Deliver,
+  Fragment,
+  Guarantee,
+  Join,
+  MAX_MESSAGE,
+  McastRequestHead,
+  PartialDeliver,
+} from './client-messages.js';
+import { MAX_GROUP_NAME, unbounded } from './group-name.js';
+
+const SERVICE = 2;
+/** No program has it. */
+const PLUGIN_PID = 0;
+const RETRY_MS = 100;
+const MAX_UNSENT_BYTES = 16 * 1024 * 1024;
+
+/** Process groups for other plugins. Each membership is a client of the engine, as that of a program is. */
+export class GroupsService implements ProcessGroups {
+  private readonly soon: Soon;
+
+  constructor(
+    @inject(ClientRouter) private readonly router: ClientRouter,
+    @inject(Timers) private readonly timers: Timers,
+  ) {
+    this.soon = soonOn(timers);
+  }
+
+  async join(group: string, listener: GroupListener): Promise<ProcessGroupMember> {
+    const name = Buffer.from(group).toString('latin1');
+    if (name.length > MAX_GROUP_NAME) throw refused(CsError.NAME_TOO_LONG, group);
+    for (let delay = 0; ; delay = RETRY_MS) {
+      await new Promise<void>((resolve) => this.timers.timer(resolve).start(delay));
+      try {
+        return await new Membership(this.router, this.soon, listener).join(name, group);
+      } catch (error) {
+        if (!isBusy(error)) throw error;
+      }
+    }
+  }
+}
+
+class Membership implements ProcessGroupMember {
+  private readonly link: LocalLink;
+  /** The fragments of the long messages that programs are sending, by node and pid. */
+  private readonly fragments = new Map<string, Uint8Array[]>();
+  private isOver = false;
+  /** Settles `join` if the connection ends first. */
+  private failJoin: ((reason: Error) => void) | undefined;
+
+  constructor(router: ClientRouter, soon: Soon, listener: GroupListener) {
+    const link = (this.link = new LocalLink(router, SERVICE, soon, (reason) => {
+      if (this.failJoin !== undefined) this.failJoin(reason);
+      else if (!this.isOver) listener.ended?.(reason);
+      this.isOver = true;
+    }));
+    const deliver = (data: Uint8Array, nodeId: number, pid: number): void => {
+      if (!this.isOver) listener.message?.(data, { nodeId, pid });
+    };
+    link.on(ClientEvent.DELIVER, Deliver, ({ data, nodeId, pid }) => deliver(data, nodeId, pid));
+    link.on(ClientEvent.PARTIAL_DELIVER, PartialDeliver, ({ data, nodeId, pid, type, total }) => {
+      const sender = `${nodeId}.${pid}`;
+      if (type === Fragment.FIRST) this.fragments.set(sender, []);
+      // There are none if the message began before this member joined.
+      const parts = this.fragments.get(sender);
+      parts?.push(data);
+      if (parts === undefined || type !== Fragment.LAST) return;
+      this.fragments.delete(sender);
+      const whole = Buffer.concat(parts);
+      if (whole.length === total) deliver(whole, nodeId, pid);
+    });
+    link.on(ClientEvent.CONFIGURATION, Configuration, ({ members, left }) => {
+      for (const { nodeId, pid } of left) this.fragments.delete(`${nodeId}.${pid}`);
+      if (!this.isOver) listener.members?.(members.map(({ nodeId, pid }) => ({ nodeId, pid })));
+    });
+  }
+
+  /** @param name as the engine has it, with a character for each byte */
+  join(name: string, group: string): Promise<this> {
+    return new Promise((resolve, reject) => {
+      this.failJoin = reject;
+      this.link.ask(
+        ClientRequest.JOIN,
+        Join,
+        { group: unbounded(name), pid: PLUGIN_PID, flags: 0 },
+        (error) => {
+          this.failJoin = undefined;
+          if (error === CsError.OK) return resolve(this);
+          this.leave();
+          reject(refused(error, group));
+        },
+      );
+    });
+  }
+
+  send(data: Uint8Array): void {
+    if (this.isOver)
+      throw new CoterieError('COTERIE_E_CLIENT_CLOSED', 'the plugin is no longer in the group');
+    if (data.length > MAX_MESSAGE)
+      throw new CoterieError(
+        'COTERIE_E_CLIENT_TOO_BIG',
+        `a message has ${data.length} bytes, and the limit is ${MAX_MESSAGE}`,
+      );
+    if (this.link.unsentBytes >= MAX_UNSENT_BYTES)
+      throw new CoterieError(
+        'COTERIE_E_CLIENT_OVERFLOW',
+        `${MAX_UNSENT_BYTES} bytes wait to be sent to the group`,
+      );
+    this.link.send(
+      ClientRequest.MCAST,
+      McastRequestHead,
+      { guarantee: Guarantee.AGREED, length: data.length },
+      data,
+    );
+  }
+
+  leave(): void {
+    this.isOver = true;
+    this.link.close();
+  }
+}
+
+function refused(error: number, group: string): ServiceError {
+  return new ServiceError('COTERIE_E_CLIENT_REQUEST', error, `join ${group}`);
+}
