@@ -52,6 +52,7 @@ export const FIXED_PART = [
   { path: 'test/e2e/manual.test.ts' },
   { path: 'test/e2e/repair.test.ts' },
   { path: 'test/e2e/version.test.ts' },
+  { path: 'test/e2e/author/agreeing-tools.test.ts' },
   { path: 'test/e2e/author/compositions.test.ts' },
   { path: 'test/e2e/author/containment-member.test.ts' },
   { path: 'test/e2e/author/released-sdk.test.ts' },

@@ -8,13 +8,12 @@ import {
   readlinkSync,
   rmSync,
   symlinkSync,
-  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ROOT } from '@coterie/test-support';
-import { LocalRegistry } from './registry.js';
+import { LocalRegistry } from '@coterie/test-support/projects/registry';
 
 const run = promisify(execFile);
 
@@ -36,7 +35,7 @@ export class Release {
 
   private constructor() {
     mkdirSync(this.empty);
-    this.registry = new LocalRegistry(npmConfig('registry'));
+    this.registry = new LocalRegistry(this.folder);
   }
 
   /** @param commands what the maintainer types in the clone first */
@@ -44,7 +43,6 @@ export class Release {
     const release = new Release();
     try {
       await release.registry.start();
-      release.configureNpm();
       await release.publishAll(commands);
       return release;
     } catch (error) {
@@ -53,36 +51,17 @@ export class Release {
     }
   }
 
-  /** The environment of programs that use npm, with the local registry and an empty cache. */
   get environment(): NodeJS.ProcessEnv {
-    const { COTERIE_RUN_DIR: _, ...rest } = process.env;
-    // Settings from an npm that runs these tests would take precedence over the file.
-    const environment = Object.fromEntries(
-      Object.entries(rest).filter(([name]) => !/^npm_(config|package|lifecycle)_/i.test(name)),
-    );
-    return { ...environment, NPM_CONFIG_USERCONFIG: join(this.folder, 'npmrc') };
+    return this.registry.environment;
   }
 
-  /** Runs commands as a user would type them in a folder, and returns their output. @throws Error with the output if one fails */
-  async type(folder: string, commands: string): Promise<string> {
-    const { stdout } = await run('bash', ['-ec', commands], { cwd: folder, env: this.environment });
-    return stdout;
+  type(folder: string, commands: string): Promise<string> {
+    return this.registry.type(folder, commands);
   }
 
   remove(): void {
     this.registry.stop();
     rmSync(this.folder, { recursive: true, force: true });
-  }
-
-  private configureNpm(): void {
-    const { url } = this.registry;
-    const lines = [
-      `registry=${url}`,
-      `${url.replace('http:', '')}:_authToken=anybody`,
-      `cache=${join(this.folder, 'cache')}`,
-      ...['audit=false', 'fund=false', 'update-notifier=false'],
-    ];
-    writeFileSync(join(this.folder, 'npmrc'), `${lines.join('\n')}\n`);
   }
 
   /** Publishes from a new clone, because lerna refuses a folder with changes. */
@@ -130,12 +109,4 @@ function linkDependencies(clone: string): void {
     for (const name of readdirSync(from)) link(join(path, name));
   };
   for (const path of ['node_modules', 'docs/tools/node_modules']) link(path);
-}
-
-function npmConfig(key: string): string {
-  return execFileSync('npm', ['config', 'get', key], {
-    cwd: ROOT,
-    encoding: 'utf8',
-    stdio: ['ignore', 'pipe', 'ignore'],
-  }).trim();
 }

@@ -61,6 +61,8 @@ describe('The snapshot of status', () => {
         version: '0.1.0',
         provides: ['cpg@1'],
         requires: [],
+        services: [],
+        injects: [],
         section: '',
         speaks: '',
         directory: '/srv/cpg',

@@ -1,6 +1,10 @@
 import { declareErrors } from '@coterie/sdk';
 
 export const errors = declareErrors({
+  COTERIE_E_INSTALL: {
+    meaning: 'The package manager could not be run, or has failed to install the packages of a project.',
+    remedy: 'Remove the cause that it has printed, and repeat the command.',
+  },
   COTERIE_E_KEY_EXISTS: {
     meaning:
       'The file that the message names exists already. The command does not replace a key, because nodes may be using it.',

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
+import { type PackageJson, readPackageJson, textOfJson } from './package-json.js';
 import { tarball } from './project.js';
 import type { File } from './templates.js';
 
@@ -9,17 +10,6 @@ const here = resolve(import.meta.dirname, '../..');
 const NPMRC = `# A plugin from a folder is copied, so that it shares one SDK with this project. A link would not.
 install-links=true
 `;
-
-type Dependencies = Record<string, string>;
-
-interface PackageJson {
-  readonly name: string;
-  readonly version: string;
-  readonly files?: readonly string[];
-  dependencies?: Dependencies;
-  optionalDependencies?: Dependencies;
-  devDependencies?: Dependencies;
-}
 
 export interface LocalPackage {
   readonly path: string;
@@ -35,31 +25,37 @@ export function withLocalPackages(
   files: readonly File[],
   folder: string = here,
 ): { files: readonly File[]; tarballs: ReadonlyMap<string, LocalPackage> } {
-  const tarballs = new Map<string, LocalPackage>();
-  if (isFromRegistry(folder)) return { files, tarballs };
-  const local = packagesIn(folder);
-  const change = (text: string): string => {
-    const json = JSON.parse(text) as PackageJson;
-    const needed = new Set(Object.keys({ ...json.dependencies, ...json.devDependencies }));
-    for (const name of needed) {
-      const found = local.get(name);
-      if (found === undefined) continue;
-      // The dependencies of a daemon are its plugins, so the others stand apart.
-      const list =
-        json.dependencies?.[name] === undefined ? (json.devDependencies ??= {}) : json.dependencies;
-      const path = `vendor/${tarball(name, found.json.version)}`;
-      tarballs.set(path, found);
-      list[name] = `file:${path}`;
-      for (const more of Object.keys({ ...found.json.dependencies, ...found.json.optionalDependencies }))
-        needed.add(more);
-    }
-    return `${JSON.stringify(json, undefined, 2)}\n`;
-  };
-  const changed = files.map(({ path, text }) => ({
-    path,
-    text: path === 'package.json' ? change(text) : text,
-  }));
+  if (isFromRegistry(folder)) return { files, tarballs: new Map() };
+  const json = JSON.parse(files.find(({ path }) => path === 'package.json')!.text) as PackageJson;
+  const tarballs = vendor(json, folder);
+  const changed = files.map((file) =>
+    file.path === 'package.json' ? { ...file, text: textOfJson(json) } : file,
+  );
   return { files: [{ path: '.npmrc', text: NPMRC }, ...changed], tarballs };
+}
+
+/**
+ * Points the dependencies on Coterie to tarballs in `vendor/`, and adds what those need.
+ * @returns the package for the path of each tarball
+ */
+export function vendor(json: PackageJson, folder: string = here): ReadonlyMap<string, LocalPackage> {
+  const tarballs = new Map<string, LocalPackage>();
+  const local = packagesIn(folder);
+  const needed = new Set(Object.keys({ ...json.dependencies, ...json.devDependencies }));
+  for (const name of needed) {
+    const found = local.get(name);
+    if (found === undefined) continue;
+    // The dependencies of a daemon are its plugins, so the others stand apart.
+    const list = json.dependencies?.[name] === undefined ? (json.devDependencies ??= {}) : json.dependencies;
+    const path = `vendor/${tarball(name, found.json.version)}`;
+    tarballs.set(path, found);
+    list[name] = `file:${path}`;
+    // Otherwise npm asks the registry for a package that another one depends on, before it has seen the project's own entry.
+    (json.overrides ??= {})[name] = list[name];
+    for (const more of Object.keys({ ...found.json.dependencies, ...found.json.optionalDependencies }))
+      needed.add(more);
+  }
+  return tarballs;
 }
 
 function packagesIn(folder: string): ReadonlyMap<string, LocalPackage> {
@@ -72,7 +68,7 @@ function packagesIn(folder: string): ReadonlyMap<string, LocalPackage> {
     paths
       .filter((path) => existsSync(join(path, 'package.json')))
       .map((path) => {
-        const json = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8')) as PackageJson;
+        const json = readPackageJson(path);
         return [json.name, { path, json }];
       }),
   );

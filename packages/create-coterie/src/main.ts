@@ -6,7 +6,7 @@ import { KINDS } from './project.js';
 
 const USAGE = `Usage: create-coterie [${KINDS.join('|')}] [NAME] [options]
 
-Scaffolds a Coterie engine, transport or daemon.
+Scaffolds a Coterie engine, transport, daemon or service.
 
       --service N      service number of an engine, 1024 to 65535; default: derived from the name
       --low-level      an engine with decorators and fixed layouts, as programs in C need it

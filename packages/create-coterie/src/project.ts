@@ -3,7 +3,7 @@ import { Script } from 'node:vm';
 import { CoterieError } from '@coterie/sdk';
 import { serviceOf } from '@coterie/sdk/define';
 
-export const KINDS = ['engine', 'transport', 'daemon'] as const;
+export const KINDS = ['engine', 'transport', 'daemon', 'service'] as const;
 export type Kind = (typeof KINDS)[number];
 
 /** A project that is about to be written, with all choices made. */

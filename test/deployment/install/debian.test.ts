@@ -43,8 +43,8 @@ describeWith(needs, 'The Debian package', function () {
 
     it('is the installation that the commands are about', () => {
       assert.match(
-        system.run('coterie', 'plugins', '--installed'),
-        /^knet +transport .* \/usr\/lib\/coterie\//m,
+        system.run('coterie', 'plugins', '--installed', '--json'),
+        /"\/usr\/lib\/coterie\/node_modules\/@coterie\/transport-knet"/,
       );
       const checked = system.run('coterie', 'doctor');
       for (const area of ['plugins', 'native parts', CONFIGURATION, 'daemon'])
@@ -64,7 +64,8 @@ describeWith(needs, 'The Debian package', function () {
       system.run(...NPM, 'install', '/mnt/acme-counter-0.1.0.tgz');
       system.run('systemctl', 'restart', 'coterie');
       await isReady(system);
-      assert.match(system.run('coterie', 'plugins'), /^counter +engine .* \/etc\/coterie\/plugins\//m);
+      assert.match(system.run('coterie', 'plugins'), /^counter +engine /m);
+      assert.match(system.run('coterie', 'plugins', '--json'), /"\/etc\/coterie\/plugins\//);
     });
 
     it('runs generated engines of both kinds from their tarballs', async () => {

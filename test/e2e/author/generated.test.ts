@@ -65,6 +65,13 @@ describe('A generated project', function () {
     assert.deepEqual(tested(transport), { passes: 14, failures: 0, pending: 0 });
   });
 
+  it('builds, lints and passes its tests without changes: a service', () => {
+    const service = workshop.generate('service', '@acme/my-service');
+    workshop.run(service, 'tsc', '-b', '.', 'test');
+    workshop.run(service, 'oxlint');
+    assert.deepEqual(tested(service), { passes: 1, failures: 0, pending: 0 });
+  });
+
   it('passes the check of coteried without changes: a daemon', () => {
     const daemon = workshop.generate('daemon', 'my-daemon');
     const said = workshop.run(

@@ -21,7 +21,7 @@ const RESTART_DELAY = 10_000;
 export default class Dev extends Command {
   static override summary = 'Run a cluster on this machine and show it at work';
   static override description =
-    'Each node is a daemon on 127.0.0.1, with the plugins of the project at or above the current folder, or without a project with those that came with this command. In the folder of a plugin, the daemons run that plugin. With --watch, they run the engines that the modules of any other project define and export. The cluster stays up until Ctrl-C and leaves no process behind.';
+    "Each node is a daemon on 127.0.0.1, with the plugins of the project at or above the current folder, or without a project with those that came with this command. In the folder of a plugin, the daemons run that plugin. The sections of engines and services in the project's corosync.conf apply. With --watch, they run the engines that the modules of any other project define and export. The cluster stays up until Ctrl-C and leaves no process behind.";
   static override examples = ['<%= config.bin %> dev', '<%= config.bin %> dev --watch my-engine'];
   static override args = {
     folder: Args.string({
@@ -69,15 +69,11 @@ export default class Dev extends Command {
     const composition = compositionOf(folder, workFolder(project), flags.watch);
     const { nodes, links, encrypt } = flags;
     const isPlain = links === 1 && !encrypt;
-    const transport = flags.transport ?? (isPlain ? 'udpu' : 'knet');
-    const plan = {
-      transport,
-      nodes,
-      links,
-      encrypt,
-      plugins: composition.daemon ?? pluginProject(args.folder),
-    };
-    if (!isPlain && flags.transport !== undefined) await checkTransport(plan);
+    const transport = flags.transport ?? (isPlain ? undefined : 'knet');
+    const plugins = composition.daemon ?? pluginProject(args.folder);
+    const { installedIn } = await import('../dev/installed.js');
+    const plan = { transport, nodes, links, encrypt, plugins, installed: () => installedIn(plugins, folder) };
+    if (!isPlain && flags.transport !== undefined) await checkTransport(flags.transport, plan);
     const ports = await reservePorts(ADDRESS, plan.nodes * plan.links, flags['base-port']);
     const cluster = new DevCluster(project, ports, plan, (node, how) => onDeath(node, how));
     if (flags.watch) {
@@ -92,7 +88,7 @@ export default class Dev extends Command {
       this.log(`The cluster uses the configuration ${cluster.configuration}`);
       composition.compose();
       cluster.start();
-      await Promise.race([this.show(demo, flags.demo), failed, ended]);
+      await Promise.race([this.show(demo, cluster, flags.demo), failed, ended]);
       if (flags['exit-after-demo'] || interrupted.aborted) return;
       onDeath = (node, how) => this.restart(node, how, interrupted);
       await demo.follow();
@@ -106,9 +102,10 @@ export default class Dev extends Command {
     }
   }
 
-  private async show(demo: Demo, whole: boolean): Promise<void> {
+  private async show(demo: Demo, { installed }: DevCluster, whole: boolean): Promise<void> {
     await demo.showRing();
     if (!whole) return;
+    if (!installed?.has('cpg@1')) return this.log('The demonstration needs the plugin @coterie/engine-cpg.');
     await demo.showGroup();
     await demo.showFailure();
   }
@@ -145,7 +142,7 @@ function projectIn(folder: string): string {
 }
 
 /** @throws CoterieError COTERIE_E_USAGE if the transport does not declare so many links, or encryption */
-async function checkTransport({ transport, links, encrypt, plugins }: DevPlan): Promise<void> {
+async function checkTransport(transport: string, { links, encrypt, plugins }: DevPlan): Promise<void> {
   const { declarationsOf, transportNamed } = await import('@coterie/config');
   const declarations = declarationsOf(await planOf(plugins));
   const can = transportNamed(transport, declarations);

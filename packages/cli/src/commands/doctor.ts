@@ -3,7 +3,6 @@ import { DaemonCommand, type Examined, type Finding, paint, printable, unlessHun
 import { machineService, outputWritten, withCause } from '@coterie/cli-kit/internal';
 import type { Configuration } from '@coterie/config';
 import type { PluginPlan } from '@coterie/core';
-import { readRing } from '@coterie/engine-quorum/internal';
 import { CoterieError, describeError } from '@coterie/sdk';
 import { defaultStateDir } from '@coterie/sdk/internal';
 import { Flags } from '@oclif/core';
@@ -20,6 +19,7 @@ import { planOf, pluginProject, projectFlag } from '../plugins/project.js';
 import { findings } from '../status/findings.js';
 import { nodeTable } from '../status/node-table.js';
 import { readStatusKeys } from '../status/read-status-keys.js';
+import { lacksPlugin, ringStatus } from '../status/ring.js';
 import { snapshot, type LinkStatus, type Snapshot } from '../status/snapshot.js';
 
 const OF_A_RUNNING_DAEMON: readonly string[] = [
@@ -139,13 +139,23 @@ async function readDaemon(
   try {
     return await unlessHung(runDir, async () => {
       const keys = await readStatusKeys(runDir);
-      const now = snapshot(keys, await readRing(runDir));
+      const now = snapshot(keys, await ringStatus(runDir, keys));
       return { now, key: keys.get('runtime.ring.key_fingerprint')?.value.toString(), found: findings(now) };
     });
   } catch (thrown) {
     const error = withCause(thrown, runDir);
     if (!(error instanceof CoterieError)) throw error;
     const what = `${error.message} [${error.code}]`;
+    if (lacksPlugin(error))
+      return {
+        found: [
+          {
+            severity: 'warning',
+            what,
+            hint: 'Install it, and this command examines the running daemon too.',
+          },
+        ],
+      };
     if (OF_A_RUNNING_DAEMON.includes(error.code))
       return { found: [{ severity: 'error', what, hint: remedyOf(error.code) }] };
     return { found: [{ severity: 'warning', what, hint: 'Start coteried on this machine.' }] };

@@ -1,23 +1,12 @@
-import { DaemonCommand, columns, paint, printable } from '@coterie/cli-kit';
+import { DaemonCommand, paint, printable } from '@coterie/cli-kit';
 import { readKeys } from '@coterie/engine-confdb/internal';
 import { describeError } from '@coterie/sdk';
 import { Flags } from '@oclif/core';
 import { installedPlugins, type InstalledProblem } from '../plugins/installed.js';
+import { showProblems } from '../plugins/problems.js';
 import { planOf, pluginProject, projectFlag } from '../plugins/project.js';
+import { pluginTables } from '../plugins/tables.js';
 import { plugins, type PluginStatus } from '../status/snapshot.js';
-
-const HEAD = [
-  'name',
-  'kind',
-  'version',
-  'package',
-  'provides',
-  'requires',
-  'protocol',
-  'section',
-  'import',
-  'folder',
-];
 
 interface Shown {
   /** In the order in which they start. */
@@ -29,7 +18,7 @@ interface Shown {
 export default class Plugins extends DaemonCommand {
   static override summary = 'Show the plugins that the daemon runs, or those that are installed';
   static override description =
-    'With --installed, the command shows the plugins of the project at or above the current folder in start order, with their problems and what to do. It does not run them. Exit code 1: a daemon would not start.';
+    'With --installed, the command shows the plugins of the project at or above the current folder in start order, with their problems and what to do. It does not run them, so it knows their capabilities but not their tokens. --json also has their folders and import times. Exit code 1: a daemon would not start.';
   static override usage = [
     'plugins [--node ID | --run-dir FOLDER] [--json]',
     'plugins --installed [--project FOLDER] [--json]',
@@ -50,13 +39,9 @@ export default class Plugins extends DaemonCommand {
           ),
           problems: [],
         };
-    for (const line of columns([HEAD, ...shown.plugins.map(row)], '')) this.log(line);
-    for (const { severity, message, code, remedy } of shown.problems) {
-      this.log(paint[severity === 'error' ? 'bad' : 'warn'](`${severity}: ${printable(message)} [${code}]`));
-      this.log(`  ${remedy}`);
-    }
+    for (const line of pluginTables(shown.plugins)) this.log(line);
+    showProblems(shown.problems, (line) => this.log(line));
     if (!flags.installed) this.warnOf(shown.plugins);
-    if (shown.problems.some(({ severity }) => severity === 'error')) process.exitCode = 1;
     return shown;
   }
 
@@ -70,12 +55,4 @@ export default class Plugins extends DaemonCommand {
       }
     }
   }
-}
-
-function row(plugin: PluginStatus): string[] {
-  const { name, kind, version, packageName, speaks, provides, requires, section, importTime, directory } =
-    plugin;
-  const took = importTime === undefined ? '-' : `${Math.round(importTime)} ms`;
-  const cells = [name, kind, version, packageName, provides.join(' '), requires.join(' '), speaks, section];
-  return [...cells, took, directory].map(printable);
 }

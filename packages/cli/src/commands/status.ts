@@ -1,8 +1,8 @@
 import { DaemonCommand, type Finding, NOT_QUORATE } from '@coterie/cli-kit';
-import { readRing } from '@coterie/engine-quorum/internal';
 import { Flags } from '@oclif/core';
 import { findings } from '../status/findings.js';
 import { readStatusKeys } from '../status/read-status-keys.js';
+import { ifInstalled, ringStatus } from '../status/ring.js';
 import { screen } from '../status/screen.js';
 import { snapshot, type Snapshot } from '../status/snapshot.js';
 
@@ -28,10 +28,19 @@ export default class Status extends DaemonCommand {
       await watchStatus(runDir, this.jsonEnabled());
       return undefined;
     }
-    const ring = await readRing(this.exitIfHung(runDir));
-    const now = snapshot(await readStatusKeys(runDir), ring);
-    for (const line of screen(now)) this.log(line);
+    const keys = await ifInstalled(readStatusKeys(this.exitIfHung(runDir)));
+    const now = snapshot(keys ?? new Map(), await ringStatus(runDir, keys));
     if (!now.quorate) process.exitCode = NOT_QUORATE;
+    if (keys === undefined) return this.showRingAlone(now);
+    for (const line of screen(now)) this.log(line);
     return { ...now, findings: findings(now) };
+  }
+
+  private showRingAlone(now: Snapshot): Answer {
+    const what = 'The daemon does not run the plugin @coterie/engine-confdb, so only its ring is known.';
+    const hint = 'Install that plugin to see nodes, links and problems.';
+    const members = now.nodes.map(({ nodeId }) => nodeId).join(' ');
+    this.log(`ring ${now.ring} of ${members}, ${now.quorate ? 'quorate' : 'not quorate'}\n${what}\n${hint}`);
+    return { ...now, findings: [{ severity: 'warning', what, hint }] };
   }
 }

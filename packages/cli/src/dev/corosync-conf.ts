@@ -3,16 +3,20 @@ import type { NodePlace } from './node-process.js';
 /** The address of all nodes and links of a development cluster. They differ in their ports. */
 export const ADDRESS = '127.0.0.1';
 
-export interface NetworkOptions {
+export interface ConfOptions {
   readonly transport: string;
   /** File with the key of the nodes; undefined: packets are not encrypted. */
   readonly key: string | undefined;
+  /** Whether a plugin provides quorum. */
+  readonly hasQuorum: boolean;
+  /** Further sections, as text. */
+  readonly sections: readonly string[];
 }
 
 /** @param stored the engines with data from earlier runs, which this run may not have */
 export function corosyncConf(
   places: readonly NodePlace[],
-  { transport, key }: NetworkOptions,
+  { transport, key, hasQuorum, sections }: ConfOptions,
   stored: readonly string[] = [],
 ): string {
   const nodes = places.map(
@@ -26,6 +30,11 @@ ${ports.map((port, link) => `    ring${link}_addr: ${ADDRESS}\n    ring${link}_p
     key === undefined
       ? '# No encryption: the packets do not leave this machine.\n  crypto_cipher: none\n  crypto_hash: none'
       : `crypto_cipher: aes256\n  crypto_hash: sha256\n  keyfile: ${key}`;
+  const quorum = `quorum {
+  provider: corosync_votequorum
+  handover_timeout: 1000
+${stored.length > 0 ? `  retired_engines: ${stored.join(' ')}\n` : ''}}
+`;
   return `# Written by "coterie dev" each time it starts.
 totem {
   version: 2
@@ -38,11 +47,7 @@ totem {
 nodelist {
   # Only Coterie knows ringN_port, which lets several nodes share an address.
 ${nodes.join('')}}
-quorum {
-  provider: corosync_votequorum
-  handover_timeout: 1000
-${stored.length > 0 ? `  retired_engines: ${stored.join(' ')}\n` : ''}}
-logging {
+${hasQuorum ? quorum : ''}logging {
   to_stderr: yes
   to_syslog: no
 }
@@ -51,5 +56,5 @@ system {
   sched_rr: no
   priority: -10
 }
-`;
+${sections.map((section) => `${section}\n`).join('')}`;
 }

@@ -1,6 +1,6 @@
 import { paint } from '@coterie/cli-kit';
 import { formatRing } from '@coterie/sdk';
-import type { QuorumState } from '@coterie/engine-quorum/client';
+import type { Ring } from '../status/ring.js';
 import { within } from './deadline.js';
 import { ADDRESS } from './corosync-conf.js';
 import type { DevCluster } from './dev-cluster.js';
@@ -31,6 +31,8 @@ export class Demo {
         `  node ${place.nodeId}  ${place.ports.map((port) => `${ADDRESS}:${port}`).join(' ')}  process ${pid}`,
       );
     }
+    if (!this.cluster.showsRing)
+      return this.print('Showing the ring needs the plugin @coterie/engine-quorum or @coterie/engine-cpg.');
     this.title('The ring forms');
     await this.ringIsComplete(this.watches);
   }
@@ -112,7 +114,7 @@ export class Demo {
   private async ringIsComplete(watches: readonly RingWatch[]): Promise<void> {
     const started = performance.now();
     const ids = watches.map(({ nodeId }) => nodeId);
-    const together = (view: QuorumState | undefined): boolean => view?.members.join() === ids.join();
+    const together = (view: Ring | undefined): boolean => view?.members.join() === ids.join();
     const what = `a ring of the nodes ${ids.join(', ')}`;
     for (const { view } of watches) await within(STEP_TIMEOUT, what, view.until(together));
     for (const { nodeId, view } of watches)
@@ -142,6 +144,6 @@ export class Demo {
   }
 }
 
-function show({ ring, members, quorate }: QuorumState): string {
+function show({ ring, members, quorate }: Ring): string {
   return `ring ${formatRing(ring)} of ${members.join(' ')}, ${quorate ? paint.good('quorate') : paint.warn('not quorate')}`;
 }

@@ -5,6 +5,7 @@ import { claim, workFolder } from '@coterie/cli-kit/internal';
 import { writeKey } from 'create-coterie';
 import { makeFolderSync } from '@coterie/sdk/internal';
 import { corosyncConf } from './corosync-conf.js';
+import type { Installed } from './installed.js';
 import { NodeProcess, type NodePlace } from './node-process.js';
 import type { Ports } from './ports.js';
 
@@ -12,24 +13,30 @@ import type { Ports } from './ports.js';
 const LEAVE_TIMEOUT = 4_000;
 
 export interface DevPlan {
-  readonly transport: string;
+  /** Undefined: a plain one of those that are installed. */
+  readonly transport: string | undefined;
   readonly nodes: number;
   /** Number of links between two nodes. */
   readonly links: number;
   readonly encrypt: boolean;
   /** The project whose plugins the daemons have. */
   readonly plugins: string;
+  /** Reads that project anew. */
+  installed(): Installed;
 }
 
 /** The development cluster of a project. Each of its daemons has its own ports, run folder and state folder. */
 export class DevCluster {
   readonly configuration: string;
   readonly nodes: readonly NodeProcess[];
+  /** The plugins of the last start. */
+  installed: Installed | undefined;
+  private readonly key: string | undefined;
   private readonly runs: string;
   private readonly release: () => void;
 
   /**
-   * Writes the configuration and claims the project, but starts no daemon.
+   * Claims the project, but starts no daemon.
    * @param ports one for each node and link, beginning with those of link 0
    * @param onDeath called when a daemon ends by itself
    * @throws CoterieError COTERIE_E_DEV_RUNNING
@@ -37,9 +44,10 @@ export class DevCluster {
   constructor(
     project: string,
     private readonly ports: Ports,
-    { transport, nodes, links, encrypt, plugins }: DevPlan,
+    private readonly plan: DevPlan,
     onDeath: (node: NodeProcess, how: string) => void,
   ) {
+    const { nodes, links, encrypt, plugins } = plan;
     const work = workFolder(project);
     this.configuration = join(work, 'corosync.conf');
     // The path of a socket has at most about a hundred characters, so the run folders cannot be in the project.
@@ -73,16 +81,30 @@ export class DevCluster {
       makeFolderSync(join(log, '..'));
       rmSync(log, { force: true });
     }
-    const key = encrypt ? join(work, 'authkey') : undefined;
+    const key = (this.key = encrypt ? join(work, 'authkey') : undefined);
     if (key !== undefined) {
       rmSync(key, { force: true });
       writeKey(key);
     }
-    writeFileSync(this.configuration, corosyncConf(places, { transport, key }, storedEngines(places)));
     this.nodes = places.map((place) => new NodeProcess(place, plugins, this.configuration, onDeath));
   }
 
+  /** Whether the daemons have a plugin that reports their ring. */
+  get showsRing(): boolean {
+    return ['quorum@1', 'cpg@1'].some((capability) => this.installed?.has(capability));
+  }
+
+  /** Writes the configuration for the plugins that are installed now, and starts the daemons. */
   start(): void {
+    const { has, plainTransport, sections } = (this.installed = this.plan.installed());
+    const places = this.nodes.map(({ place }) => place);
+    const options = {
+      transport: this.plan.transport ?? plainTransport,
+      key: this.key,
+      hasQuorum: has('quorum@1'),
+      sections,
+    };
+    writeFileSync(this.configuration, corosyncConf(places, options, storedEngines(places)));
     for (const node of this.nodes) node.start();
   }
 

@@ -93,8 +93,12 @@ export class DevLoop {
     }
   }
 
-  private async announce({ nodes }: DevCluster, began: number, outdated: AbortSignal): Promise<void> {
-    const watches = nodes.map(({ place }) => new RingWatch(place.nodeId, place.runDir));
+  private async announce(
+    { nodes, showsRing }: DevCluster,
+    began: number,
+    outdated: AbortSignal,
+  ): Promise<void> {
+    const watches = showsRing ? nodes.map(({ place }) => new RingWatch(place.nodeId, place.runDir)) : [];
     const whole = watches.map(({ view }) =>
       view.until((seen) => seen?.quorate === true && seen.members.length === nodes.length),
     );
@@ -105,7 +109,7 @@ export class DevLoop {
     const seconds = ((performance.now() - began) / 1000).toFixed(1);
     const processes = nodes.map(({ pid }) => pid).join(', ');
     this.options.print(
-      `${paint.good(`Ready in ${seconds} s`)}, processes ${processes}. The cluster stays up; Ctrl-C ends it.`,
+      `${paint.good(`${showsRing ? 'Ready' : 'Started'} in ${seconds} s`)}, processes ${processes}. The cluster stays up; Ctrl-C ends it.`,
     );
   }
 

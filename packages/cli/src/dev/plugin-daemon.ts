@@ -10,6 +10,7 @@ const AROUND = [
   'engine-confdb',
   'engine-cpg',
   'engine-history',
+  'engine-locks',
   'engine-quorum',
   'store-leveldb',
   'transport-knet',
@@ -26,6 +27,8 @@ export interface PackageJson {
     readonly name?: string;
     readonly entry?: string;
     readonly plugins?: unknown;
+    readonly replace?: unknown;
+    readonly providers?: unknown;
   };
 }
 
@@ -61,7 +64,7 @@ export function composeDaemon(folder: string, project: string, plugins?: Readonl
   for (const [name, found] of dependenciesOf(folder))
     if (found !== undefined && (isPlugin(found) || (plugins && packageJsonIn(found).coterie?.plugins)))
       packages.set(name, found);
-  const { name = 'plugin' } = packageJsonIn(folder);
+  const { name = 'plugin', coterie: { replace, providers } = {} } = packageJsonIn(folder);
   for (const [each, found] of plugins ?? [[name, folder] as const]) packages.set(each, found);
 
   rmSync(project, { recursive: true, force: true });
@@ -71,5 +74,8 @@ export function composeDaemon(folder: string, project: string, plugins?: Readonl
     symlinkSync(found, link);
   }
   const dependencies = Object.fromEntries([...packages.keys()].map((each) => [each, '*']));
-  writeFileSync(join(project, 'package.json'), JSON.stringify({ private: true, dependencies }, undefined, 2));
+  writeFileSync(
+    join(project, 'package.json'),
+    JSON.stringify({ private: true, dependencies, coterie: { replace, providers } }, undefined, 2),
+  );
 }

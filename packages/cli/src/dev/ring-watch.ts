@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
-import { QuorumClient, type QuorumState } from '@coterie/engine-quorum/client';
 import { CoterieError } from '@coterie/sdk';
+import { type Ring, watchRings } from '../status/ring.js';
 import { Observable } from './deadline.js';
 
 /** Milliseconds between two attempts to connect to the daemon. */
@@ -9,7 +9,7 @@ const PAUSE = 50;
 /** Follows what one node knows about its ring, also when its daemon ends and starts again. */
 export class RingWatch {
   /** Undefined while the daemon does not answer. */
-  readonly view = new Observable<QuorumState | undefined>(undefined);
+  readonly view = new Observable<Ring | undefined>(undefined);
   private readonly closing = new AbortController();
 
   constructor(
@@ -27,8 +27,7 @@ export class RingWatch {
     const { signal } = this.closing;
     for (;;) {
       try {
-        await using client = await QuorumClient.connect({ runDir: this.runDir, signal });
-        for await (const state of client.watch({ signal })) this.view.value = state;
+        for await (const state of watchRings(this.runDir, signal)) this.view.value = state;
       } catch (error) {
         if (!signal.aborted && !(error instanceof CoterieError)) throw error;
       }

@@ -1,11 +1,14 @@
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import {
+  addedProject,
+  choicesOf,
+  findPackage,
+  type InstalledPackage,
   installedPackages,
   packageFiles,
   projectAround,
   readPackageJson,
-  type InstalledPackage,
 } from '@coterie/core/project';
 import { CoterieError } from '@coterie/sdk';
 import type { Interfaces } from '@oclif/core';
@@ -34,7 +37,7 @@ const COMMAND = /^([a-z][a-z0-9-]*)(?:\/.+)?\.[cm]?js$/;
 
 /**
  * Finds the packages with commands: the CLI, the plugins that it depends on, and those of the project. The first that has a word
- * keeps it, so installing a plugin never changes what an existing command does.
+ * keeps it, so only a plugin that the project has chosen as a replacement changes what an existing command does.
  * @param folder where to look for a project; undefined: only the CLI's defaults
  * @param wanted the search ends at the package that has this word
  */
@@ -92,12 +95,24 @@ function installation(): string {
 function* candidates(
   folder: string | undefined,
 ): Generator<InstalledPackage & { distrust?: string | undefined }> {
-  yield* withDependencies(cli);
-  if (folder === undefined) return;
-  for (const project of new Set([installation(), projectAround(folder)])) {
-    const distrust = distrustOf(project);
-    for (const found of withDependencies(project)) yield { ...found, distrust };
+  const projects = folder === undefined ? [] : [...new Set([installation(), projectAround(folder)])];
+  const replaced = projects.flatMap((project) =>
+    distrustOf(project) === undefined ? replacedIn(project) : [],
+  );
+  for (const project of [cli, ...projects]) {
+    const distrust = project === cli ? undefined : distrustOf(project);
+    for (const found of withDependencies(project))
+      if (!replaced.includes(found.packageName)) yield { ...found, distrust };
   }
+}
+
+/** The plugins whose replacements have commands of their own. The others keep theirs, because a fork speaks their protocol. */
+function replacedIn(project: string): string[] {
+  return Object.entries(choicesOf(project, packageFiles).choices.replace).flatMap(([old, by]) => {
+    const folder = findPackage(by, addedProject(project, packageFiles) ?? project, packageFiles);
+    const manifest = folder === undefined ? undefined : readPackageJson(folder, packageFiles)?.coterie;
+    return (manifest as { commands?: unknown } | undefined)?.commands === undefined ? [] : old;
+  });
 }
 
 /** A project may be a plugin itself, whose author wants to try its commands. */

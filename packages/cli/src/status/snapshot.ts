@@ -44,6 +44,9 @@ export interface PluginStatus {
   readonly version: string;
   readonly provides: readonly string[];
   readonly requires: readonly string[];
+  /** The tokens that it provides for all plugins, and those that it injects from others. Absent if it was not imported. */
+  readonly services?: readonly string[];
+  readonly injects?: readonly string[];
   /** The version of its messages that an engine speaks, or can speak; '' for corosync's services, which have one. */
   readonly speaks: string;
   /** The plugin's section in corosync.conf; '' without one. */
@@ -332,6 +335,8 @@ export function plugins(keys: Keys): PluginStatus[] {
       version: text(keys, `${prefix}.version`) ?? '',
       provides: words(text(keys, `${prefix}.provides`)),
       requires: words(text(keys, `${prefix}.requires`)),
+      services: words(text(keys, `${prefix}.services`)),
+      injects: words(text(keys, `${prefix}.injects`)),
       speaks: `${number(keys.get(`runtime.services.${name}.wire`)) ?? ''}`,
       section: text(keys, `${prefix}.section`) ?? '',
       directory: text(keys, `${prefix}.directory`) ?? '',

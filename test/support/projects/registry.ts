@@ -1,7 +1,12 @@
+import { execFile, execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { ROOT } from '../root.js';
 
 /** The JSON that npm sends to publish a version, and that it gets for a package. */
 interface Packument {
@@ -16,12 +21,21 @@ interface Packument {
  * verdaccio, which does the same, does not run on Node 20 any more.
  */
 export class LocalRegistry {
+  /** The names that clients have asked for. */
+  readonly requested = new Set<string>();
   private readonly packages = new Map<string, Packument>();
   private readonly tarballs = new Map<string, Buffer>();
   private readonly server: Server;
 
-  /** @param elsewhere the registry that has the other packages */
-  constructor(private readonly elsewhere: string) {
+  /** The registry that has the other packages. */
+  private readonly elsewhere = execFileSync('npm', ['config', 'get', 'registry'], {
+    cwd: ROOT,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'ignore'],
+  }).trim();
+
+  /** @param folder for the settings and the cache of npm */
+  constructor(private readonly folder: string) {
     this.server = createServer((request, response) => {
       this.answer(request, response).catch((error: unknown) => response.writeHead(500).end(String(error)));
     });
@@ -35,9 +49,35 @@ export class LocalRegistry {
     return `http://127.0.0.1:${(this.server.address() as AddressInfo).port}/`;
   }
 
+  /** The environment of programs that use npm, with the local registry and an empty cache. */
+  get environment(): NodeJS.ProcessEnv {
+    const { COTERIE_RUN_DIR: _, ...rest } = process.env;
+    // Settings from an npm that runs these tests would take precedence over the file.
+    const environment = Object.fromEntries(
+      Object.entries(rest).filter(([name]) => !/^npm_(config|package|lifecycle)_/i.test(name)),
+    );
+    return { ...environment, NPM_CONFIG_USERCONFIG: join(this.folder, 'npmrc') };
+  }
+
+  /** Runs commands as a user would type them in a folder, and returns their output. @throws Error with the output if one fails */
+  async type(folder: string, commands: string): Promise<string> {
+    const { stdout } = await promisify(execFile)('bash', ['-ec', commands], {
+      cwd: folder,
+      env: this.environment,
+    });
+    return stdout;
+  }
+
   async start(): Promise<this> {
     this.server.listen(0, '127.0.0.1');
     await once(this.server, 'listening');
+    const lines = [
+      `registry=${this.url}`,
+      `${this.url.replace('http:', '')}:_authToken=anybody`,
+      `cache=${join(this.folder, 'cache')}`,
+      ...['audit=false', 'fund=false', 'update-notifier=false'],
+    ];
+    writeFileSync(join(this.folder, 'npmrc'), `${lines.join('\n')}\n`);
     return this;
   }
 
@@ -48,6 +88,7 @@ export class LocalRegistry {
 
   private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const path = decodeURIComponent(new URL(request.url!, this.url).pathname.slice(1));
+    if (request.method === 'GET') this.requested.add(path);
     const tarball = this.tarballs.get(path);
     const packument = this.packages.get(path);
     if (request.method === 'PUT') this.publish(path, JSON.parse(await body(request)) as Packument);

@@ -1,0 +1,16 @@
+import type { Generated } from 'create-coterie';
+import { GenerateCommand, generatorArgs, generatorFlags } from '../../generate/command.js';
+
+export default class GenerateService extends GenerateCommand {
+  static override summary = 'Create a plugin that provides a service to other plugins';
+  static override description =
+    'Writes a package with a token, its provider and tests. It builds, lints and passes its tests without changes. The command never overwrites a file.';
+  static override examples = ['<%= config.bin %> generate service my-service'];
+  static override args = generatorArgs;
+  static override flags = generatorFlags;
+
+  async run(): Promise<Generated> {
+    const { args, flags } = await this.parse(GenerateService);
+    return this.write('service', { packageName: args.name, flags });
+  }
+}

@@ -1,0 +1,205 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { freeUdpPort, ROOT, temporaryFolder, until } from '@coterie/test-support';
+import { MemberProgram } from '@coterie/test-support/members/member-program';
+import { LocalRegistry } from '@coterie/test-support/projects/registry';
+import { changeJson, Publisher } from './published-plugins.js';
+import { releaseTarball } from './release-tarball.js';
+
+const COTERIE = `node ${join(ROOT, 'packages/cli/bin/coterie.js')}`;
+const REPLACE = { '@coterie/engine-quorum': '@acme/quorum' };
+
+/** A program with a member, which calls the engine directly and over HTTP. */
+const APP = `import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { plugin as guests } from '@acme/guests';
+import { join } from 'coterie';
+const member = await join({ ...JSON.parse(process.argv[2]), log: (_, line) => line.startsWith('audit') && console.log(line) });
+console.log(await member.use(guests).welcome('Ann'));
+const server = createServer(member.http({ engines: [guests], authenticate: () => ({ id: 'ada' }) })).listen(0, '127.0.0.1');
+await once(server, 'listening');
+const url = 'http://127.0.0.1:' + server.address().port + '/guests/arrive';
+console.log('HTTP', (await fetch(url, { method: 'POST', headers: { authorization: 'Bearer ada', 'content-type': 'application/json' }, body: '["Ada"]' })).status);
+server.close().closeAllConnections();
+await member.close();`;
+
+describe('Plugins that a third party has published', function () {
+  this.timeout(300_000);
+  let folder: string;
+  let registry: LocalRegistry;
+  let publisher: Publisher;
+  const places = { daemon: '', member: '', system: '' };
+
+  before(async () => {
+    folder = temporaryFolder('coterie-published-');
+    for (const name of ['daemon', 'member', 'system'] as const) places[name] = join(folder, name);
+    registry = await new LocalRegistry(folder).start();
+    publisher = new Publisher(registry);
+    await publisher.publish();
+  });
+
+  afterEach(() => {
+    const ours = [...registry.requested].filter((name) => name.includes('coterie'));
+    assert.deepEqual(ours, [], 'a registry was asked for names of Coterie');
+  });
+
+  after(() => {
+    registry.stop();
+    publisher.remove();
+    rmSync(folder, { recursive: true });
+  });
+
+  const inDaemon = (commands: string): Promise<string> =>
+    registry.type(
+      places.daemon,
+      `export PATH=$PWD/node_modules/.bin:$PATH COTERIE_RUN_DIR=$PWD/run\n${commands}`,
+    );
+
+  async function withDaemon(work: (daemon: MemberProgram) => Promise<unknown>): Promise<void> {
+    const args = ['-f', '-c', 'corosync.conf', '--run-dir', 'run', '--state-dir', 'state'];
+    const daemon = new MemberProgram(spawn('node_modules/.bin/coteried', args, { cwd: places.daemon }));
+    try {
+      await daemon.says(/ring \S+: members 1/);
+      await work(daemon);
+    } finally {
+      daemon.child.kill();
+    }
+    assert.equal(await daemon.ended(), 0, daemon.said);
+  }
+
+  async function runApp(options: object): Promise<string> {
+    const all = {
+      cluster: 'one',
+      members: [`127.0.0.1:${await freeUdpPort()}`],
+      key: false,
+      runDir: false,
+      ...options,
+    };
+    return registry.type(places.member, `node app.js '${JSON.stringify(all)}'`);
+  }
+
+  it('install into a generated daemon with npm, bring what they need, and replace quorum', async () => {
+    await registry.type(folder, `${COTERIE} generate daemon daemon --yes`);
+    writeFileSync(
+      join(places.daemon, 'corosync.conf'),
+      `totem {\nversion: 2\ntransport: udpu\ncrypto_cipher: none\n}\nquorum {\nprovider: corosync_votequorum\n}
+nodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\nring0_port: ${await freeUdpPort()}\n}\n}\nlogging {\nto_syslog: no\n}\n`,
+    );
+    await inDaemon('npm install @acme/guests @acme/audit @acme/quorum');
+    await assert.rejects(inDaemon('coterie plugins --installed'), { stdout: /COTERIE_E_PLUGIN_RESERVED/ });
+    await inDaemon(`npm pkg set 'coterie.replace.@coterie/engine-quorum=@acme/quorum'`);
+    await withDaemon(async (daemon) => {
+      assert.equal(await inDaemon('coterie call guests welcome Ann'), 'Hello, Ann\n');
+      await daemon.says(/audit guests welcome \d+ ok/);
+      await assert.rejects(
+        inDaemon('coterie call guests evict'),
+        /COTERIE_E_CALL_FORBIDDEN.*ask the manager/,
+      );
+      await assert.rejects(inDaemon('coterie lock desk -- true'), /ask the manager/);
+
+      // The action runs in a child process, and the hook does not see the lock that its plugin takes.
+      await inDaemon('coterie call guests arrive Ann');
+      await until(
+        async () => /^\d+\n$/.test(await inDaemon('coterie call guests fence Ann')),
+        () => daemon.said,
+      );
+
+      const plugins = await inDaemon('coterie plugins');
+      assert.match(plugins, /^quorum +engine .* @acme\/quorum$/m);
+      assert.match(plugins, /^@acme\/greeter\/GreeterService +greeter +guests$/m);
+      assert.match(plugins, /^@coterie\/Locks +locks +guests$/m);
+      assert.deepEqual(
+        plugins.split('\n').filter((line) => line.length > 100),
+        [],
+      );
+      assert.match(await inDaemon('coterie status'), /^Ring .* 1 of 1 nodes/m);
+    });
+  });
+
+  it('install into a project with coterie by one command, whose member runs them', async () => {
+    mkdirSync(places.member);
+    writeFileSync(join(places.member, 'package.json'), '{ "private": true, "type": "module" }');
+    writeFileSync(join(places.member, 'app.js'), APP);
+    await registry.type(
+      places.member,
+      `npm install --ignore-scripts ${releaseTarball()}
+      npx coterie plugins add @acme/guests
+      npm install @acme/audit @acme/quorum
+      rm -r node_modules
+      npm ci --ignore-scripts`,
+    );
+    const said = await runApp({ engines: ['@acme/guests', '@acme/audit'], replace: REPLACE });
+    for (const line of [
+      /^Hello, Ann$/m,
+      /audit guests welcome \d+ ok$/m,
+      /^HTTP 20\d$/m,
+      /audit guests arrive ada ok$/m,
+    ])
+      assert.match(said, line);
+  });
+
+  it('are upgraded in both', async () => {
+    await publisher.publishUpgrade();
+    await Promise.all(
+      [places.daemon, places.member].map((place) =>
+        registry.type(place, 'npm update --prefer-online @acme/greeter'),
+      ),
+    );
+    assert.match(await runApp({ engines: ['@acme/guests'] }), /^Hello, Ann!$/m);
+    await withDaemon(async () =>
+      assert.equal(await inDaemon('coterie call guests welcome Ann'), 'Hello, Ann!\n'),
+    );
+  });
+
+  it('stay when their daemon moves from the tarballs of another release', async () => {
+    const vendor = join(places.daemon, 'vendor');
+    const tarballs = readdirSync(vendor);
+    // As in release 0.1.3, whose SDK was one package.
+    changeJson(
+      places.daemon,
+      ({ devDependencies }) => delete (devDependencies as Record<string, string>)['@coterie/define'],
+    );
+    for (const name of tarballs)
+      renameSync(join(vendor, name), join(vendor, name.replace('.tgz', '-old.tgz')));
+    rmSync(
+      join(vendor, tarballs.find((name) => name.startsWith('coterie-define-'))!.replace('.tgz', '-old.tgz')),
+    );
+    await inDaemon(
+      `sed -i '/file:vendor/s/.tgz/-old.tgz/' package.json package-lock.json\n${COTERIE} generate upgrade`,
+    );
+    assert.deepEqual(readdirSync(vendor), tarballs);
+    assert.match(
+      await inDaemon('npm ci --dry-run && coterie plugins --installed'),
+      /^greeter +service +0\.1\.1 /m,
+    );
+  });
+
+  it('are removed from both', async () => {
+    await inDaemon('npm uninstall @acme/guests @acme/audit @acme/quorum');
+    await assert.rejects(inDaemon('coteried -t -c corosync.conf'), /@acme\/quorum.* is to replace/);
+    changeJson(places.daemon, (json) => delete json['coterie']);
+    await withDaemon(async () => assert.doesNotMatch(await inDaemon('coterie plugins'), /acme/));
+    await registry.type(places.member, 'npm uninstall @acme/audit');
+    await assert.rejects(
+      runApp({ engines: ['@acme/guests', '@acme/audit'] }),
+      /@acme\/audit is not installed/,
+    );
+  });
+
+  it('install into the folder that the system package and the image have for them', async () => {
+    const shipped = readFileSync(
+      join(ROOT, 'packaging/coterie/files/etc/coterie/plugins/package.json'),
+      'utf8',
+    );
+    mkdirSync(places.system);
+    writeFileSync(join(places.system, 'package.json'), shipped.replaceAll('/usr/lib/coterie', places.daemon));
+    changeJson(places.daemon, (json) => (json['coterie'] = { project: places.system }));
+    await inDaemon('coterie plugins add @acme/guests');
+    assert.ok(existsSync(join(places.system, 'node_modules/@acme/greeter')));
+    await withDaemon(async () =>
+      assert.equal(await inDaemon('coterie call guests welcome Bob'), 'Hello, Bob!\n'),
+    );
+  });
+});
