@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { articles } from '@acme/articles';
 import { Counter } from '@acme/counter/client';
 import { limiter } from '@acme/limiter';
 import { presence } from '@acme/presence';
 import { queue } from '@acme/queue';
+import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { use } from '@coterie/sdk/define';
-import { describeWith, program, ROOT, untilNone } from '@coterie/test-support';
+import { describeWith, program, ROOT, until, untilNone } from '@coterie/test-support';
 import type { Cluster } from '@coterie/test-support/cluster/cluster';
 import { endRing, startRing } from '@coterie/test-support/cluster/with-ring';
 import { RunningProgram } from '@coterie/test-support/members/running-program';
@@ -64,6 +66,18 @@ describeWith([program('setpriv')], 'the examples on a cluster of three', functio
       PATIENCE,
     );
     for (const counter of counters) await counter.close();
+  });
+
+  it('articles: a command uses a service that its engine has brought, and an action writes to confdb', async () => {
+    await using client = use(articles, on(1));
+    assert.equal(await client.publish('Hello, World'), 'hello-world');
+    await cluster.node(1).kill();
+    await using confdb = await retry(() => ConfdbClient.connect(on(2)));
+    await until(
+      async () => (await confdb.get('cluster.articles.latest'))?.value === 'hello-world',
+      'the key',
+      2 * PATIENCE,
+    );
   });
 
   it('limiter: all nodes have one budget, and a window ends although its node was killed', async () => {

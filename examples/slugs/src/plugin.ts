@@ -1,0 +1,9 @@
+import { definePlugin, provide } from '@coterie/sdk';
+import { Slugs } from './index.js';
+
+const slugs: Slugs = {
+  // Only ASCII, because the nodes may have different versions of Unicode.
+  of: (title) => (title.match(/[A-Za-z0-9]+/g) ?? []).join('-').toLowerCase(),
+};
+
+export const plugin = definePlugin({ provides: [provide(Slugs, { useValue: slugs })] });
