@@ -13,26 +13,41 @@ const BLOCK_BYTES = 512;
  * a folder that may be read-only, or in use.
  */
 export function pack({ path, json }: LocalPackage): Buffer {
-  const own = entries(path, ['package.json', ...(json.files ?? []), '!templates'], 'package');
-  const templates = json.name === 'create-coterie' ? entries(TEMPLATES, ['**'], 'package/templates') : [];
-  return gzipSync(Buffer.concat([...own, ...templates, Buffer.alloc(2 * BLOCK_BYTES)]));
+  const own = filesIn(path, ['package.json', ...(json.files ?? []), '!templates'], '');
+  const templates = json.name === 'create-coterie' ? filesIn(TEMPLATES, ['**'], 'templates/') : [];
+  return tarballOf([...own, ...templates]);
 }
 
-function entries(cwd: string, patterns: string[], prefix: string): Buffer[] {
+export interface PackedFile {
+  /** Within the package. */
+  readonly path: string;
+  readonly data: Buffer;
+  readonly isExecutable?: boolean;
+}
+
+export function tarballOf(files: readonly PackedFile[]): Buffer {
+  return gzipSync(Buffer.concat([...files.flatMap(entryOf), Buffer.alloc(2 * BLOCK_BYTES)]));
+}
+
+function filesIn(cwd: string, patterns: string[], prefix: string): PackedFile[] {
   return globSync(patterns, { cwd, dot: true })
     .sort()
-    .flatMap((path) => {
-      const data = readFileSync(join(cwd, path));
-      const mode = statSync(join(cwd, path)).mode & 0o100 ? 0o755 : 0o644;
-      const header = new Header({
-        path: `${prefix}/${path}`,
-        type: 'File',
-        size: data.length,
-        mode,
-        mtime: new Date(0),
-      });
-      const block = Buffer.alloc(BLOCK_BYTES);
-      if (header.encode(block)) throw new Error(`the name ${path} does not fit into a tar header`);
-      return [block, data, Buffer.alloc(-data.length & (BLOCK_BYTES - 1))];
-    });
+    .map((path) => ({
+      path: prefix + path,
+      data: readFileSync(join(cwd, path)),
+      isExecutable: (statSync(join(cwd, path)).mode & 0o100) !== 0,
+    }));
+}
+
+function entryOf({ path, data, isExecutable }: PackedFile): Buffer[] {
+  const header = new Header({
+    path: `package/${path}`,
+    type: 'File',
+    size: data.length,
+    mode: isExecutable ? 0o755 : 0o644,
+    mtime: new Date(0),
+  });
+  const block = Buffer.alloc(BLOCK_BYTES);
+  if (header.encode(block)) throw new Error(`the name ${path} does not fit into a tar header`);
+  return [block, data, Buffer.alloc(-data.length & (BLOCK_BYTES - 1))];
 }

@@ -7,7 +7,7 @@ import { readPackageJson, textOfJson, writePackageJson, type PackageJson } from 
 import { installPackages } from './package-manager.js';
 
 const OWN_PACKAGE = /^(@coterie\/[a-z-]+|create-coterie)$/;
-const OWN_TARBALL = /^file:(?:\.\/)?(vendor\/[\w.-]+\.tgz)$/;
+const OWN_TARBALL = /^file:(?:\.\/)?(vendor\/(?:create-)?coterie-[\w.-]+\.tgz)$/;
 
 /**
  * Replaces the tarballs of Coterie in a generated project by those of this release, and installs them.

@@ -7,6 +7,7 @@ import { MemberProject } from '@coterie/test-support/members/member-program';
 import { RELEASED_DEPENDENCIES } from '@coterie/test-support/projects/listed-daemon';
 import { files, text } from '@coterie/test-support/sources';
 import { documentedImports } from './documented-imports.js';
+import { packHello } from './hello-plugin.js';
 import { User } from './user.js';
 
 const DEMONSTRATION = 'npx coterie dev --exit-after-demo';
@@ -115,6 +116,17 @@ describe('A user without privileges, with a clone and without a registry that ha
 
   it('imports everything that the docs use from that one package', () =>
     importAll(join(user.home, 'from-git')));
+
+  it('adds a plugin there, which gets the SDK of that package', async () => {
+    const project = join(user.home, 'from-git');
+    await user.type(project, `npx coterie plugins add ${await packHello(user)}`);
+    const options = `cluster: 'one', members: ['127.0.0.1:${await freeUdpPort()}'], key: false, log() {}`;
+    writeFileSync(
+      join(project, 'hello.mjs'),
+      `import { join } from 'coterie';\nawait (await join({ ${options}, engines: ['hello'] })).close();`,
+    );
+    assert.equal(await user.type(project, 'node hello.mjs'), 'hello\n');
+  });
 
   it('shares generated projects with a colleague, who has neither their folder nor the cache', async () => {
     const origin = join(user.home, 'from-git');

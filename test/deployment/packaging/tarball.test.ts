@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { freeUdpPort, ROOT } from '@coterie/test-support';
 import { files } from '@coterie/test-support/sources';
 import { documentedImports } from './documented-imports.js';
+import { packHello } from './hello-plugin.js';
 import { releaseTarball } from './release-tarball.js';
 import { User } from './user.js';
 
@@ -31,12 +32,14 @@ describe('The package coterie, installed without scripts', function () {
   let registry: Server;
   let user: User;
   let tarball: string;
+  let plugin: string;
 
   before(async () => {
     user = new User();
     tarball = join(user.home, 'coterie.tgz');
     cpSync(releaseTarball(), tarball);
     await user.type(user.folder('tools'), 'npm install --prefix . --ignore-scripts pnpm@10 yarn@1');
+    plugin = await packHello(user);
     registry = createServer((request, response) => {
       requests.push(request.url!);
       response.writeHead(404).end();
@@ -53,10 +56,13 @@ describe('The package coterie, installed without scripts', function () {
     it(`works from the tarball with ${manager}, which asks no registry`, async () => {
       const project = user.folder(manager);
       const url = `http://127.0.0.1:${(registry.address() as AddressInfo).port}/`;
-      await user.type(
-        project,
+      const offline = [
         `export PATH=${user.home}/tools/node_modules/.bin:$PATH npm_config_registry=${url} YARN_REGISTRY=${url}`,
         'export npm_config_audit=false npm_config_update_notifier=false YARN_DISABLE_SELF_UPDATE_CHECK=true',
+      ];
+      await user.type(
+        project,
+        ...offline,
         `echo '{ "private": true, "type": "module" }' >package.json`,
         `cp ${tarball} .`,
         `${add} --ignore-scripts ./coterie.tgz`,
@@ -84,6 +90,12 @@ await member.close();`,
       assert.match(plugins, /^locks +engine/m);
       assert.doesNotMatch(plugins, /COTERIE_/);
       assert.match(await user.type(project, 'node_modules/.bin/coteried -v'), /\d+\.\d+\.\d+/);
+
+      await user.type(project, ...offline, `node_modules/.bin/coterie plugins add ${plugin}`);
+      assert.deepEqual(requests.splice(0), []);
+      const app = readFileSync(join(project, 'app.js'), 'utf8');
+      writeFileSync(join(project, 'app.js'), app.replace('[tally]', "[tally, 'hello']"));
+      assert.equal(await user.type(project, 'node app.js 2>&1'), 'hello\n3\n');
     });
   }
 
