@@ -153,7 +153,7 @@ describe('The published packages', function () {
         encoding: 'utf8',
       },
     );
-    assert.match(listed, /^counter +engine +1\.0\.0 .* counter\n[^]*^counter@1 +counter$/m);
+    assert.match(listed, /^counter +engine +1\.0\.0 +counter\b[^]*^counter@1 +counter$/m);
     assert.match(listed, /^checkpoints +engine /m);
   });
 

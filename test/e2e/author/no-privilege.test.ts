@@ -55,7 +55,7 @@ describeWith([program('setpriv')], 'engine-cpg as a package of a third party', f
     const plan = { nodes: 3, token: 1000, project: () => daemon.folder, cpg };
     await withRing(plan, async (cluster) => {
       const listed = workshop.run(daemon.folder, 'coterie', 'plugins', '--run-dir', cluster.node(2).runDir);
-      assert.match(listed, /^groups +engine +1\.0\.0 .* acme-groups\n[^]*^groups@1 +groups$/m);
+      assert.match(listed, /^groups +engine +1\.0\.0 +acme-groups\b[^]*^groups@1 +groups$/m);
       const sizes = [300, 1455, 100_000, 1_000_000, 3_000_000] as const;
       await messages(sizes.map((size) => [size, size < 100_000 ? 40 : 2])).run(cluster);
       await processes.run(cluster);

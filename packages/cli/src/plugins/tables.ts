@@ -11,9 +11,9 @@ export function pluginTables(plugins: readonly PluginStatus[]): string[] {
     name,
     kind,
     version,
-    speaks,
-    section === '' ? '' : 'yes',
     packageName,
+    speaks,
+    section,
   ]);
   const offered = ({ provides, services = [] }: PluginStatus): readonly string[] => [
     ...provides,
@@ -28,7 +28,7 @@ export function pluginTables(plugins: readonly PluginStatus[]): string[] {
     who(needed, what),
   ]);
   return [
-    ...table([['name', 'kind', 'version', 'protocol', 'section', 'package'], ...rows]),
+    ...table([['name', 'kind', 'version', 'package', 'protocol', 'section'], ...rows]),
     ...(links.length === 0
       ? []
       : ['', ...table([['capability or token', 'provided by', 'needed by'], ...links])]),

@@ -119,7 +119,7 @@ describe('The commands on a development cluster', function () {
   it('plugins --installed: the plugins, and the problems of a broken project', async () => {
     const { out, exit } = await coterie('plugins', '--installed');
     assert.equal(exit, 0, out);
-    assert.match(out, /^quorum +engine +\S+ +1 +yes +@coterie\/engine-quorum\n[^]*^quorum@1 +quorum\b/m);
+    assert.match(out, /^quorum +engine +\S+ +@coterie\/engine-quorum +1 +quorum\n[^]*^quorum@1 +quorum\b/m);
     const broken = join(project.folder, 'broken');
     mkdirSync(join(broken, 'node_modules/odd'), { recursive: true });
     writeFileSync(join(broken, 'package.json'), '{"dependencies":{"odd":"*","gone":"*"}}');
