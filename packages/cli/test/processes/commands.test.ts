@@ -192,7 +192,7 @@ describe('The usage of each command', () => {
       assert.doesNotMatch(usage, /\|\s*\||\[\s*\]|\(\s*\)/);
       // A command that takes any number of arguments names them.
       if (command.strict === false)
-        assert.match(usage, /-- PROGRAM \[ARGUMENTS\]$|(FILES|NODES|VALUES)\.\.\.|join \[TOKEN\] /);
+        assert.match(usage, /-- PROGRAM \[ARGUMENTS\]$|(FILES|NODES|PLUGINS|VALUES)\.\.\.|join \[TOKEN\] /);
     }
   });
 });

@@ -193,6 +193,10 @@ describe('The dependencies of a new project', () => {
       assert.deepEqual(JSON.parse(files['package.json']!), {
         dependencies: { '@coterie/core': 'file:vendor/coterie-core-0.1.0.tgz', other: '^1.0.0' },
         devDependencies: { '@coterie/totem': 'file:vendor/coterie-totem-0.1.0.tgz' },
+        overrides: {
+          '@coterie/core': 'file:vendor/coterie-core-0.1.0.tgz',
+          '@coterie/totem': 'file:vendor/coterie-totem-0.1.0.tgz',
+        },
       });
     }
   });
