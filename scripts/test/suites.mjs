@@ -39,7 +39,7 @@ export const FIXED_PART = [
   },
   {
     path: 'test/e2e/containment/reads.test.ts',
-    titles: ['outside the ring', 'continue: program', 'without quorum'],
+    titles: ['outside the ring', 'continue: program', 'another member has answered', 'without quorum'],
   },
   { path: 'test/e2e/clocks.test.ts', titles: ['keeps timers and keys'] },
   { path: 'test/e2e/daemon.test.ts' },

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '@coterie/test-support/cluster/loopback';
 import {
@@ -136,6 +136,34 @@ describe('Programs with members on one host', function () {
     const why = await app.coterie('why');
     assert.equal(why.end, 0, why.said);
     assert.match(why.said, /node 2.* left/i);
+  });
+
+  it('get a command only from their own project, or when no other cluster runs', async () => {
+    const cli = join(app.folder, 'node_modules/@coterie/cli/bin/coterie.js');
+    const coterie = async (folder: string, ...args: string[]): Promise<MemberProgram> => {
+      const command = app.run('env', '-C', folder, process.execPath, cli, ...args);
+      await command.ended();
+      return command;
+    };
+    for (const name of ['shop', 'blog']) {
+      mkdirSync(join(app.folder, name, 'src'), { recursive: true });
+      writeFileSync(join(app.folder, name, 'package.json'), '{}');
+      const start = joining({ cluster: name, members: onPorts(await freePorts(1)), node: 1 });
+      writeFileSync(
+        join(app.folder, name, 'src/main.mjs'),
+        `import { join } from '@coterie/member';${start}console.log('up');setInterval(() => 0, 1e6);`,
+      );
+      await app.run('env', '-C', '/', process.execPath, join(app.folder, name, 'src/main.mjs')).says(/^up$/m);
+    }
+    assert.equal((await coterie('shop/src', 'db', 'set', 'app.owner', 'shop')).end, 0);
+    assert.match((await coterie('shop', 'db', 'get', 'app.owner')).said, /shop/);
+    const refused = await coterie('.', 'db', 'set', 'app.owner', 'nobody');
+    assert.match(
+      refused.said.replaceAll(/\s+/g, ' '),
+      /has changed nothing.*--run-dir \S+ \("blog" of .*--run-dir \S+ \("shop" of/,
+    );
+    assert.match((await coterie('blog', 'db', 'get', 'app.owner')).said, /there is no key app.owner/);
+    assert.match((await coterie('.', 'status')).said, /using "blog" of[^]*All is well/);
   });
 
   it('are not taken for running after their death, if another process has the pid by then', async () => {

@@ -138,6 +138,14 @@ describeWith([program('setpriv')], 'the data of a running service', function () 
         'coterie export app users | head -1',
         /^{"key":0,"row":{"mail":"0@example.org",.*"shape":0}\n/,
       );
+      await says(
+        `echo '{"id":"7","mail":"flat@example.org","joined":"2026-03-01"}' | coterie import app users --key id`,
+        /^Added 1 row[^]*line 1: the key is a string, and in other rows a number[^]*"joined" is a string, and in other rows a Date/,
+      );
+      await says(
+        `coterie set-row app users 8 '"oops"'`,
+        /warning: the row is a string, and in other rows an object/,
+      );
       for (const what of [
         'set the row 7 of users',
         'deleted the row 7',

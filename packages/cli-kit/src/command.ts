@@ -67,13 +67,20 @@ export abstract class DaemonCommand extends Command {
     }),
   };
 
+  /** A read-only command may pick one of several clusters that run on this machine. Any other command refuses to guess. */
+  protected readOnly = false;
+
   #runDir: string | undefined;
 
   protected runDir(
     flags: { 'run-dir'?: string | undefined; node?: number | undefined },
     skipped: OnSkipped = reportSkipped,
   ): string {
-    this.#runDir = runDirOf({ runDir: flags['run-dir'], node: flags.node }, process.cwd(), skipped);
+    this.#runDir = runDirOf(
+      { runDir: flags['run-dir'], node: flags.node, writes: !this.readOnly },
+      process.cwd(),
+      skipped,
+    );
     return this.#runDir;
   }
 

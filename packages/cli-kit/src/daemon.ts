@@ -1,9 +1,10 @@
-import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { SOCKET_NAME, SYSTEM_RUN_DIR, defaultRunDir, membersRunDir } from '@coterie/sdk/client';
+import { existsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { SOCKET_NAME, SYSTEM_RUN_DIR, defaultRunDir } from '@coterie/sdk/client';
 import { CoterieError } from '@coterie/sdk';
-import { attempt } from '@coterie/sdk/internal';
-import { runningCluster, type RunningCluster, isAlive } from './running-cluster.js';
+import { printable } from '@coterie/sdk/portable';
+import { daemonIn, isRunning, realProjectAt, runningMembers, type LocalNode } from './local-nodes.js';
+import { runningCluster, type RunningCluster } from './running-cluster.js';
 import { paint } from './paint.js';
 import { machineService } from './service.js';
 
@@ -14,19 +15,26 @@ export interface DaemonChoice {
   readonly runDir?: string | undefined;
   /** Node id in the development cluster. */
   readonly node?: number | undefined;
+  /** Whether the command may change something, and so must not guess between clusters. */
+  readonly writes?: boolean;
 }
 
 /**
  * Finds the run folder of the daemon that a command talks to. It is the first of: `runDir`; $COTERIE_RUN_DIR; that of the
- * first running node in the development cluster of the project at or above `from`; that of this user's daemon; that of a
- * program of this user that is a member; that of the system's daemon.
+ * first running node in the development cluster of the project at or above `from`; that of another node of that
+ * project; that of this user's daemon; that of a program of this user that is a member; that of the system's daemon.
  * @throws CoterieError COTERIE_E_USAGE
  */
-export function runDirOf({ runDir, node }: DaemonChoice, from: string, skipped?: OnSkipped): string {
+export function runDirOf(
+  { runDir, node, writes = false }: DaemonChoice,
+  from: string,
+  skipped?: OnSkipped,
+): string {
   if (runDir !== undefined) return runDir;
-  if (node === undefined && process.env['COTERIE_RUN_DIR']) return daemonOrMember();
+  if (node === undefined && process.env['COTERIE_RUN_DIR']) return daemonOrMember(from, writes);
   const cluster = runningCluster(from);
-  if (node === undefined) return cluster === undefined ? daemonOrMember() : firstRunning(cluster, skipped);
+  if (node === undefined)
+    return cluster === undefined ? daemonOrMember(from, writes) : firstRunning(cluster, skipped);
   const chosen = cluster?.nodes.find(({ nodeId }) => nodeId === node);
   if (chosen) return chosen.runDir;
   throw new CoterieError(
@@ -37,7 +45,7 @@ export function runDirOf({ runDir, node }: DaemonChoice, from: string, skipped?:
   );
 }
 
-function daemonOrMember(): string {
+function daemonOrMember(from: string, writes: boolean): string {
   const daemon = defaultRunDir();
   const system =
     !process.env['COTERIE_RUN_DIR'] &&
@@ -45,15 +53,34 @@ function daemonOrMember(): string {
     existsSync(join(SYSTEM_RUN_DIR, SOCKET_NAME));
   // Neither the socket of a killed daemon nor one that another user has put into /tmp may hide the system's daemon.
   const usable = (runDir: string): boolean => !system || (isRunning(runDir) && isOwn(runDir));
-  if (existsSync(join(daemon, SOCKET_NAME)) && usable(daemon)) return daemon;
-  const [first, ...others] = runningMembers().filter(usable);
-  if (others.length > 0) {
-    const choices = others.map((runDir) => `--run-dir ${runDir}`).join(', ');
-    process.stderr.write(
-      `${paint.quiet(`Several members are running here; using the newest. The others: ${choices}`)}\n`,
+  const hasDaemon = existsSync(join(daemon, SOCKET_NAME)) && usable(daemon);
+  if (hasDaemon && process.env['COTERIE_RUN_DIR']) return daemon;
+  const members = runningMembers().filter(({ runDir }) => usable(runDir));
+  const fallback = hasDaemon ? daemon : system ? SYSTEM_RUN_DIR : (movedRunDir() ?? daemon);
+  const daemons = isRunning(fallback) ? [daemonIn(fallback)] : [];
+  const all = hasDaemon ? [...daemons, ...members] : [...members, ...daemons];
+  const project = realProjectAt(from);
+  const own = all.filter(({ projects }) => projects.includes(project));
+  return choose(own.length > 0 ? own : all, writes) ?? fallback;
+}
+
+/** @throws CoterieError COTERIE_E_USAGE if the command writes, and the nodes belong to several clusters */
+function choose(nodes: readonly LocalNode[], writes: boolean): string | undefined {
+  const [first, ...others] = nodes;
+  if (first === undefined || others.length === 0) return first?.runDir;
+  const clusters = nodes.filter(
+    (node, at) => nodes.findIndex(({ clusterId }) => clusterId === node.clusterId) === at,
+  );
+  const named = (listed: readonly LocalNode[]): string =>
+    printable(listed.map(({ runDir, title }) => `--run-dir ${runDir} (${title})`).join(', '));
+  if (writes && clusters.length > 1)
+    throw new CoterieError(
+      'COTERIE_E_USAGE',
+      `several clusters are running here, so this command has changed nothing. Choose one: ${named(clusters)}`,
     );
-  }
-  return first ?? (system ? SYSTEM_RUN_DIR : (movedRunDir() ?? daemon));
+  const note = `Several members are running here; using ${printable(first.title)}. The others: ${named(others)}`;
+  process.stderr.write(`${paint.quiet(note)}\n`);
+  return first.runDir;
 }
 
 /** An administrator may have given the system's daemon another run folder in its unit. */
@@ -67,23 +94,6 @@ function isOwn(runDir: string): boolean {
   return owner === 0 || owner === process.getuid?.();
 }
 
-function startOf(runDir: string): number {
-  return statSync(join(runDir, 'coteried.pid')).mtimeMs;
-}
-
-/** The newest first. */
-function runningMembers(): readonly string[] {
-  const folder = membersRunDir();
-  try {
-    return readdirSync(folder)
-      .map((name) => join(folder, name))
-      .filter((runDir) => isRunning(runDir) && listensIn(runDir))
-      .sort((a, b) => startOf(b) - startOf(a));
-  } catch {
-    return [];
-  }
-}
-
 /** If no node runs, this is the first node's run folder: the attempt to connect there reports what is wrong. */
 function firstRunning({ nodes }: RunningCluster, skipped: OnSkipped | undefined): string {
   const first = nodes.findIndex(({ runDir }) => isRunning(runDir));
@@ -92,24 +102,4 @@ function firstRunning({ nodes }: RunningCluster, skipped: OnSkipped | undefined)
   const stopped = nodes.slice(0, Math.max(0, first)).map(({ nodeId }) => nodeId);
   if (stopped.length > 0) skipped?.(stopped, chosen.nodeId);
   return chosen.runDir;
-}
-
-/**
- * A killed member leaves its pid, which may be that of a zombie, or of the next process of a container. So a socket in its folder
- * has to be open, in the network namespace of that process.
- */
-function listensIn(runDir: string): boolean {
-  if (!existsSync('/proc/self/net/unix')) return true;
-  const sockets = attempt(() => readFileSync(`/proc/${pidOf(runDir)}/net/unix`, 'latin1'));
-  return sockets?.includes(`/${basename(runDir)}/`) ?? false;
-}
-
-function pidOf(runDir: string): number {
-  return Number(attempt(() => readFileSync(join(runDir, 'coteried.pid'), 'utf8')));
-}
-
-/** The pid file alone does not tell: a killed daemon leaves it behind, and a starting one has not written it yet. */
-export function isRunning(runDir: string): boolean {
-  const pid = pidOf(runDir);
-  return pid > 0 && isAlive(pid);
 }

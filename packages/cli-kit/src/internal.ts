@@ -6,4 +6,4 @@ export { outputWritten } from './output.js';
 export { claim, projectAt, runningCluster, workFolder, type RunningCluster } from './running-cluster.js';
 export { machineService, type Service, type ServiceHost } from './service.js';
 export { withCause } from './unreachable.js';
-export { isRunning } from './daemon.js';
+export { isRunning } from './local-nodes.js';

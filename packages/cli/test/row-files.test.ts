@@ -1,17 +1,21 @@
 import assert from 'node:assert/strict';
 import { gzipSync } from 'node:zlib';
 import { LineError } from '../dist/data/json-values.js';
-import { rowBatches, type NumberedRow } from '../dist/data/row-batches.js';
+import { rowBatches, type NumberedRow, type RowOptions } from '../dist/data/row-batches.js';
 import { SeenValues } from '../dist/data/seen-values.js';
 import { toRowJson } from '../dist/data/row-json.js';
 
-async function read(file: string | Buffer, chunkBytes = 65_536): Promise<NumberedRow[]> {
+async function read(
+  file: string | Buffer,
+  chunkBytes = 65_536,
+  options: RowOptions = {},
+): Promise<NumberedRow[]> {
   const bytes = Buffer.from(file);
   async function* chunks(): AsyncGenerator<Buffer, void> {
     for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
   }
   const rows: NumberedRow[] = [];
-  for await (const batch of rowBatches(chunks())) rows.push(...batch);
+  for await (const batch of rowBatches(chunks(), options)) rows.push(...batch);
   return rows;
 }
 
@@ -72,6 +76,67 @@ describe('a file of rows', () => {
       );
   });
 
+  it('may have any number that a double keeps', async () => {
+    for (const number of [
+      '0.10000000000000001',
+      '19.990000000000000000',
+      '1e300',
+      '5e-324',
+      '9007199254740991.00',
+      '-0.0',
+    ])
+      assert.equal((await read(`{"key":1,"row":${number}}`))[0]!.row, Number(number));
+  });
+
+  it('may have flat documents, with their key in one field or in several', async () => {
+    const flat = (keyFields: string[]) =>
+      read('{"_id":"a1","n":1}\n{"_id":"b2","n":null}', 99, { keyFields });
+    assert.deepEqual(
+      (await flat(['_id'])).map(({ key, row }) => [key, row]),
+      [
+        ['a1', { _id: 'a1', n: 1 }],
+        ['b2', { _id: 'b2', n: null }],
+      ],
+    );
+    await assert.rejects(flat(['_id', 'n']), { line: 2, message: /no key in the field "n"/ });
+    await assert.rejects(flat(['id']), { line: 1, message: /Its fields: _id, n/ });
+    assert.deepEqual((await read('{"a":1,"b":"x"}', 99, { keyFields: ['b', 'a'] }))[0]!.key, ['x', 1]);
+  });
+
+  it('may have Extended JSON, unless a value would change', async () => {
+    const valueOf = async (json: string): Promise<unknown> => {
+      const [{ key, row }] = (await read(`{"_id":{"$oid":"64b7"},"v":[${json}]}`, 99, {
+        keyFields: ['_id'],
+      })) as [NumberedRow];
+      assert.equal(key, '64b7');
+      return (row as { v: unknown[] }).v[0];
+    };
+    for (const [json, value] of Object.entries({
+      '{"$date":"2026-03-01T08:00:00Z"}': new Date('2026-03-01T08:00Z'),
+      '{"$date":{"$numberLong":"-5"}}': new Date(-5),
+      '{"$numberLong":"42"}': 42,
+      '{"$numberDouble":"-Infinity"}': -Infinity,
+      '{"$numberDecimal":"19.90"}': 19.9,
+      '{"$binary":{"base64":"YQ==","subType":"00"}}': Buffer.from('a'),
+      '{"$ref":"users"}': { $ref: 'users' },
+    }))
+      assert.deepEqual(await valueOf(json), value);
+    await assert.rejects(valueOf('{"$numberLong":"9007199254740993"}'), /would be rounded/);
+    await assert.rejects(valueOf('{"$timestamp":{"t":1,"i":1}}'), /\$timestamp in Extended JSON/);
+  });
+
+  it('gets a warning if all its escapes are doubled', async () => {
+    const warned = async (...notes: string[]): Promise<number[]> => {
+      const lines: number[] = [];
+      const file = notes.map((note, key) => `{"key":${key},"row":"${note}"}`).join('\n');
+      await read(file, 99, { warn: (line) => lines.push(line) });
+      return lines;
+    };
+    assert.deepEqual(await warned('plain', 'two\\\\nlines'), [2]);
+    assert.deepEqual(await warned('C:\\\\new', 'C:\\\\Users'), []);
+    assert.deepEqual(await warned('C:\\\\new', 'two\\nlines'), []);
+  });
+
   it('may be empty', async () => {
     for (const file of ['', '\ufeff\n', '[]']) assert.deepEqual(await read(file), []);
   });
@@ -82,7 +147,7 @@ describe('a file of rows', () => {
       [third('{"key":1,"row":{}'), 3, /a brace or a comma is missing/],
       [third('{"key":"1,"row":1}'), 3, /closing quote/],
       [third('{key:1}'), 3, /no JSON/],
-      [third('{"id":1,"name":"Ada"}'), 3, /has the field "id"/],
+      [third('{"id":1,"name":"Ada"}'), 3, /has the field "id".*--key FIELD/],
       [third('{"key":1}'), 3, /lacks a field/],
       [third('{"key":1,"row":1,"shape":"1"}'), 3, /"shape"/],
       [third('{"key":12345678901234567890,"row":1}'), 3, /would be rounded/],
@@ -92,7 +157,22 @@ describe('a file of rows', () => {
         (v) => [third(`{"key":1,"row":{"$":"Date","v":"${v}"}}`), 3, /no typed value/] as const,
       ),
       [third(ONE), 3, /is also on line 1/],
-      ['key,row\n1,2', 1, /"k" in place of an object/],
+      ['key,row\n1,2', 1, /it is CSV.*--key/],
+      ['\ufeff"key";"row"\r\n1;2', 1, /it is CSV/],
+      [' row_to_json \n-------------\n {"a":1}', 1, /psql -At/],
+      ['rows', 1, /"r" in place of an object/],
+      [Buffer.from('PK\x03\x04\x14\0\0\0', 'latin1'), 1, /zip archive/],
+      ...[
+        '9007199254740993.00',
+        '9.007199254740993e15',
+        '0.1234567890123456789',
+        '123456789012.123456789',
+        '1e-400',
+      ].map((number) => [third(`{"key":1,"row":${number}}`), 3, /would be rounded/] as const),
+      [third('{"key":1,"row":{"a":1,"b":":","a":2}}'), 3, /two fields of one name/],
+      ...['a \\\\"word\\\\"', '5\\\\" long', 'a \\\\"{\\\\"'].map(
+        (note) => [third(`{"key":1,"row":"${note}"}`).replaceAll('\r', ''), 3, /\\copy.*psql -At/] as const,
+      ),
       [`[\n${ONE},\n${TWO}`, 3, /before its array does/],
       [`${ONE}\n${TWO.slice(0, -1)}`, 2, /before this object does/],
       [Buffer.from(`${TWO}\n{"key":"é","row":1}`, 'latin1'), 2, /not UTF-8/],

@@ -6,7 +6,7 @@ import { agreed, deployed, logged, restart, started } from './defined-engines.js
 const MIB = 1024 * 1024;
 const LARGE = { heapBytes: 4096 * MIB, processBytes: 16_384 * MIB };
 /** Its engines may grow to 1 MiB, and it can hold 2.5 MiB. */
-const SMALL = { ...LARGE, heapBytes: 68 * MIB };
+const SMALL = { ...LARGE, heapBytes: 42 * MIB };
 
 function storeOf(options: { name?: string; maxBytes?: number; onFailure?: 'continue' | 'stop' } = {}) {
   return defineEngine({
@@ -130,7 +130,7 @@ describe('the bookkeeping of an engine', () => {
   });
 
   it('refuses long answers when those of idle callers have used up their room', async () => {
-    const c = await started([rows], { memory: () => ({ ...LARGE, heapBytes: 128 * MIB }) });
+    const c = await started([rows], { memory: () => ({ ...LARGE, heapBytes: 72 * MIB }) });
     await c.use(rows).put(1, 5000);
     assert.equal(await untilRefused('MEMORY', () => c.use(rows).answer(900_000)), 10);
     await c.use(rows).put(2, 10);

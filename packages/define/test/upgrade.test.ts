@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { defineEngine, type EngineDefinition } from '@coterie/sdk/define';
-import { agreed, restart, started } from './defined-engines.js';
+import { defineEngine, table, type EngineDefinition } from '@coterie/sdk/define';
+import { agreed, deployed, restart, started } from './defined-engines.js';
 
 const v1 = defineEngine({
   name: 'tally',
@@ -71,6 +71,11 @@ describe('an upgrade of a defined engine', () => {
     await c.settled();
     await c.run(1000);
     assert.ok(c.node(3).log.some((line) => line.includes("state has version 2, and this node's code has 1")));
+    assert.match(
+      String(c.node(3).executive.database.get('runtime.services.tally.held')?.value),
+      /^its state has version 2/,
+    );
+    assert.doesNotMatch(c.node(3).log.join('\n'), /threw/);
     await assert.rejects(c.use(v1, 3, { timeout: 1000 }).sum(), { code: 'COTERIE_E_CALL_TIMEOUT' });
     assert.equal(await c.use(v2, 2).add(4), 7);
     code.set(3, v2);
@@ -146,5 +151,22 @@ describe('an upgrade of a defined engine', () => {
       c.start();
       assert.equal(await c.use(v1).sum(), 5);
     });
+  });
+});
+
+describe('migrate amid a rollout', () => {
+  const rowsOf = (...migrations: { up: (row: number) => number; down: (row: number) => number }[]) =>
+    defineEngine({
+      name: 'rows',
+      tables: { rows: table<number>({ migrations }) },
+      commands: { put: ({ rows }) => void rows.set('a', 1) },
+    });
+
+  it('is refused on a node with the old code too', async () => {
+    const [earlier, later] = [rowsOf(), rowsOf({ up: (row) => 100 * row, down: (row) => row / 100 })];
+    const { c, install } = await deployed(earlier);
+    await c.use(earlier).put();
+    await install(later, [2]);
+    for (const node of c.ids) await assert.rejects(c.use(later, node).migrate(), /these do not: 1, 3$/);
   });
 });

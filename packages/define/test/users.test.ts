@@ -27,7 +27,7 @@ describe('the end users of an engine', () => {
   it('each have a share of the room for keys, which returns when their keys expire', async () => {
     const c = await started([desk], {
       nodes: 1,
-      memory: () => ({ heapBytes: 68 * MIB, processBytes: 16_384 * MIB }),
+      memory: () => ({ heapBytes: 42 * MIB, processBytes: 16_384 * MIB }),
     });
     const call = (id: string, key: number): Promise<string> =>
       c

@@ -1,5 +1,7 @@
+import { dirname } from 'node:path';
 import { hkdfSync } from 'node:crypto';
 import { isChoice, type PluginChoices } from '@coterie/core/project';
+import { attempt } from '@coterie/sdk';
 import { LARGEST_SIZE } from './discovery/roster.js';
 import { localEnginesOf, type LocalEngine } from './local-engines.js';
 import { nodelistOf, ownNodes, type Host, type ListedNode } from './nodelist.js';
@@ -31,6 +33,8 @@ const TIMEOUT_KEYS = [
 export interface MemberConfiguration {
   readonly cluster: string;
   readonly port: number;
+  /** The working directory of the program, and the folder of its main module. */
+  readonly programFolders: readonly string[];
   readonly nodes: readonly ListedNode[];
   /** The entry of this replica, if `nodes` lacks it. */
   readonly nonVoter: ListedNode | undefined;
@@ -90,6 +94,7 @@ export function configurationOf(
   return {
     ...{ cluster, port, nodes, discover, key, from, history, runDir },
     secondaryKey: secondaryKeyOf(options),
+    programFolders: programFolders(),
     nonVoter: listed && nonVoterOf(listed, nodes, host),
     engines: engines.filter((engine) => typeof engine === 'string'),
     localEngines: localEnginesOf(options),
@@ -157,4 +162,10 @@ function keyOf(key: JoinOptions['key'], cluster: string, what: string): Uint8Arr
   if (key.length < MIN_SECRET_LENGTH)
     throw refused(`${what} has ${key.length} characters: it needs ${MIN_SECRET_LENGTH} or more`);
   return new Uint8Array(hkdfSync('sha512', key, cluster, 'coterie member', KEY_BYTES));
+}
+
+/** The working directory may have been deleted. */
+function programFolders(): string[] {
+  const [, main] = process.argv;
+  return [attempt(() => process.cwd()), main && dirname(main)].flatMap((folder) => folder || []);
 }

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { lstatSync, readlinkSync } from 'node:fs';
+import { lstatSync, readlinkSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { membersRunDir } from '@coterie/sdk/client';
@@ -36,7 +36,9 @@ export async function openRunFolder(
         : resolve(folderOf(options, runDir, node));
     if (Buffer.byteLength(folder) > MAX_PATH_BYTES)
       throw new Error(`${folder} is over ${MAX_PATH_BYTES} bytes long`);
-    return { folder, election: await electPrimary(folder) };
+    const election = await electPrimary(folder);
+    if (election.role === 'primary') attempt(() => writeOrigin(folder, options));
+    return { folder, election };
   } catch (error) {
     const { message } = error as Error;
     if (runDir !== undefined) throw refused(`runDir cannot be used: ${message}`);
@@ -44,6 +46,16 @@ export async function openRunFolder(
     log('info', `other processes cannot reach this member, unless "runDir" names a folder: ${message}`);
     return {};
   }
+}
+
+/** Lets the command `coterie` tell the members of different clusters and projects apart. */
+function writeOrigin(
+  folder: string,
+  { cluster, port, nodes, discover, programFolders }: MemberConfiguration,
+): void {
+  const places = nodes.map((node) => `${node.ring0_addr} ${node['ring0_port'] ?? port}`).sort();
+  const clusterId = digestOf([cluster, discover === undefined ? places : [discover.name, port]]);
+  writeFileSync(join(folder, 'origin.json'), JSON.stringify({ cluster, clusterId, folders: programFolders }));
 }
 
 /** Members that share their options need folders of their own. */
@@ -69,5 +81,9 @@ function nameOf({ cluster, port, nodes }: MemberConfiguration, node: string | un
   // Containers may share their files, but not their ports.
   const network = attempt(() => readlinkSync('/proc/self/ns/net')) ?? '';
   const identity = [cluster, node, own?.ring0_addr, `${own?.['ring0_port'] ?? port}`, hostname(), network];
-  return createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 12);
+  return digestOf(identity);
+}
+
+function digestOf(value: unknown): string {
+  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 12);
 }

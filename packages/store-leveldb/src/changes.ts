@@ -10,7 +10,7 @@ type Value = Uint8Array | (() => Uint8Array) | undefined;
 /** The changes of one commit. */
 export class Changes {
   private readonly all: (readonly [key: string, value: Value])[] = [];
-  private bytes = 0;
+  bytes = 0;
 
   constructor(private readonly tally: Tally) {}
 
@@ -22,6 +22,10 @@ export class Changes {
   add(key: string, value: Value, bytes: number): void {
     this.all.push([key, value]);
     this.bytes += 2 * key.length + bytes;
+  }
+
+  keys(): Set<string> {
+    return new Set(this.all.map(([key]) => key));
   }
 
   /** The tally has each change from its slice on. */

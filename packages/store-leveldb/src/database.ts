@@ -67,12 +67,10 @@ export class Database {
 
   /** @throws CoterieError COTERIE_E_STATE_TOO_LARGE as soon as they have more than `maxBytes` */
   async records(tally: Tally, maxBytes: number): Promise<StoreRecord[]> {
-    const iterator = this.level.iterator({ highWaterMarkBytes: SLICE_BYTES });
     const records: StoreRecord[] = [];
     const slabs = new Slabs();
-    for (let some; (some = await iterator.nextv(SLICE_RECORDS)).length > 0;) {
-      for (const [bytes, value] of some) {
-        if (SEAL_KEY.equals(bytes)) continue;
+    for await (const slice of this.slices()) {
+      for (const [bytes, value] of slice) {
         if (bytes.length % 2 !== 0) throw new Corruption('a key is invalid');
         const key = keyText(bytes);
         tally.count(key, bytes, value);
@@ -84,8 +82,15 @@ export class Database {
           `${this.level.location} does not fit into this node, which has the memory to load ${maxBytes} bytes: its files stay as they are, so start it with more`,
         );
     }
-    await iterator.close();
     return records;
+  }
+
+  /** All records but the seal. */
+  async *slices(): AsyncGenerator<[key: Uint8Array, value: Uint8Array][], void> {
+    const iterator = this.level.iterator({ highWaterMarkBytes: SLICE_BYTES });
+    for (let slice; (slice = await iterator.nextv(SLICE_RECORDS)).length > 0;)
+      yield slice.filter(([key]) => !SEAL_KEY.equals(key));
+    await iterator.close();
   }
 
   /**

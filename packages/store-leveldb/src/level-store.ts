@@ -1,6 +1,5 @@
 import { statSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
-import { totalmem } from 'node:os';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -12,24 +11,28 @@ import {
   type StoreContents,
   type StoreRecord,
 } from '@coterie/sdk';
+import { systemMemory } from '@coterie/sdk/host';
 import { Backoff } from './backoff.js';
 import { pagesOf, writeBackup } from './backup-file.js';
 import { backupParts } from './backup-format.js';
 import { Changes } from './changes.js';
 import { CommitMark } from './commit-mark.js';
 import { Database, LOST } from './database.js';
-import { createWith } from './first-commit.js';
 import { STAGING, makeFolders, namesIn, syncFolder } from './folders.js';
 import { FORMAT, type Seal } from './format.js';
 import { commitInWorker } from './large-commit.js';
 import { Corruption, isCorruption, isLocked, reason } from './level-errors.js';
-import { DATA, checkReadable, checkUsable } from './level-files.js';
+import { DATA, checkReadable, checkUsable, freeBytes } from './level-files.js';
 import { runProbe } from './run-probe.js';
+import { createWith, discardLeftovers, replaceWith, undoInterruptedReplacement } from './staged-commit.js';
 import { Tally } from './tally.js';
 
 /** How long to wait for a process that still has the store, such as the one that this one replaces. */
 const LOCK_WAIT_MS = 30_000;
 const REOPEN_BYTES = 32 * 1024 * 1024;
+/** A commit above this size, and above this share of the store, is worth copying the rest of the store. */
+const STAGED_BYTES = 24 * 1024 * 1024;
+const STAGED_SHARE = 1 / 4;
 
 export interface LevelStoreOptions {
   readonly folder: string;
@@ -140,6 +143,7 @@ export class LevelStore implements DurableStore {
 
   private async findAndRead(): Promise<StoreContents> {
     const { folder, backoff = new Backoff() } = this.options;
+    undoInterruptedReplacement(this.path);
     const names = await namesIn(folder);
     if (names.some((name) => STAGING.test(name)))
       throw new Error('a restore has not finished: stop the node, empty its folder and restore again');
@@ -185,6 +189,7 @@ export class LevelStore implements DurableStore {
     const records = await database.records(this.tally, this.options.maxBytes ?? loadableBytes());
     if (sum !== this.tally.sum) throw new Corruption('its checksum is wrong');
     if (commit < this.attempted) throw new Corruption(`it ends at commit ${commit} of ${this.attempted}`);
+    await discardLeftovers(this.path);
     this.attempted = this.committed = commit;
     this.state = 'committed';
     // The tables that were read stay mapped, and count as resident memory, until the database closes.
@@ -254,9 +259,16 @@ export class LevelStore implements DurableStore {
   /** Returns the database, opened again: only one thread can have it at a time. */
   private async writeLarge(database: Database, changes: Changes, whole: boolean): Promise<Database> {
     if (!database.intact()) throw new Corruption(LOST);
-    const { commit: base } = await database.seal();
-    await this.release();
-    await commitInWorker({ path: this.path, base, whole }, changes, this.seal);
+    const { path, tally } = this;
+    const isMost = changes.bytes > Math.max(STAGED_BYTES, STAGED_SHARE * tally.bytes);
+    if (isMost && (await freeBytes(path)) > changes.bytes + tally.bytes) {
+      await replaceWith(path, database, changes, this.seal, whole);
+      await this.release();
+    } else {
+      const { commit: base } = await database.seal();
+      await this.release();
+      await commitInWorker({ path, base, whole }, changes, this.seal);
+    }
     this.committed = this.attempted;
     return this.reopen();
   }
@@ -311,7 +323,7 @@ export class LevelStore implements DurableStore {
 
 /** The records and the state that is made of them are in memory together, and the node needs some for itself. */
 function loadableBytes(): number {
-  return Math.floor(Math.min(process.constrainedMemory() || Infinity, totalmem()) / 2.5);
+  return Math.floor(systemMemory().processBytes / 2.5);
 }
 
 function writeError(path: string, cause: unknown): CoterieError {

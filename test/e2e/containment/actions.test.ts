@@ -13,6 +13,7 @@ import {
 } from '@coterie/test-support/members/deployment';
 
 const SOURCE = `
+import { execFileSync } from 'node:child_process';
 import { appendFileSync, existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Counters, Database, Logger } from '@coterie/sdk';
@@ -30,7 +31,8 @@ export const plugin = defineEngine({
   durable: true,
   tables: { rows: table() },
   inject: { log: Logger, counters: Counters, database: Database },
-  actionOptions: { harm: { timeout: 3000 } },
+  actionOptions: { harm: { timeout: 3000 }, run: { timeout: 1000 } },
+  maxAttempts: { run: 1 },
   actions: {
     async fetchBoth({ call }, url) {
       const a = fetch(url), b = fetch(url);
@@ -42,6 +44,9 @@ export const plugin = defineEngine({
       appendFileSync(file + '.started', process.pid + '\\n');
       while (!existsSync(file));
       await call('put', 'computed', true);
+    },
+    async run(_, file) {
+      execFileSync('sh', ['-c', 'echo $$ > "$0"; exec sleep 600', file + '.started']);
     },
     async wait({ call, attempt }, file) {
       appendFileSync(file + '.started', process.pid + '\\n');
@@ -186,6 +191,14 @@ for (const host of HOSTS)
           await until(() => (statOf(pid)?.[0] ?? 'Z') === 'Z', 'the end of the process', PATIENCE_MS);
           writeFileSync(file, '');
           assert.equal(await rowOf(deployment, 'computed', (node % NODES.length) + 1), true);
+        }));
+
+    for (const cause of ['its timeout', 'the death of its node'])
+      it(`take their programs with them when ${cause} kills them`, () =>
+        run(async (deployment) => {
+          const [, pid] = await begin(deployment, 'run');
+          if (cause !== 'its timeout') await deployment.kill(...NODES);
+          await until(() => (statOf(pid)?.[0] ?? 'Z') === 'Z', 'the end of the program', PATIENCE_MS);
         }));
 
     it('run in their node, with a warning, if no other process can import them', () => {

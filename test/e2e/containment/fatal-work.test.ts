@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { remote } from '@coterie/http/client';
 import { describeWith, program, until } from '@coterie/test-support';
@@ -14,18 +14,29 @@ const DEBUGGED = { flags: ['--inspect=127.0.0.1:0'], join: { settings: { totem: 
 
 const SOURCE = `
 import { execFileSync } from 'node:child_process';
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, existsSync } from 'node:fs';
 import { defineEngine, table } from '@coterie/sdk/define';
 const allocate = (_, size) => new Array(size).fill(0).length;
 export const plugin = defineEngine({
   name: '${NAME}',
   durable: true,
   tables: { rows: table() },
-  internal: { allocateLater: ({ rows }, size) => void rows.set('done', allocate(undefined, size)) },
+  internal: {
+    allocateLater: ({ rows }, size) => void rows.set('done', allocate(undefined, size)),
+    /** Its first trial waits for a signal. */
+    healthy({ rows }, file) {
+      if (process.argv[1].endsWith('trial-main.js') && !existsSync(file)) {
+        appendFileSync(file, String(process.pid));
+        execFileSync('sleep', ['2']);
+      }
+      rows.set('done', true);
+    },
+  },
   actions: { delegate: ({ call }, size) => call('allocateLater', size) },
   commands: {
     allocate,
     after: ({ after }, name, size) => after(100, name, size),
+    later: ({ after }, file) => after(1500, 'healthy', file),
     put: ({ rows }, key) => void rows.set(key, true),
     block(_, file, seconds) {
       appendFileSync(file, '.');
@@ -112,6 +123,23 @@ for (const host of HOSTS)
           const done = async (): Promise<boolean> =>
             (await deployment.client(node!).call('get', 'done')) === 7;
           await until(done, 'the same work with a small size', PATIENCE_MS);
+        }));
+
+    for (const signal of ['SIGTERM', 'SIGKILL'] as const)
+      it(`does not blame a timer for a ${signal} that its trial gets`, () =>
+        run(async (deployment) => {
+          const file = join(deployment.folder, 'trial');
+          await deployment.client(1).call('later', file);
+          const dueAt = performance.now() + 1500;
+          // A node tries the timers that are due when it starts.
+          await deployment.kill(...NODES);
+          await until(() => performance.now() > dueAt);
+          for (const node of NODES) deployment.start(node);
+          await until(() => existsSync(file) && readFileSync(file, 'utf8') !== '', 'the trial', PATIENCE_MS);
+          process.kill(Number(readFileSync(file, 'utf8')), signal);
+          const client = deployment.client(1);
+          await until(async () => (await client.call('get', 'done')) === true, 'the timer', PATIENCE_MS);
+          await deployment.status(1, /All is well\./);
         }));
 
     it('runs a command that blocks for 0.3 s at most three times', () =>

@@ -153,6 +153,15 @@ describe('the queries of members with real threads', function () {
     for await (const { sum, transfers } of watch) if ((assert.equal(sum, 0), transfers === last)) break;
   });
 
+  it('see each write that another member has answered', async () => {
+    const readers = [own(2), inline(2), inline(3), socket(3)];
+    for (let round = 0; round < 400; round++) {
+      const written = await transfer(own(1));
+      for (const seen of await Promise.all(readers.map((reader) => reader.transfers())))
+        assert.equal(seen, written);
+    }
+  });
+
   it('keep their version while they are blocked for a minute, and hold up no writer', async () => {
     const writers = [socket(1), socket(2), socket(3)];
     const blocked = Promise.all([own(1).blocked(BLOCKED_MS), socket(2).blocked(BLOCKED_MS)]);

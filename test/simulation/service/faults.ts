@@ -45,6 +45,10 @@ export class Faults {
       return ended;
     },
     hangDisk: (node: NodeId) => (this.site.cluster.disk(node).hang(), false),
+    hangDisksOfMinority: (node: NodeId) => {
+      for (const each of this.minorityWithout(node)) this.site.cluster.disk(each).hang();
+      return false;
+    },
     wrongClock: () => {
       const errorMs = this.site.random.pick([30 * DAY_MS, 30 * DAY_MS, -30 * DAY_MS, 60_000, -60_000, 0]);
       this.site.setClockError(this.outlier, errorMs);
@@ -65,13 +69,17 @@ export class Faults {
     this.outlier = site.random.pick(site.cluster.ids);
   }
 
-  /** A node on which writes must succeed although the faults last. Undefined: no majority is up, connected and able to write. */
+  /** A node on which writes must succeed although the faults last. Undefined: no majority of the voters is up, connected and able to write. */
   get serving(): NodeId | undefined {
-    const { cluster } = this.site;
+    const { cluster, voters } = this.site;
     const sound = cluster.nodes.filter(
-      (node) => !this.leaving.has(node) && !this.cutOff.includes(node.id) && !cluster.disk(node.id).isHung,
+      (node) =>
+        voters.includes(node.id) &&
+        !this.leaving.has(node) &&
+        !this.cutOff.includes(node.id) &&
+        !cluster.disk(node.id).isHung,
     );
-    return this.isNetworkBad || 2 * sound.length <= cluster.ids.length ? undefined : sound[0]!.id;
+    return this.isNetworkBad || 2 * sound.length <= voters.length ? undefined : sound[0]!.id;
   }
 
   /** Ends the faults, except that of the clock, and starts the nodes in any order. */
@@ -109,11 +117,15 @@ export class Faults {
     return true;
   }
 
+  /** Returns a minority of the voters, and any number of non-voters. */
   private minorityWithout(node: NodeId): NodeId[] {
-    const { cluster, random } = this.site;
-    const others = cluster.ids.filter((other) => other !== node);
+    const { cluster, random, voters } = this.site;
+    const others = voters.filter((other) => other !== node);
     const first = random.below(others.length);
-    return others.slice(first, first + 1 + random.below(cluster.ids.length >> 1));
+    const nonVoters = cluster.ids.filter(
+      (other) => other !== node && !voters.includes(other) && random.chance(0.7),
+    );
+    return [...others.slice(first, first + 1 + random.below(voters.length >> 1)), ...nonVoters];
   }
 
   /** State in memory needs a node that has it and stays up. */

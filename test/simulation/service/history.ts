@@ -22,7 +22,7 @@ export interface Call {
 
 export interface Read {
   readonly view: View;
-  /** It must see so many entries: those that its client has seen, or if it is linearizable, any client. */
+  /** It must see so many entries: those that its client has seen, or a client on its ring, or if it is linearizable, any client. */
   readonly floor: number;
   readonly answer: Answer;
 }

@@ -18,6 +18,7 @@ export class SimulatedSite {
   readonly cluster: SimulatedCluster;
   readonly events: ProtocolEvents;
   readonly durable: boolean;
+  readonly voters: readonly NodeId[];
   /** What was done and seen. Each line begins with its time in milliseconds. */
   readonly story: string[] = [];
   readonly lives: SimulatedNode[] = [];
@@ -32,13 +33,26 @@ export class SimulatedSite {
   constructor(seed: number) {
     const random = (this.random = new Prng(seed));
     this.durable = random.chance(0.85);
-    const nodes = random.pick([3, 3, 3, 5]);
+    const [voters, nonVoters] = random.pick([
+      [3, 0],
+      [3, 0],
+      [3, 2],
+      [3, 2],
+      [5, 0],
+    ] as const);
+    const nodes = voters + nonVoters;
+    // The lowest id has a special role in Totem.
+    const first = random.pick([1, 1 + nonVoters]);
+    this.voters = Array.from({ length: voters }, (_, at) => first + at);
+    const others = Array.from({ length: nodes }, (_, at) => at + 1).filter(
+      (node) => !this.voters.includes(node),
+    );
     this.cluster = cluster({
       nodes,
       seed,
       plugins: (node) => [this.codeOf(node)],
       config: CONFIG,
-      staleReads: true,
+      nodelist: Object.fromEntries(others.map((node) => [node, { quorum_votes: 0 }])),
     });
     this.events = new ProtocolEvents(this.cluster);
     const observer = {
@@ -49,7 +63,9 @@ export class SimulatedSite {
     const latency = random.pick([0, 2, 40, 40]);
     const keepsUnsynced = random.pick([undefined, false]);
     for (const node of this.cluster.ids) Object.assign(this.cluster.disk(node), { latency, keepsUnsynced });
-    this.tell(`${nodes} nodes, ${this.durable ? `durable, syncs of ${latency} ms` : 'in memory'}`);
+    this.tell(
+      `${nodes} nodes, voters ${this.voters.join(' ')}, ${this.durable ? `durable, syncs of ${latency} ms` : 'in memory'}`,
+    );
   }
 
   get wall(): number {

@@ -11,7 +11,14 @@ const ENDS: readonly FaultKind[] = [
   'kill',
   'stop',
 ];
-const OTHERS: readonly FaultKind[] = ['hangDisk', 'wrongClock', 'losePackets', 'disconnect', 'heal'];
+const OTHERS: readonly FaultKind[] = [
+  'hangDisk',
+  'hangDisksOfMinority',
+  'wrongClock',
+  'losePackets',
+  'disconnect',
+  'heal',
+];
 
 /**
  * Chooses which fault strikes at which event. A seed has only a few of each, so that their combinations come often (Groce and

@@ -4,7 +4,7 @@ import type { ActionContext, EngineClient } from '@coterie/sdk/define';
 import type { Depot } from './depot.js';
 import { FILL, KEYS, drawChange, drawFill, drawView } from './draw.js';
 import type { Call, History } from './history.js';
-import type { Answer, Change, Operation } from './operations.js';
+import type { Answer, Change, Operation, View } from './operations.js';
 import type { SimulatedSite } from './simulated-site.js';
 
 const PATIENT_MS = 300_000;
@@ -127,6 +127,7 @@ export class Workload {
       this.site.events.happened('ack', program.node);
       // A client's next query sees this command.
       if (this.site.random.chance(0.1)) this.read(program);
+      if (this.site.random.chance(0.3)) this.readElsewhere(program, operation, answer.position);
     };
     this.track(program.client.withOptions(options).change(operation), answered, (error) => {
       call.failure = {
@@ -149,6 +150,19 @@ export class Workload {
       this.history.reads.push({ view, floor, answer });
       program.seen = Math.max(program.seen, answer.position);
     });
+  }
+
+  /** A plain query on any member of the ring sees a command that was just answered. */
+  private readElsewhere({ node }: Program, operation: Operation, floor: number): void {
+    const { cluster, random } = this.site;
+    const ring = cluster.alive(node)?.view;
+    if (ring === undefined || this.closed) return;
+    const other = this.programs[random.pick(ring.members) - 1]!;
+    if (cluster.alive(other.node)?.view?.ring.sequence !== ring.ring.sequence) return;
+    const view: View = 'key' in operation ? { kind: 'row', key: operation.key } : drawView(random);
+    const connection = cluster.use(this.site.code[2], other.node, { timeout: PATIENT_MS });
+    const read = connection.read(view).finally(() => connection.close());
+    this.track(read, (answer) => void this.history.reads.push({ view, floor, answer }));
   }
 
   private track<T>(

@@ -41,6 +41,8 @@ export interface StartOptions {
   readonly source?: string;
   /** For Node.js, such as `--max-old-space-size=256`. */
   readonly flags?: readonly string[];
+  /** Returns what goes before the command of a node. */
+  readonly prefix?: (node: number) => readonly string[];
   /** False: a daemon's project does not list the engine. */
   readonly withEngine?: boolean;
   /** Further options of `join`. */
@@ -57,6 +59,7 @@ export class Deployment {
   engine!: EngineDefinition;
   readonly folder = temporaryFolder('coterie-containment-');
   private readonly children = new Map<number, ChildProcess>();
+  private readonly projects = new Map<number, string>();
   private readonly clients: EngineClient[] = [];
   private installations = 0;
 
@@ -112,6 +115,11 @@ export class Deployment {
     return this.children.get(node)!;
   }
 
+  /** The installed package with the engine of a node. */
+  engineFolder(node: number): string {
+    return join(this.projects.get(node)!, 'node_modules', NAME);
+  }
+
   runDir(node: number): string {
     return join(this.folder, `run${node}`);
   }
@@ -133,6 +141,7 @@ export class Deployment {
     {
       source = this.source,
       flags = [],
+      prefix = () => [],
       withEngine = true,
       join: more,
       program = '',
@@ -140,6 +149,7 @@ export class Deployment {
     }: StartOptions = {},
   ): void {
     const cwd = this.install(source, CHECKOUT);
+    this.projects.set(node, cwd);
     if (ownSdk !== undefined) {
       const scope = join(cwd, 'node_modules', NAME, 'node_modules/@coterie');
       mkdirSync(scope, { recursive: true });
@@ -151,7 +161,7 @@ export class Deployment {
     const args =
       this.host === 'member' ? this.member(node, cwd, program, more) : this.daemon(node, cwd, state);
     const log = join(this.folder, `node${node}.log`);
-    this.children.set(node, launch([process.execPath, ...flags, ...args], { cwd, log }));
+    this.children.set(node, launch([...prefix(node), process.execPath, ...flags, ...args], { cwd, log }));
   }
 
   kill(...nodes: readonly number[]): Promise<void> {

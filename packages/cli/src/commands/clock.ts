@@ -18,6 +18,7 @@ export default class Clock extends DaemonCommand {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Clock);
+    this.readOnly = !flags.reset;
     await inspecting(args.engine, this.runDir(flags), async (inspector) => {
       const report = await inspector.clock();
       for (const line of [...clockLines(args.engine, report), '', ...resetLines(report)]) this.log(line);

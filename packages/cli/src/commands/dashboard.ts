@@ -28,6 +28,7 @@ export default class Dashboard extends DaemonCommand {
       helpValue: 'ADDRESS',
     }),
   };
+  protected override readOnly = true;
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Dashboard);

@@ -51,6 +51,7 @@ export default class Doctor extends DaemonCommand {
     }),
     project: projectFlag(),
   };
+  protected override readOnly = true;
 
   async run(): Promise<Result> {
     const { flags } = await this.parse(Doctor);

@@ -14,6 +14,7 @@ export default class Events extends DaemonCommand {
 quorum    the members or the quorum changed: quorate, ring, members, joined, left
 database  a key changed that is not a statistic: kind (add, modify, delete), key, old, new
 shutdown  the daemon is asked to shut down: how. This command does not veto it`;
+  protected override readOnly = true;
 
   async run(): Promise<void> {
     const { flags } = await this.parse(Events);

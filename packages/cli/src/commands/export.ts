@@ -25,6 +25,7 @@ export default class Export extends DaemonCommand {
       helpValue: 'FILE',
     }),
   };
+  protected override readOnly = true;
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(Export);

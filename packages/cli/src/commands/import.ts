@@ -2,17 +2,20 @@ import { Args, DaemonCommand, Flags, printable } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
 import type { LoadCounts } from '@coterie/sdk/define';
 import { STANDARD_STREAM, openInput } from '../data/files.js';
-import { LineError } from '../data/json-values.js';
+import { CopyError, LineError } from '../data/json-values.js';
+import { KindCheck, warning } from '../data/kind-check.js';
 import { Progress, rowsText } from '../data/progress.js';
+import type { NumberedRow } from '../data/row-batches.js';
 import { TableImport } from '../data/table-import.js';
 import { TABLE_ARGS, administering, inspecting } from '../engines/defined-engine.js';
 
 export default class Import extends DaemonCommand {
   static override summary = 'Add the rows of a file to a table, while the engine works';
   static override description =
-    'The file has objects {"key": KEY, "row": ROW}, as "coterie export" writes them: one after the other, or in one array. Rows with an earlier "shape" go through the migrations. They are written in many transactions, so after a fault or an interruption, run the same command again.';
+    'The file has objects {"key": KEY, "row": ROW}, as "coterie export" writes them: one after the other, or in one array. With --key, each object is a row, as other tools export them, and Extended JSON from mongoexport is converted. Rows with an earlier "shape" go through the migrations. They are written in many transactions, so after a fault or an interruption, run the same command again.';
   static override examples = [
     'shop orders orders.jsonl --dry-run',
+    'shop users users.jsonl --key _id',
     'shop orders --replace < orders.jsonl',
   ].map((words) => `<%= config.bin %> import ${words}`);
   static override enableJsonFlag = true;
@@ -21,6 +24,12 @@ export default class Import extends DaemonCommand {
     file: Args.string({ description: 'Default: the standard input', ignoreStdin: true }),
   };
   static override flags = {
+    key: Flags.string({
+      summary: 'Each object is a row, with its key in this field. Repeat it for a tuple',
+      helpValue: 'FIELD',
+      multiple: true,
+      multipleNonGreedy: true,
+    }),
     replace: Flags.boolean({ summary: 'Also overwrite rows that exist and differ', default: false }),
     'dry-run': Flags.boolean({
       summary: 'Check all rows and count them, and change nothing',
@@ -38,16 +47,25 @@ export default class Import extends DaemonCommand {
     const { counts, growthBytes } = await administering(engine, runDir, async (admin) => {
       // A wrong table or user is reported even for an empty file.
       await admin.tryLoad(table, []);
+      const kinds = await inspecting(engine, runDir, (inspector) => KindCheck.of(inspector, admin, table));
+      const warn = (line: number, message: string): void =>
+        warning(`${input.name}, line ${line}: ${message}`);
+      async function* checked(): AsyncGenerator<NumberedRow[], void> {
+        for await (const batch of rowBatches(input.chunks, { keyFields: flags.key, warn })) {
+          for (const row of batch) for (const message of kinds.warnings(row)) warn(row.line, message);
+          yield batch;
+        }
+      }
       const job = new TableImport(admin, table, options);
       using progress = new Progress();
       await job
-        .run(rowBatches(input.chunks), () => progress.show(job.rows, input.share()))
+        .run(checked(), () => progress.show(job.rows, input.share()))
         .catch((error: unknown) => {
           const written = options.dryRun ? 0 : job.counts.added + job.counts.replaced;
           const rest =
             written === 0
               ? ''
-              : `. ${rowsText(written)} written so far: mend the cause, and run the command again`;
+              : `. ${rowsText(written)} written so far: mend the cause, and run the command again${error instanceof CopyError ? ' with --replace' : ''}`;
           if (error instanceof LineError)
             throw new CoterieError(
               'COTERIE_E_IMPORT',

@@ -43,6 +43,7 @@ export default class Inspect extends DaemonCommand {
     limit: Flags.integer({ summary: 'Items on a page', default: 50, min: 1, max: 1000 }),
     after: Flags.string({ summary: 'Go on behind an earlier page', helpValue: 'CURSOR' }),
   };
+  protected override readOnly = true;
 
   async run(): Promise<unknown> {
     const { args, flags } = await this.parse(Inspect);

@@ -28,6 +28,7 @@ export default class Plugins extends DaemonCommand {
     installed: Flags.boolean({ summary: 'Show the plugins of the project, not those of a daemon' }),
     project: projectFlag({ dependsOn: ['installed'] }),
   };
+  protected override readOnly = true;
 
   async run(): Promise<Shown> {
     const { flags } = await this.parse(Plugins);

@@ -48,6 +48,7 @@ export default class Report extends DaemonCommand {
     }),
     'state-dir': stateDir,
   };
+  protected override readOnly = true;
 
   async run(): Promise<{ file: string; parts: string[] }> {
     const { args, flags } = await this.parse(Report);

@@ -1,7 +1,8 @@
 import { Args, DaemonCommand, Flags } from '@coterie/cli-kit';
+import { KindCheck, warning } from '../data/kind-check.js';
 import { toRowJson } from '../data/row-json.js';
 import { VALUES_HELP, noSuchRow, valueOfWord } from '../data/words.js';
-import { TABLE_ARGS, administering, usage } from '../engines/defined-engine.js';
+import { TABLE_ARGS, administering, inspecting, usage } from '../engines/defined-engine.js';
 
 export default class SetRow extends DaemonCommand {
   static override summary = 'Replace a row of a table, in a transaction';
@@ -20,10 +21,13 @@ export default class SetRow extends DaemonCommand {
     const { args, flags } = await this.parse(SetRow);
     const { engine, table } = args;
     const [key, row] = [await valueOfWord(args.key), await valueOfWord(args.row)];
-    await administering(engine, this.runDir(flags), async (admin) => {
+    const runDir = this.runDir(flags);
+    await administering(engine, runDir, async (admin) => {
       const before = await admin.get(table, key);
+      const kinds = await inspecting(engine, runDir, (inspector) => KindCheck.of(inspector, admin, table));
       if (!(await admin.set(table, key, row, { create: flags.create })))
         throw usage(`${noSuchRow(table, args.key, key)}: --create adds it`);
+      for (const message of kinds.warnings({ key, row })) warning(message);
       this.log(before === undefined ? 'Added.' : `Replaced. It was: ${toRowJson(before.row)}`);
     });
   }

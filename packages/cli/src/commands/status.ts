@@ -19,6 +19,7 @@ export default class Status extends DaemonCommand {
         'Show the state until Ctrl-C, with the latest membership changes; with --json a line at each change',
     }),
   };
+  protected override readOnly = true;
 
   async run(): Promise<Answer | undefined> {
     const { flags } = await this.parse(Status);

@@ -18,6 +18,7 @@ export default class TopCommand extends DaemonCommand {
     }),
     once: Flags.boolean({ summary: 'Show one interval and exit' }),
   };
+  protected override readOnly = true;
 
   async run(): Promise<void> {
     const { flags } = await this.parse(TopCommand);

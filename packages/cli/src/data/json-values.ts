@@ -1,15 +1,18 @@
 /* Splits a file into JSON values without holding it in memory: JSON Lines, values over several lines, or the items of one array. */
+import { COPY_ADVICE, adviceForBinary, adviceForText } from './file-kinds.js';
 
 /** Above any row, even with its types and its indentation. */
 const MAX_VALUE_CHARS = 16 * 1024 * 1024;
-/** Enough to tell the encoding. */
-const MARK_BYTES = 4;
+/** Enough to tell the encoding, and the kind of a file that is no JSON. */
+const HEAD_BYTES = 256;
 
 /** The text of a JSON object, which may yet be invalid. */
 export interface JsonText {
   /** Where it begins, from 1. */
   readonly line: number;
   readonly text: string;
+  /** The number of its fields at all levels. `JSON.parse` drops one whose name is repeated. */
+  readonly fields: number;
 }
 
 /** A fault of a file. */
@@ -20,6 +23,16 @@ export class LineError extends Error {
   ) {
     super(message);
   }
+}
+
+/** A fault that shows that earlier rows may have been changed too. */
+export class CopyError extends LineError {}
+
+/** @param text the part of an object that has been read */
+export function syntaxError(line: number, text: string, message: string): LineError {
+  return text.includes('\\\\"')
+    ? new CopyError(line, `${message}. ${COPY_ADVICE}`)
+    : new LineError(line, message);
 }
 
 /** Reads UTF-8, and UTF-16 as Windows writes it. @throws LineError */
@@ -45,15 +58,17 @@ export async function* jsonTexts(chunks: AsyncIterable<Buffer>): AsyncGenerator<
   let head = Buffer.alloc(0);
   for await (const chunk of chunks) {
     if (decoder !== undefined) yield* splitter.split(decode(chunk, true));
-    else if ((head = Buffer.concat([head, chunk])).length >= MARK_BYTES)
+    else if ((head = Buffer.concat([head, chunk])).length >= HEAD_BYTES)
       yield* splitter.split(decode(head, true));
   }
   yield* splitter.split(decode(decoder === undefined ? head : Buffer.alloc(0), false));
   splitter.end();
 }
 
-function encodingOf([first, second, third, fourth]: Buffer): string {
-  if (first === 0x1f && second === 0x8b) throw new LineError(1, 'it is compressed: pipe it through gunzip');
+function encodingOf(head: Buffer): string {
+  const [first, second, third, fourth] = head;
+  const advice = adviceForBinary(head);
+  if (advice !== undefined) throw new LineError(1, advice);
   if ((first === 0 && second === 0) || (third === 0 && fourth === 0))
     throw new LineError(1, 'it is neither UTF-8 nor UTF-16');
   if (first === 0xfe || first === 0) return 'utf-16be';
@@ -68,6 +83,7 @@ class Splitter {
   private isInString = false;
   private isEscaped = false;
   private firstLine = 0;
+  private fields = 0;
   /** The last character of the object that is no white space. */
   private last = '';
   private afterReturn = false;
@@ -78,16 +94,26 @@ class Splitter {
     let start = 0;
     for (let at = 0; at < chunk.length; at++) {
       const char = chunk[at]!;
+      if (this.isInString && char === '\n')
+        throw syntaxError(this.line, this.begun + chunk.slice(start, at), 'a string lacks its closing quote');
       if (this.isInString) this.inString(char);
       else if (char === ' ' || char === '\t') continue;
       else if (char === '\n' || char === '\r') {
         if (char === '\r' || !this.afterReturn) this.line++;
       } else if (this.depth === 0) {
+        const isForeign = this.expected === 'start' && !'{[\ufeff\x1a'.includes(char);
+        const advice = isForeign ? adviceForText(chunk.slice(at)) : undefined;
+        if (advice !== undefined) throw new LineError(this.line, advice);
         this.between(char);
         start = at;
+      } else if (char === '{' && !':,['.includes(this.last)) {
+        // Without this, one missing brace would swallow all further lines.
+        const text = this.begun + chunk.slice(start, at);
+        throw syntaxError(this.firstLine, text, 'it is no JSON: a brace or a comma is missing');
       } else if (this.closes(char)) {
-        yield { line: this.firstLine, text: this.begun + chunk.slice(start, at + 1) };
+        yield { line: this.firstLine, text: this.begun + chunk.slice(start, at + 1), fields: this.fields };
         this.begun = '';
+        this.fields = 0;
       }
       this.afterReturn = char === '\r';
     }
@@ -97,7 +123,8 @@ class Splitter {
   }
 
   end(): void {
-    if (this.depth > 0) throw new LineError(this.firstLine, 'the file ends before this object does');
+    if (this.depth > 0)
+      throw syntaxError(this.firstLine, this.begun, 'the file ends before this object does');
     if (this.isInArray) throw new LineError(this.line, 'the file ends before its array does');
   }
 
@@ -106,18 +133,15 @@ class Splitter {
   }
 
   private inString(char: string): void {
-    if (char === '\n') throw new LineError(this.line, 'a string lacks its closing quote');
     this.isInString = this.isEscaped || char !== '"';
     this.isEscaped = !this.isEscaped && char === '\\';
   }
 
   /** True: the character ends the object. */
   private closes(char: string): boolean {
-    // Without this, one missing brace would swallow all further lines.
-    if (char === '{' && !':,['.includes(this.last))
-      throw new LineError(this.firstLine, 'it is no JSON: a brace or a comma is missing');
     this.last = char;
     if (char === '"') this.isInString = true;
+    else if (char === ':') this.fields++;
     else if (char === '{') this.depth++;
     else if (char === '}') this.depth--;
     return this.depth === 0;
@@ -134,9 +158,7 @@ class Splitter {
     else if (char === ',' && expected === 'comma') this.expected = 'item';
     else if (char === ']' && this.isInArray) this.expected = 'nothing';
     else {
-      const wanted =
-        { comma: 'a comma', nothing: 'the end of the file' }[expected as string] ??
-        'an object with "key" and "row"';
+      const wanted = { comma: 'a comma', nothing: 'the end of the file' }[expected as string] ?? 'an object';
       throw new LineError(this.line, `it has ${JSON.stringify(char)} in place of ${wanted}`);
     }
   }

@@ -1,25 +1,45 @@
 import { parsePlainJson, type TableRow } from '@coterie/sdk/define';
 import { withTypes } from '@coterie/sdk/portable';
-import { LineError, jsonTexts } from './json-values.js';
+import { fromExtendedJson } from './extended-json.js';
+import { COPY_ADVICE } from './file-kinds.js';
+import { CopyError, LineError, jsonTexts, syntaxError, type JsonText } from './json-values.js';
 import { SeenValues } from './seen-values.js';
 import { toRowJson } from './row-json.js';
 
 /** A transaction of this size holds the ring for some milliseconds. */
 const BATCH_ROWS = 500;
 const BATCH_CHARS = 48 * 1024;
+const DOUBLED_ESCAPE = /\\\\(?:[bfnrt/]|u[\da-f]{4}|\\\\)/g;
 
 export interface NumberedRow extends TableRow {
   readonly line: number;
 }
 
+export interface RowOptions {
+  /** If set, each object is a row, and these of its fields form its key. */
+  readonly keyFields?: readonly string[] | undefined;
+  readonly warn?: (line: number, message: string) => void;
+}
+
 /** The rows of a file, in batches for one transaction each. @throws LineError after the rows before that line */
-export async function* rowBatches(chunks: AsyncIterable<Buffer>): AsyncGenerator<NumberedRow[], void> {
+export async function* rowBatches(
+  chunks: AsyncIterable<Buffer>,
+  { keyFields, warn }: RowOptions = {},
+): AsyncGenerator<NumberedRow[], void> {
   const keys = new SeenValues();
   let batch: NumberedRow[] = [];
   let chars = 0;
+  /** The first line with a backslash. `mayBeCopied` holds while all backslashes look like doubled escapes. */
+  let doubledFrom: number | undefined;
+  let mayBeCopied = true;
   try {
-    for await (const { line, text } of jsonTexts(chunks)) {
-      const row = rowOf(line, text);
+    for await (const json of jsonTexts(chunks)) {
+      const { line, text } = json;
+      const row = rowOf(json, keyFields);
+      if (mayBeCopied && text.includes('\\')) {
+        doubledFrom ??= line;
+        mayBeCopied = !text.replaceAll(DOUBLED_ESCAPE, '').includes('\\');
+      }
       const key = toRowJson(row.key);
       const earlier = keys.add(key, line);
       if (earlier !== undefined)
@@ -33,25 +53,55 @@ export async function* rowBatches(chunks: AsyncIterable<Buffer>): AsyncGenerator
     }
   } catch (error) {
     // An earlier row may have a fault too, and the first one is to be named.
-    if (batch.length > 0) yield batch;
+    if (batch.length > 0 && !(error instanceof CopyError)) yield batch;
     throw error;
   }
+  if (mayBeCopied && doubledFrom !== undefined) warn?.(doubledFrom, `check this row. ${COPY_ADVICE}`);
   if (batch.length > 0) yield batch;
 }
 
-function rowOf(line: number, text: string): NumberedRow {
+function rowOf({ line, text, fields }: JsonText, keyFields: readonly string[] | undefined): NumberedRow {
   try {
-    const { key, row, shape, ...others } = parsePlainJson(text) as Record<string, unknown>;
-    const [unknown] = Object.keys(others);
-    if (key === undefined || row === undefined || unknown !== undefined)
-      throw new TypeError(
-        `it ${unknown === undefined ? 'lacks a field' : `has the field "${unknown}"`}: write {"key": KEY, "row": ROW}`,
-      );
-    if (shape !== undefined && !Number.isInteger(shape))
-      throw new TypeError('"shape" is the number of migrations that the row has had');
-    return { line, key: withTypes(key), row: withTypes(row), shape: shape as number | undefined };
+    const json = parsePlainJson(text, { exact: true }) as Record<string, unknown>;
+    const row = keyFields === undefined ? exportedRow(line, json) : flatRow(line, json, keyFields);
+    if (fieldsIn(json) !== fields)
+      throw new TypeError('an object has two fields of one name, and would lose one');
+    return row;
   } catch (error) {
     const { message } = error as Error;
-    throw new LineError(line, error instanceof SyntaxError ? `it is no JSON: ${message}` : message);
+    throw error instanceof SyntaxError
+      ? syntaxError(line, text, `it is no JSON: ${message}`)
+      : new LineError(line, message);
   }
+}
+
+function exportedRow(line: number, { key, row, shape, ...others }: Record<string, unknown>): NumberedRow {
+  const [unknown] = Object.keys(others);
+  if (key === undefined || row === undefined || unknown !== undefined)
+    throw new TypeError(
+      `it ${unknown === undefined ? 'lacks a field' : `has the field "${unknown}"`}: write {"key": KEY, "row": ROW}, or if each object is a row, name the field with its key: --key FIELD`,
+    );
+  if (shape !== undefined && !Number.isInteger(shape))
+    throw new TypeError('"shape" is the number of migrations that the row has had');
+  return { line, key: withTypes(key), row: withTypes(row), shape: shape as number | undefined };
+}
+
+function flatRow(line: number, json: object, keyFields: readonly string[]): NumberedRow {
+  const row = withTypes(fromExtendedJson(json)) as Record<string, unknown>;
+  const parts = keyFields.map((field) => {
+    if (Object.hasOwn(row, field) && row[field] !== null) return row[field];
+    throw new TypeError(
+      `it has no key in the field "${field}". Its fields: ${Object.keys(row).join(', ').slice(0, 300)}`,
+    );
+  });
+  return { line, key: parts.length === 1 ? parts[0] : parts, row, shape: undefined };
+}
+
+function fieldsIn(json: unknown): number {
+  if (typeof json !== 'object' || json === null) return 0;
+  const values = Object.values(json) as unknown[];
+  return values.reduce<number>(
+    (sum, value) => sum + fieldsIn(value),
+    Array.isArray(json) ? 0 : values.length,
+  );
 }

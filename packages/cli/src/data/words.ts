@@ -8,7 +8,7 @@ export const VALUES_HELP =
 export async function valueOfWord(word: string): Promise<unknown> {
   const { parsePlainJson } = await import('@coterie/sdk/define');
   try {
-    return withTypes(parsePlainJson(word));
+    return withTypes(parsePlainJson(word, { exact: true }));
   } catch (error) {
     const { message } = error as Error;
     if (!(error instanceof SyntaxError)) throw usage(message);

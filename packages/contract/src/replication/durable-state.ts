@@ -13,6 +13,7 @@ import type { EpochTracker } from './epoch-tracker.js';
 import { BEFORE_EPOCHS } from './epoch.js';
 import { assertCommittable, assertNotEarlier } from './invariants.js';
 import { isAfter, type LogPoint } from './log-summary.js';
+import { most } from './majority.js';
 import type { Disk } from './replacement.js';
 import { StoreWriter, WRITE_RETRY_MS } from './store-writer.js';
 
@@ -352,7 +353,9 @@ export class DurableState<T> implements Keeper, Disk {
     if (members.every((node) => nodes.has(node) || volatile.includes(node))) return true;
     // A quorum device, or a corosync node, can make any single node quorate.
     if (decision === undefined || decision.hasWitness || this.custody?.byMajority !== true) return false;
-    return 2 * nodes.size > members.length && decision.isMajority(nodes);
+    // A listed member may be about to become a voter. The rules of an earlier release take the voters from each nodelist.
+    const counted = decision.isChecked ? members.filter((node) => decision.isVoter(node)) : members;
+    return most(counted, (node) => nodes.has(node)) && decision.isMajority(nodes);
   }
 
   private changed(): void {

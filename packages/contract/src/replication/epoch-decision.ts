@@ -74,7 +74,9 @@ export class EpochDecision {
     this.reports.set(from, report);
     if (has(report, Flag.delegates) && this.voting.delete(from) && this.writable) {
       const staying = [...this.voting].filter((node) => !this.says(node, Flag.leaving));
-      if (staying.length > 0) this.step({ delegations: delegated(this.config!, from, Math.min(...staying)) });
+      const voters = this.every(Flag.sparesNonVoters) ? staying.filter((node) => this.isVoter(node)) : [];
+      const delegate = Math.min(...(voters.length > 0 ? voters : staying));
+      if (staying.length > 0) this.step({ delegations: delegated(this.config!, from, delegate) });
     }
     this.advance();
   }
@@ -124,12 +126,19 @@ export class EpochDecision {
     // releases report too.
     if (this.reason === undefined || this.reports.size < 3) return this.version;
     // A member of an earlier release would always seem to lag.
-    const counts = this.all.every((report) => has(report, Flag.countsMessages));
-    return counts ? { ...this.version!, position: messages } : this.version;
+    return this.every(Flag.countsMessages) ? { ...this.version!, position: messages } : this.version;
   }
 
   some(flag: number): boolean {
     return this.all.some((report) => has(report, flag));
+  }
+
+  /** Whether a node is a voter, or about to become one. */
+  isVoter(node: NodeId): boolean {
+    const { voters = [], next = [] } = this.config ?? {};
+    return (
+      voters.includes(node) || next.includes(node) || this.reports.get(node)?.listed.includes(node) === true
+    );
   }
 
   says(node: NodeId, flag: number): boolean {
@@ -148,17 +157,18 @@ export class EpochDecision {
   }
 
   /**
-   * The members of the last epoch. Without a state, nothing shows which of several histories is the cluster's, so the
-   * members of each count.
+   * The members of the last epoch, without non-voters that are known to have stopped. Without a state, nothing shows which
+   * of several histories is the cluster's, so the members of each count.
    */
   protected get lastMembers(): readonly NodeId[] {
     const { config, version } = this;
     const known = version === undefined ? this.all.flatMap((report) => report.config) : [];
     const others = known.filter(({ id }) => !sameHistory(id, config?.id));
-    return [config, ...others].flatMap((each) => each?.members ?? []);
+    const own = config?.members.filter((node) => this.isVoter(node) || !this.haveNonVotersLeft(config));
+    return [...(own ?? []), ...others.flatMap(({ members }) => members)];
   }
 
-  protected get hasLastEpoch(): boolean {
+  get hasLastEpoch(): boolean {
     const { version, config } = this;
     return version !== undefined && config !== undefined && compareEpochs(version.id, config.id) >= 0;
   }
@@ -183,7 +193,7 @@ export class EpochDecision {
   protected startReason(): StartReason | undefined {
     const { config, version, voting } = this;
     const everybody = this.absent.length === 0;
-    const timedOut = this.all.every((report) => has(report, Flag.timedOut));
+    const timedOut = this.every(Flag.timedOut);
     const durable = this.some(Flag.durable);
     const listed = longestList(this.reports);
     const trusted = this.reliesOnProvider(config?.voters ?? listed);
@@ -270,6 +280,18 @@ export class EpochDecision {
     return { ...BEFORE_EPOCHS, founded, nonce: this.all[0]!.incarnation };
   }
 
+  private every(flag: number): boolean {
+    return this.all.every((report) => has(report, flag));
+  }
+
+  private haveNonVotersLeft({ id }: EpochConfig): boolean {
+    const witnesses = this.all.filter(
+      ({ config: [own] }) => own !== undefined && compareEpochs(own.id, id) === 0,
+    );
+    const says = (flag: number): boolean => witnesses.some((report) => has(report, flag));
+    return says(Flag.nonVotersLeft) && !says(Flag.nonVoterReturned) && this.every(Flag.sparesNonVoters);
+  }
+
   /**
    * Whether the history may be that of a trial cluster, whose folder has a majority of its own voters. A member that is
    * not one of them, and cannot report its files, may have the real history. After a force, an operator has chosen this
@@ -285,7 +307,7 @@ export class EpochDecision {
    * like voters that have lost their files.
    */
   private needsCatchUp(next: readonly NodeId[]): boolean {
-    if (!this.some(Flag.durable) || !this.all.every((report) => has(report, Flag.catchesUp))) return false;
+    if (!this.some(Flag.durable) || !this.every(Flag.catchesUp)) return false;
     return !most(next, (node) => this.config!.voters.includes(node));
   }
 

@@ -21,6 +21,8 @@ import { syncDelivery } from './sync-delivery.js';
 const DISK_TIMEOUT_MS = 5000;
 const SAVE_RETRY_MS = 1000;
 const SEND_RETRY_MS = 10;
+/** When all nodes are stopped together, the last voter waits so long to hear that the non-voters leave too. */
+const NON_VOTER_GRACE_MS = 3000;
 /** A change of one of these flags triggers another report. */
 const REPORTED = Flag.quorate | Flag.lenient | Flag.timedOut | Flag.forces | Flag.leaving | Flag.delegates;
 const NO_PEERS: Peers = { corosync: [], suspended: [], retired: [] };
@@ -76,7 +78,9 @@ export class EpochTracker implements Custodian, Ballots {
   /** The hard state that is saved or being saved. `saved` is the last step of this ring's epoch that is on disk. */
   private filed: HardState | undefined;
   private saved = 0;
-  private timers!: Readonly<Record<'founding' | 'disks' | 'retry' | 'writes' | 'exclusion', Timer>>;
+  private timers!: Readonly<Record<'founding' | 'disks' | 'retry' | 'writes' | 'exclusion' | 'grace', Timer>>;
+  /** The number of {@link saveAtOnce} calls in flight. */
+  private savesInFlight = 0;
   private disksAreLate = false;
 
   constructor(
@@ -141,6 +145,7 @@ export class EpochTracker implements Custodian, Ballots {
       retry: after(() => undefined),
       writes: after(() => this.countWrites()),
       exclusion: after(() => this.exclusion === 'excluded' && this.saveExclusion()),
+      grace: after(() => undefined),
     };
     const file = custody.load() ?? new Uint8Array();
     const state = hardStateOf(file);
@@ -299,6 +304,7 @@ export class EpochTracker implements Custodian, Ballots {
     if (this.dormant && !(volatile && this.writable)) return true;
     // Without a store, nothing else notices that the folder was emptied.
     if (this.leaving === undefined && this.custody!.load() === undefined) this.save(true);
+    if (this.leaving === undefined) this.timers.grace.start(NON_VOTER_GRACE_MS);
     const leaving = (this.leaving ??= new HandOver(cluster.nodeId, transfer.loading));
     this.countWrites();
     const hasState = node.version !== undefined && transfer.changed();
@@ -309,6 +315,11 @@ export class EpochTracker implements Custodian, Ballots {
     const losesWrites = hasState && (node.flags & Flag.used) !== 0 && disk?.hasEverything !== true;
     if (losesWrites && recovery?.carriesOver !== true && leaving.isLastCopy(decision)) return false;
     const staying = leaving.staying(decision);
+    if (losesWrites && this.timers.grace.running && decision.isVoter(cluster.nodeId)) {
+      const isLastVoter = !staying.some((member) => decision.isVoter(member));
+      if (this.savesInFlight > 0 || (isLastVoter && staying.length > 0 && node.nonVoters.mayRemain))
+        return false;
+    }
     if (staying.length === 0 || decision.reason === undefined || !volatile) return true;
     if (losesVote && decision.writable) node.delegate();
     this.changed();
@@ -374,9 +385,18 @@ export class EpochTracker implements Custodian, Ballots {
 
   /** An excluded node has no decision, so {@link save} does nothing. */
   private saveExclusion(): void {
+    this.saveAtOnce((saved) => saved || this.timers.exclusion.start(SAVE_RETRY_MS));
+  }
+
+  /** Writes the hard state, also on a ring that has begun no epoch. */
+  private saveAtOnce(then?: (saved: boolean) => void): void {
     const { hardState } = this.node;
     if (hardState === undefined) return;
-    this.custody!.save(fileOf(hardState), (saved) => saved || this.timers.exclusion.start(SAVE_RETRY_MS));
+    this.savesInFlight++;
+    this.custody!.save(fileOf(hardState), (saved) => {
+      this.savesInFlight--;
+      then?.(saved);
+    });
   }
 
   private reported(report: Report, from: NodeId): void {
@@ -396,7 +416,9 @@ export class EpochTracker implements Custodian, Ballots {
     const { nodeId } = this.cluster;
     const custody = this.custody!;
     if (decision.writable && !before.writable && decision.isChecked) assertConfirmed(decision);
+    const { flags } = this.node.nonVoters;
     this.node.follow(decision, nodeId);
+    if (![0, flags].includes(this.node.nonVoters.flags)) this.saveAtOnce();
     if (decision.reason !== before.reason) {
       const loss = lossOf(decision);
       if (loss !== undefined) custody.lost(loss);
@@ -422,6 +444,7 @@ export class EpochTracker implements Custodian, Ballots {
     const flags =
       node.flags |
       Flag.catchesUp |
+      Flag.sparesNonVoters |
       flagsOf({
         quorate,
         lenient: !byMajority,

@@ -12,6 +12,7 @@ import {
 } from './epoch.js';
 import { assertNotEarlier } from './invariants.js';
 import { EMPTY_LOG, RingLog, unknownLog } from './log-summary.js';
+import { NON_VOTER_FLAGS, NonVoterCopies } from './non-voter-copies.js';
 import { Flag, flagsOf, has, historyOf, type Report } from './report.js';
 
 /**
@@ -20,7 +21,7 @@ import { Flag, flagsOf, has, historyOf, type Report } from './report.js';
  */
 export type Role = 'learner' | 'recovered' | 'voter' | 'delegated';
 
-const PERSISTENT = Flag.votes | Flag.used | Flag.durable | Flag.excluded;
+const PERSISTENT = Flag.votes | Flag.used | Flag.durable | Flag.excluded | NON_VOTER_FLAGS;
 
 /** What a node carries over when it rejoins under another id. */
 export type Knowledge = Pick<NodeState, 'config' | 'version' | 'used'>;
@@ -41,6 +42,7 @@ export class NodeState {
   durable = false;
   damaged = false;
   excluded = false;
+  readonly nonVoters = new NonVoterCopies();
 
   /** @param ephemeral whether rings may start without waiting for this state */
   constructor(private readonly ephemeral: boolean) {}
@@ -52,13 +54,14 @@ export class NodeState {
   get flags(): number {
     const { role, votes, durable, damaged, excluded } = this;
     const stored = sameHistory(this.stored, (this.config ?? this.version)?.id);
-    return flagsOf({
+    const own = flagsOf({
       ...{ votes, durable, damaged, excluded, stored },
       used: this.used && !this.ephemeral,
       uninterrupted: role === 'voter',
       delegates: role === 'delegated',
       restored: stored && this.stored!.epoch === 0,
     });
+    return own | this.nonVoters.flags;
   }
 
   get hardState(): HardState | undefined {
@@ -72,6 +75,7 @@ export class NodeState {
     this.used = has(state, Flag.used);
     this.durable = has(state, Flag.durable);
     this.excluded = has(state, Flag.excluded);
+    this.nonVoters.recover(state.config.id, state.flags);
   }
 
   import({ config, version, used }: Knowledge): void {
@@ -139,6 +143,7 @@ export class NodeState {
     // A ring without a state may have picked the wrong history, and only this node may know who has the right one.
     if (version === undefined && this.config !== undefined && !sameHistory(this.config.id, config.id)) return;
     this.config = config;
+    if (decision.isChecked) this.nonVoters.follow(decision, me);
     if (this.role === 'delegated') return;
     if (!voting.has(me)) this.role = 'learner';
     else if (this.role !== 'voter') this.role = writable ? 'voter' : 'recovered';

@@ -45,6 +45,12 @@ export const Flag = {
   countsMessages: 32768,
   /** The member's version of the engine is not durable. */
   volatile: 65536,
+  /** The member's release avoids depending on non-voters. Like `catchesUp`, that needs the flag from all members. */
+  sparesNonVoters: 131072,
+  /** The member has seen each non-voter of its last epoch leave. */
+  nonVotersLeft: 262144,
+  /** The member has seen a non-voter get the state again after a restart, outside any epoch. */
+  nonVoterReturned: 524288,
 } as const;
 
 export const REPORT = 0xfff8;

@@ -1,6 +1,7 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { MemoryLimits, NodeMemory } from '../ports/node-memory.js';
+import { cgroupLimit } from './cgroup-limit.js';
 
 const MIB_BYTES = 1024 * 1024;
 /** The largest default of any Node.js. */
@@ -32,7 +33,7 @@ export function systemMemory(): NodeMemory {
   const limits = memoryLimitsOf({
     heapSizeLimit: getHeapStatistics().heap_size_limit,
     options: [process.env['NODE_OPTIONS'], ...process.execArgv].join(' '),
-    constrained: process.constrainedMemory(),
+    constrained: Math.min(process.constrainedMemory() || Infinity, cgroupLimit()),
     total: totalmem(),
   });
   return { ...limits, users: new Map() };

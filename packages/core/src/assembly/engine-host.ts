@@ -81,7 +81,8 @@ export class EngineHost {
       logs(identity.name),
       counter('failures'),
       counter('slow_handlers'),
-      (where, failure) => this.running && this.suspect(this.running, where, failure),
+      (where, failure, cause = `${where} ${CAUSES[failure]}`) =>
+        this.running && this.suspect(this.running, cause, failure),
       (failure) => describeBug(offer.database, identity, 'failure', failure),
     );
     if (identity.service < FIRST_FREE_SERVICE || offer.supervisor === undefined) return;
@@ -142,11 +143,10 @@ export class EngineHost {
     for (const follower of this.followers) follower.end?.();
   }
 
-  /** The engine threw in `where`, so its state may differ from that of the other members. One that has `looped` cannot continue: it was stopped halfway. */
-  private suspect(running: RunningEngine, where: string, failure: Failure): void {
+  /** The engine has failed, so its state may differ from that of the other members. One that has `looped` cannot continue: it was stopped halfway. */
+  private suspect(running: RunningEngine, cause: string, failure: Failure): void {
     const { identity, policy, participation } = running;
     if ((policy === 'continue' && failure === 'threw') || participation.disabled) return;
-    const cause = `${where} ${CAUSES[failure]}`;
     // Whatever the policy is: a new instance or process would have no more memory.
     if (failure === 'outgrown') return this.disable(running, cause);
     if (policy === 'stop')

@@ -21,6 +21,8 @@ export class EngineCustody implements Custody, RingFollower {
   private unreadable: Error | undefined;
   private readonly removers: (() => void)[] = [];
   private ended = false;
+  /** Cached for each nodelist, because each batch of transactions asks. */
+  private voters: { readonly nodes: object; readonly ids: readonly NodeId[] } | undefined;
   private handedOver: () => void = () => undefined;
   /** What is asked when the node wants to leave. */
   private leaver: Pick<Custodian, 'handOver'> | undefined;
@@ -33,8 +35,12 @@ export class EngineCustody implements Custody, RingFollower {
   }
 
   get listed(): readonly NodeId[] {
-    const voting = this.instance.nodelist.nodes.filter(({ votes }) => votes > 0);
-    return voting.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
+    const { nodes } = this.instance.nodelist;
+    if (this.voters?.nodes !== nodes) {
+      const ids = nodes.filter(({ votes }) => votes > 0).map(({ nodeId }) => nodeId);
+      this.voters = { nodes, ids: ids.sort((a, b) => a - b) };
+    }
+    return this.voters.ids;
   }
 
   get speakers(): readonly NodeId[] {

@@ -5,6 +5,7 @@ import { INVARIANT, LOOP, type Enclose, attempt } from '@coterie/contract/intern
 export type Failure = 'threw' | 'looped' | 'violated' | 'outgrown';
 
 export const TOO_LARGE = 'COTERIE_E_STATE_TOO_LARGE';
+const UNUSABLE = 'COTERIE_E_STATE_UNUSABLE';
 
 /**
  * Calls the code of one engine and catches what it throws. The failure is logged under the engine's name and counted,
@@ -18,7 +19,8 @@ export class Guard {
   enclose: Enclose = (_, handler) => handler;
 
   /**
-   * @param reportFailure called after replicated code has failed, or any code has `looped`
+   * @param reportFailure called after replicated code has failed, or any code has `looped`. It gets a `cause` if
+   * the error says all, and the place would only mislead.
    * @param show gets a summary of each failure
    */
   constructor(
@@ -26,7 +28,7 @@ export class Guard {
     readonly failures: Counter,
     /** Counts handlers that took too long. */
     readonly slow: Counter,
-    private readonly reportFailure: (where: string, failure: Failure) => void,
+    private readonly reportFailure: (where: string, failure: Failure, cause?: string) => void,
     readonly show: (failure: string) => void = () => undefined,
   ) {}
 
@@ -67,6 +69,12 @@ export class Guard {
     if (hasCode(error, TOO_LARGE)) {
       this.log.error((error as CoterieError).message, { code: TOO_LARGE });
       return this.reportFailure(where, 'outgrown');
+    }
+    if (hasCode(error, UNUSABLE)) {
+      const { message } = error as CoterieError;
+      this.failures.value++;
+      this.log.error(message, { code: UNUSABLE });
+      return this.reportFailure(where, 'threw', `${message} (${UNUSABLE})`);
     }
     this.failedLocally(where, error);
     if (!isLoop(error)) this.reportFailure(where, hasCode(error, INVARIANT) ? 'violated' : 'threw');

@@ -2,8 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { BroadcastChannel, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { Arena } from '../storage/memory/arena.js';
 import { CHUNKS } from '../storage/memory/directory.js';
-import type { EngineSource } from '../definition/version.js';
-import { Control, LAYOUT, NO_ROOT, type Reader } from '../workers/queries/control.js';
+import { Control, LAYOUT, type Reader } from '../workers/queries/control.js';
 import type { FeedNote } from '../workers/queries/feed-protocol.js';
 import type { HeldView, Report } from '../handlers/query-job.js';
 
@@ -11,7 +10,7 @@ import type { HeldView, Report } from '../handlers/query-job.js';
 export class Subscription {
   readonly name = `coterie-tables-${randomBytes(12).toString('base64url')}`;
   /** Undefined until a node in this process has answered. */
-  node: { readonly source: EngineSource; readonly hasThreads: boolean } | undefined;
+  node: Pick<FeedNote & { kind: 'store' }, 'source' | 'files'> | undefined;
   private readonly channel = new BroadcastChannel(this.name).unref();
   private control: Control | undefined;
   private arena = new Arena();
@@ -35,10 +34,11 @@ export class Subscription {
   hold(reader: Reader): HeldView | undefined {
     const { control, arena } = this;
     if (control === undefined) return undefined;
-    const root = control.pin(reader);
-    const now = control.now();
-    if (root !== NO_ROOT && now !== undefined && this.hasMemoryOf(root))
-      return { arena, root, now, release: () => control.unpin(reader) };
+    const published = control.pin(reader);
+    if (published !== undefined && this.hasMemoryOf(published.root)) {
+      const { root, now, unsafeKeys } = published;
+      return { arena, root, now, unsafeKeys, release: () => control.unpin(reader) };
+    }
     control.unpin(reader);
     return this.drain() ? this.hold(reader) : undefined;
   }

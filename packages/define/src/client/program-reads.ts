@@ -1,5 +1,6 @@
 import { empty, type Timers } from '@coterie/contract';
 import { connect, type Connection, type DaemonOptions } from '@coterie/contract/client';
+import type { LoadedCode } from '../definition/code-files.js';
 import type { LocalReads } from './host.js';
 import { isDebuggerAttached } from '../handlers/time-limit/debugger.js';
 import { handlerLimitMs, type Version } from '../definition/version.js';
@@ -22,7 +23,7 @@ interface Attached {
   readonly subscription: Subscription;
   readonly connection: Connection;
   /** The threads for short and for long queries. Undefined if the node runs the queries. */
-  threads: readonly [QueryThread, QueryThread] | undefined;
+  readonly threads: readonly [QueryThread, QueryThread] | undefined;
 }
 
 /** Answers the queries of a member's program from shared memory, without the ring's thread. */
@@ -61,14 +62,17 @@ export class ProgramReads implements LocalReads {
     const job: Job = {
       line,
       limitMs: version.queryTimeouts.get(name) ?? handlerLimitMs(version),
+      mode: 'plain',
       done: (evaluation) => {
-        if (evaluation.outcome === undefined && evaluation !== TO_THE_NODE) this.bound.add(name);
+        const { outcome, mustWait = false } = evaluation;
+        if (outcome === undefined && !mustWait && evaluation !== TO_THE_NODE) this.bound.add(name);
         finish(evaluation);
       },
     };
-    if (isInline) job.done(this.inline((runner) => runner.evaluate(line, false), TO_THE_NODE));
-    else if (attached.threads === undefined || isDebuggerAttached()) done(undefined);
-    else attached.threads[version.queryTimeouts.has(name) ? 1 : 0].run([job]);
+    if (isInline) return job.done(this.inline((runner) => runner.evaluate(line, 'plain'), TO_THE_NODE));
+    const thread = attached.threads?.[version.queryTimeouts.has(name) ? 1 : 0];
+    if (thread === undefined || thread.failure !== undefined || isDebuggerAttached()) done(undefined);
+    else thread.run([job]);
   }
 
   close(): void {
@@ -122,19 +126,20 @@ export class ProgramReads implements LocalReads {
   }
 
   private attach(subscription: Subscription, connection: Connection): void {
-    const { source, hasThreads } = subscription.node!;
-    const threadFor = (reader: Reader): QueryThread =>
+    const { source, files } = subscription.node!;
+    const threadFor = (reader: Reader, code: LoadedCode): QueryThread =>
       new QueryThread(
         {
-          source,
+          code,
           timers: this.timers,
           hold: () => subscription.hold(reader),
           report: (report) => subscription.report(report),
-          unusable: (_, jobs) => this.stopThreads(attached, jobs),
+          loadEnded: (jobs) => jobs.forEach((job) => job.done(TO_THE_NODE)),
         },
         reader === Reader.long,
       );
-    const threads = hasThreads ? ([threadFor(Reader.short), threadFor(Reader.long)] as const) : undefined;
+    const code = files && { source, files };
+    const threads = code && ([threadFor(Reader.short, code), threadFor(Reader.long, code)] as const);
     const attached: Attached = (this.attached = { subscription, connection, threads });
     void connection.closed.then(() => this.attached === attached && this.detach());
   }
@@ -143,15 +148,9 @@ export class ProgramReads implements LocalReads {
     const { attached } = this;
     if (attached === undefined) return;
     this.attached = this.runner = undefined;
-    this.stopThreads(attached, []);
+    for (const job of attached.threads?.flatMap((thread) => thread.stop()) ?? []) job.done(TO_THE_NODE);
     attached.subscription.close();
     void attached.connection.close();
-  }
-
-  private stopThreads(attached: Attached, jobs: readonly Job[]): void {
-    const waiting = attached.threads?.flatMap((thread) => thread.stop()) ?? [];
-    attached.threads = undefined;
-    for (const job of [...jobs, ...waiting]) job.done(TO_THE_NODE);
   }
 }
 

@@ -12,6 +12,8 @@ export interface ReadView {
   readonly root: number;
   /** The engine's time. */
   readonly now: number;
+  /** The keys of the later writes, which are not known to be safe yet: see `unsafe-keys.ts`. */
+  readonly unsafeKeys: string;
   /** The settings of an engine without data. */
   readonly section?: SettingValues | undefined;
 }
@@ -22,16 +24,25 @@ export interface HeldView extends ReadView {
 }
 
 export interface Evaluation {
-  /** Undefined if the query uses an injected object, which only the ring's thread has. */
+  /** Undefined if the query has to wait, or uses an injected object, which only the ring's thread has. */
   readonly outcome: QueryOutcome | undefined;
+  /** Set if the query reads what a write changes that is not known to be safe yet. */
+  readonly mustWait?: true;
   /** The keys that a live query has read. */
   readonly intervals?: readonly KeyInterval[];
 }
+
+/**
+ * A `plain` query stops at a key with an unsafe write. One that has `waited` for those writes reads on. So does a `watched` one,
+ * which notes its keys, and runs again when they change.
+ */
+export type ReadMode = 'plain' | 'waited' | 'watched';
 
 /** A query on its way to a thread. */
 export interface Job {
   readonly line: string;
   readonly limitMs: number;
+  readonly mode: ReadMode;
   /** Set for a live query, and called when its snapshot has been chosen. */
   readonly began?: (() => void) | undefined;
   done(evaluation: Evaluation): void;
@@ -51,6 +62,8 @@ export type Report =
 export const SLICE_MS = 4;
 
 export const UNAVAILABLE: Evaluation = { outcome: { kind: 'unavailable' } };
+
+export const MUST_WAIT: Evaluation = { outcome: undefined, mustWait: true };
 
 export function answered(answer: string): Evaluation {
   return { outcome: { kind: 'answered', answer } };

@@ -11,7 +11,15 @@ import { Transaction } from './transaction.js';
 import { errorForCaller, isConcealedBug } from './user-errors.js';
 import { checkValue } from '../wire/values.js';
 import type { Version } from '../definition/version.js';
-import { NO_VALUE, queryName, type Evaluation, type ReadView } from './query-job.js';
+import {
+  MUST_WAIT,
+  NO_VALUE,
+  queryName,
+  type Evaluation,
+  type ReadMode,
+  type ReadView,
+} from './query-job.js';
+import { ALL_KEYS, UnsafeKeyGuard } from './unsafe-keys.js';
 
 /** Runs queries as read-only transactions on snapshots, in any thread. It sets no time limit. */
 export class QueryRunner {
@@ -23,6 +31,9 @@ export class QueryRunner {
   private settings: SettingValues | undefined;
   private now = 0;
   private needsNode = false;
+  private unsafeKeys = '';
+  /** Undefined until a query needs the keys. */
+  private sortedUnsafeKeys: string[] | undefined;
 
   /** @param environment its `injected` may lack objects. A query that asks for one of them has no outcome. */
   constructor(version: Version, environment: HandlerEnvironment) {
@@ -36,7 +47,9 @@ export class QueryRunner {
   }
 
   /** Selects the snapshot that the following queries read. */
-  open({ arena, root, now, section }: ReadView): void {
+  open({ arena, root, now, section, unsafeKeys }: ReadView): void {
+    if (unsafeKeys !== this.unsafeKeys) this.sortedUnsafeKeys = undefined;
+    this.unsafeKeys = unsafeKeys;
     // A later version can have its root at the same address.
     const stamp = root === 0 ? 0 : arena.word(root, STAMP);
     const isFirst = this.snapshot === undefined;
@@ -54,22 +67,25 @@ export class QueryRunner {
   }
 
   /** @param before throws to fail the query */
-  evaluate(line: string, isWatched: boolean, before?: () => void): Evaluation {
+  evaluate(line: string, mode: ReadMode, before?: () => void): Evaluation {
     const { runtime } = this;
-    const read = isWatched ? new ReadSet(this.snapshot) : undefined;
-    const transaction = this.begin(read ?? this.snapshot);
+    if (mode === 'plain' && this.unsafeKeys === ALL_KEYS) return MUST_WAIT;
+    const guard = mode === 'plain' ? this.guard() : undefined;
+    const read = mode === 'watched' ? new ReadSet(this.snapshot) : undefined;
+    const transaction = this.begin(guard ?? read ?? this.snapshot);
     let answer: string;
     try {
       before?.();
       const invocation = resolve(line, runtime.version, 'query', 'lossless');
       answer = typeof invocation === 'string' ? invocation : runtime.answer(invocation);
     } catch (error) {
-      if (transaction.blocked === undefined && !this.needsNode)
+      if (transaction.blocked === undefined && !this.needsNode && guard?.hasRefused !== true)
         runtime.environment.threw(`query ${queryName(line)}`, error, !isConcealedBug(line, error));
       answer = failed(errorForCaller(line, error), true);
     }
     this.end();
     if (this.needsNode) return { outcome: undefined };
+    if (guard?.hasRefused === true) return MUST_WAIT;
     if (transaction.blocked !== undefined) return { outcome: { kind: 'waitsForIndex' } };
     const outcome = { kind: 'answered', answer } as const;
     return read === undefined
@@ -83,18 +99,27 @@ export class QueryRunner {
    */
   resultOf(line: string): unknown {
     const { runtime } = this;
-    const transaction = this.begin(this.snapshot);
+    if (this.unsafeKeys === ALL_KEYS) return NO_VALUE;
+    const guard = this.guard();
+    const transaction = this.begin(guard ?? this.snapshot);
     try {
       const invocation = resolve(line, runtime.version, 'query', 'lossless');
       if (typeof invocation === 'string') return NO_VALUE;
       const value = runtime.result(invocation);
       checkValue(value);
-      return transaction.blocked === undefined && !this.needsNode ? value : NO_VALUE;
+      const isValid = transaction.blocked === undefined && !this.needsNode && guard?.hasRefused !== true;
+      return isValid ? value : NO_VALUE;
     } catch {
       return NO_VALUE;
     } finally {
       this.end();
     }
+  }
+
+  private guard(): UnsafeKeyGuard | undefined {
+    if (this.unsafeKeys === '') return undefined;
+    this.sortedUnsafeKeys ??= this.unsafeKeys.slice(0, -1).split('\n').sort();
+    return new UnsafeKeyGuard(this.snapshot, this.sortedUnsafeKeys);
   }
 
   private begin(keyspace: Keyspace): Transaction {

@@ -35,6 +35,7 @@ import { Sender } from './sender.js';
 import { StateForm } from './state/form.js';
 import { Importer } from './state/importer.js';
 import { ResultCheck } from './state/result-check.js';
+import { Prefix } from '../storage/keyspace.js';
 import { scan } from '../storage/scan.js';
 import { TablesForm } from './tables/form.js';
 import type { Version } from '../definition/version.js';
@@ -129,7 +130,7 @@ export class DefinedEngine implements Engine {
       latest.tables && new TablesForm(description, latest, replica, environment, ports, sender, quarantine);
     const importer = this.tablesForm && new Importer(this.tablesForm.runtime, replica.peers, ports, sender);
     this.stateForm = new StateForm(versions, replica, results, importer, ports, sender);
-    this.gate = new QueryGate(ports, sender, replica, this.stateForm, this.tablesForm);
+    this.gate = new QueryGate(sender, replica, this.stateForm, this.tablesForm);
     this.alarm = new Alarm(
       ports.Cluster,
       ports.Timers,
@@ -350,7 +351,8 @@ export class DefinedEngine implements Engine {
     const isVisible =
       applied.significant === true || applied.writes !== undefined || step.kind === 'settings';
     // The queries of tables read the last safe version, and those of a state the latest one.
-    const publish = this.replica.usesTables ? this.replica.safe.applied() : undefined;
+    const writes = step.kind === 'settings' ? [Prefix.settings] : (applied.writes ?? []);
+    const publish = this.replica.usesTables ? this.replica.safe.applied(writes) : undefined;
     if (isVisible && publish === undefined) this.watches.changed();
     this.ports.Stability.reached((safe) => {
       stability.safe = safe;

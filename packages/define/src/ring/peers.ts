@@ -9,7 +9,7 @@ import {
 import { syncDelivery } from '@coterie/contract/host';
 import type { EngineClock } from './clock/engine-clock.js';
 import type { Capacity } from '../storage/quota.js';
-import { speakersOf } from './ports.js';
+import { speakersOf, votersOf } from './ports.js';
 import type { Version } from '../definition/version.js';
 import { Hello, MessageId, type CodeSummary } from '../wire/index.js';
 
@@ -90,22 +90,24 @@ export class Peers {
     );
   }
 
-  /** The nodes of the cluster that are absent, or whose code fails the test. */
+  /** The voters that are absent or do not run the engine, and the members whose code fails the test. */
   lacking(test: (code: CodeSummary) => boolean): NodeId[] {
-    const { nodes = [], view } = this.cluster;
-    return [...new Set([...nodes, ...view.members])].filter(
-      (node) => !this.summaryByNode.has(node) || !test(this.summaryByNode.get(node)!),
-    );
+    const { cluster } = this;
+    const voters = votersOf(cluster);
+    return [
+      ...new Set([...(voters.length > 0 ? voters : cluster.view.members), ...speakersOf(cluster)]),
+    ].filter((node) => !this.summaryByNode.has(node) || !test(this.summaryByNode.get(node)!));
   }
 
-  /** The capacity of the smallest node. @param heldBytes returns what the engines have now */
+  /** The capacity of the smallest voter: a non-voter that cannot hold the data suspends the engine. @param heldBytes returns what the engines have now */
   smallest(heldBytes: () => number): Capacity | undefined {
     let least: Capacity | undefined;
+    const voters = votersOf(this.cluster);
     for (const [node, bytes] of this.capacities) {
       if (least !== undefined && (bytes - least.bytes || node - least.node) > 0) continue;
-      const counts =
-        this.summaryByNode.has(node) ||
-        (this.cluster.nodes?.includes(node) === true && heldBytes() < HOPELESS_FACTOR * bytes);
+      const counts = voters.includes(node)
+        ? this.summaryByNode.has(node) || heldBytes() < HOPELESS_FACTOR * bytes
+        : voters.length === 0 && this.summaryByNode.has(node);
       if (counts) least = { node, bytes };
     }
     return least;

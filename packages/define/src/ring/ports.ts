@@ -26,10 +26,7 @@ import { ActionFakes } from '../definition/action.js';
 import type { Injected } from '../definition/spec.js';
 import { RealTimeLimit } from '../handlers/time-limit/time-limit.js';
 
-/**
- * Offered by a host that has no query threads, but whose queries wait for no write either. Without it, a query in the ring's thread
- * waits until the node's latest state is safe: the tests of programs rely on that when they write on one node and read on another.
- */
+/** @deprecated Has no effect. The testkit of 0.1.3 imports it. */
 export const StaleReads = token<true>('StaleReads');
 
 /** What every defined engine injects. */
@@ -52,7 +49,6 @@ export const OPTIONAL_PORTS = {
   CallMonitor,
   ImportableEngines,
   NodeMemory,
-  StaleReads,
   TimeLimits,
 };
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;
@@ -69,6 +65,11 @@ export function timeLimitOf(ports: Ports, limitMs: number): TimeLimit {
 /** The members that run the engine, or all members if the executive does not report that. */
 export function speakersOf({ agreement, view }: Cluster): readonly NodeId[] {
   return agreement?.custody?.speakers ?? view.members;
+}
+
+/** The listed nodes that have votes. Without a nodelist it is empty, and every member counts. */
+export function votersOf({ agreement, nodes = [] }: Cluster): readonly NodeId[] {
+  return agreement?.custody?.listed ?? nodes;
 }
 
 export function auditOf(ports: Ports): Audit | undefined {

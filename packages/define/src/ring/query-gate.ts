@@ -1,4 +1,3 @@
-import type { Ports } from './ports.js';
 import { refuseQueries, type Query } from './queries.js';
 import type { Replica } from './replica.js';
 import type { Sender } from './sender.js';
@@ -11,12 +10,14 @@ interface StepStability {
   waiting: ((safe: boolean) => void)[] | undefined;
 }
 
-/** Decides when queries run: at once on the last safe version, when the last step has become safe, or not at all. */
+/**
+ * Decides when queries run: at once on the last safe version, when the last step has become safe, or not at all. A query waits at most
+ * once, because the writes that it must see had all been received when it came.
+ */
 export class QueryGate {
   private lastStep: StepStability = { safe: true, waiting: undefined };
 
   constructor(
-    private readonly ports: Ports,
     private readonly sender: Sender,
     private readonly replica: Replica,
     private readonly stateForm: StateForm,
@@ -38,25 +39,40 @@ export class QueryGate {
   }
 
   run(queries: readonly Query[]): void {
-    const { lastStep, replica, ports, sender } = this;
-    if (!sender.isCurrent()) return refuseQueries(queries);
-    if (lastStep.safe === false && replica.machine.started) {
-      sender.trySend({ kind: 'tick', isBarrier: false });
-      return refuseQueries(queries);
-    }
-    const whenSafe = (waiting: readonly Query[], then: () => void): void => {
-      if (lastStep.safe !== undefined) return then();
-      (lastStep.waiting ??= []).push((safe) => (safe ? then() : refuseQueries(waiting)));
-    };
+    const { replica } = this;
+    if (!this.isOpen()) return refuseQueries(queries);
     if (!replica.usesTables) {
       const outcomes = this.stateForm.evaluate(queries);
       if (outcomes === undefined) return refuseQueries(queries);
-      return whenSafe(queries, () => queries.forEach((query, at) => query.answer(outcomes[at]!)));
+      return this.whenSafe(queries, () => queries.forEach((query, at) => query.answer(outcomes[at]!)));
     }
     const { reads } = this.tablesForm!;
-    const mayBeStale = reads.hasVersion && (ports.ImportableEngines ?? ports.StaleReads) === true;
-    const latest = mayBeStale ? queries.filter(({ linearizable }) => linearizable) : queries;
-    if (latest.length < queries.length) reads.run(queries.filter(({ linearizable }) => !linearizable));
-    if (latest.length > 0) whenSafe(latest, () => reads.run(latest));
+    const waiting = reads.hasVersion ? queries.filter(({ linearizable }) => linearizable) : queries;
+    if (waiting.length < queries.length)
+      reads.run(
+        queries.filter(({ linearizable }) => !linearizable),
+        (query) => this.runWhenSafe([query]),
+      );
+    if (waiting.length > 0) this.runWhenSafe(waiting);
+  }
+
+  private runWhenSafe(queries: readonly Query[]): void {
+    if (this.isOpen()) this.whenSafe(queries, () => this.tablesForm!.reads.run(queries));
+    else refuseQueries(queries);
+  }
+
+  /** If the state is not known to be safe, this sends a step that will show it. */
+  private isOpen(): boolean {
+    const { lastStep, replica, sender } = this;
+    if (!sender.isCurrent()) return false;
+    if (lastStep.safe !== false || !replica.machine.started) return true;
+    sender.trySend({ kind: 'tick', isBarrier: false });
+    return false;
+  }
+
+  private whenSafe(queries: readonly Query[], then: () => void): void {
+    const { lastStep } = this;
+    if (lastStep.safe !== undefined) return then();
+    (lastStep.waiting ??= []).push((safe) => (safe ? then() : refuseQueries(queries)));
   }
 }

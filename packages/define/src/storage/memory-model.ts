@@ -4,14 +4,14 @@ import type { MemoryLimits } from '@coterie/contract/host';
 
 const MIB_BYTES = 1024 * 1024;
 /** The fixed need for code, connections, pending calls, and the redo log of a small store. */
-const HEAP_BASE_BYTES = 64 * MIB_BYTES;
+const HEAP_BASE_BYTES = 40 * MIB_BYTES;
 const PROCESS_BASE_BYTES = 128 * MIB_BYTES;
-/** The heap for each byte of a page, including its share of the redo log and of the deltas. */
-const HEAP_FACTOR = 1.6;
-/** The same for the process, including V8's garbage or the buffers of a load from disk. */
-const PROCESS_FACTOR = 2.5;
-/** A received state is stored in one batch: as buffers, in LevelDB's batch, and in its memtable. */
-const COMMIT_FACTOR = 3;
+/** Pages are outside the heap. It has their bookkeeping, and those that a transfer has yet to add. */
+const HEAP_FACTOR = 0.8;
+/** The process for each byte of a page, including its share of the redo log and of the deltas, and V8's garbage. */
+const PROCESS_FACTOR = 1.6;
+/** A received state is stored in slices, but a quarter of it may go in one batch, of which LevelDB makes copies. */
+const COMMIT_FACTOR = 0.8;
 /** A join, or a backup beside writes, holds two states. The rest is for the reserves of a full engine. */
 const HEAP_PEAK_FACTOR = 2 * HEAP_FACTOR * 1.25;
 const PROCESS_PEAK_FACTOR = (2 * PROCESS_FACTOR + COMMIT_FACTOR) * 1.125;

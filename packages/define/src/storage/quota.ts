@@ -32,7 +32,7 @@ export interface Capacity {
 
 export interface QuotaSource {
   readonly maxBytes: number;
-  /** The capacity of the smallest ring member. Undefined if none has announced one. */
+  /** The capacity of the smallest voter. Undefined if none has announced one. */
   capacity(): Capacity | undefined;
   /** The other engines of this node. */
   neighbours(): readonly MemoryUser[];

@@ -2,21 +2,43 @@
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const MAYBE_INEXACT = /\d{16}|[eE]\+?\d{3}/;
+const MAYBE_ROUNDED = /[\d.]{16}|[eE][+-]?\d{3}/;
+/** `toPrecision` goes no further. */
+const MAX_DIGITS = 100;
 
 /**
  * Like `JSON.parse`, but refuses numbers that would lose their value.
+ * @param exact also refuses a decimal number with more digits than a double keeps
  * @throws SyntaxError for invalid JSON
  * @throws RangeError for an integer beyond the safe range, or a number that overflows
  */
-export function parsePlainJson(text: string): unknown {
+export function parsePlainJson(text: string, { exact = false } = {}): unknown {
   const value: unknown = JSON.parse(text);
-  if (MAYBE_INEXACT.test(text))
-    for (const [token] of text.matchAll(TOKEN)) {
-      if (token[0] === '"') continue;
-      if (/^-?\d+$/.test(token) ? !Number.isSafeInteger(Number(token)) : !Number.isFinite(Number(token)))
+  if ((exact ? MAYBE_ROUNDED : MAYBE_INEXACT).test(text))
+    for (const [token] of text.matchAll(TOKEN))
+      if (token[0] !== '"' && !(isInRange(token) && (!exact || isExact(token))))
         throw new RangeError(`the number ${token.slice(0, 40)} would be rounded: send it as a string`);
-    }
   return value;
+}
+
+function isInRange(token: string): boolean {
+  return /^-?\d+$/.test(token) ? Number.isSafeInteger(Number(token)) : Number.isFinite(Number(token));
+}
+
+/** Whether the double has all digits of the token. Other tools print doubles with 17 digits, such as 0.10000000000000001. */
+function isExact(token: string): boolean {
+  const number = Number(token);
+  const digits = significantDigits(token);
+  if (/^-?\d+\.0+$/.test(token)) return Number.isSafeInteger(number);
+  if (digits === significantDigits(String(number))) return true;
+  return digits.length <= MAX_DIGITS && digits === significantDigits(number.toPrecision(digits.length));
+}
+
+function significantDigits(number: string): string {
+  const digits = number.split(/[eE]/)[0]!.replaceAll(/\D/g, '');
+  let end = digits.length;
+  while (digits[end - 1] === '0') end--;
+  return digits.slice(0, end).replace(/^0+/, '');
 }
 
 /**

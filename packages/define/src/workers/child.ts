@@ -2,22 +2,25 @@ import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process'
 import { writeFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
+import { Worker } from 'node:worker_threads';
 import { attempt } from '@coterie/contract';
 import type { EngineSource } from '../definition/version.js';
 
 /**
- * Only these flags are inherited. Loaders must apply to the engine's module in the child too, but a second
- * inspector would find its port taken.
+ * Only these flags are inherited. Loaders and permissions must apply to the engine's module in the child too, but a second
+ * inspector would find its port taken. What `--env-file` has read is in the environment.
  */
-const LOADER_FLAG = /^(-r|-C|--(require|import|conditions|(experimental-)?loader))(=|$)/;
+const VALUE_FLAG = /^(-r|-C|--(require|import|conditions|(experimental-)?loader|allow-fs-(read|write)))(=|$)/;
 const PLAIN_FLAG =
-  /^--(experimental-|enable-source-maps|preserve-symlinks|use-(system|openssl)-ca|dns-result-order=|env-file=)/;
+  /^--(experimental-|permission$|allow-|enable-source-maps|preserve-symlinks|use-(system|openssl)-ca|dns-result-order=)/;
 /** The ring gets the CPU first. */
 const NICE = 5;
+const ORPHAN_CHECK_MS = 500;
 
 /**
  * Starts a process that imports an engine's code. It keeps no program running, and is the first that the kernel ends for lack of
- * memory.
+ * memory. It leads a process group: so signals to the node's group miss it, and {@link killGroup} reaches what it has started.
+ * @throws Error if the system or the permission model refuses
  */
 export function spawnChild(
   main: URL,
@@ -27,7 +30,11 @@ export function spawnChild(
 ): ChildProcess {
   const NODE_OPTIONS = process.env['NODE_OPTIONS']?.replaceAll(/--inspect\S*/g, '');
   const args = [...inheritedFlags(), ...flags, fileURLToPath(main), JSON.stringify(source)];
-  const child = spawn(process.execPath, args, { stdio, env: { ...process.env, NODE_OPTIONS } });
+  const child = spawn(process.execPath, args, {
+    stdio,
+    env: { ...process.env, NODE_OPTIONS },
+    detached: true,
+  });
   const { pid } = child;
   child.unref();
   if (pid === undefined) return child;
@@ -36,14 +43,26 @@ export function spawnChild(
   return child;
 }
 
+/** Kills a process from {@link spawnChild}, and the programs that it has started. */
+export function killGroup({ pid }: { readonly pid?: number | undefined }): void {
+  if (pid !== undefined) attempt(() => process.kill(-pid, 'SIGKILL'));
+}
+
+/** Kills this child's group when its node has ended. A thread checks that, because the author's code may be in an endless loop. */
+export function endWithParent(): void {
+  const check = `process.ppid === ${process.ppid} || process.kill(-process.pid, 'SIGKILL')`;
+  const code = `setInterval(() => ${check}, ${ORPHAN_CHECK_MS});`;
+  attempt(() => new Worker(code, { eval: true, execArgv: [], env: {} }).on('error', () => undefined).unref());
+}
+
 /** Returns the `source` that {@link spawnChild} has passed to this process. */
 export function sourceOfChild(): EngineSource {
   return JSON.parse(process.argv.pop()!) as EngineSource;
 }
 
 function inheritedFlags(): string[] {
-  const takesNext = (flag = ''): boolean => LOADER_FLAG.exec(flag)?.at(-1) === '';
+  const takesNext = (flag = ''): boolean => VALUE_FLAG.exec(flag)?.at(-1) === '';
   return process.execArgv.filter(
-    (flag, at, all) => LOADER_FLAG.test(flag) || PLAIN_FLAG.test(flag) || takesNext(all[at - 1]),
+    (flag, at, all) => VALUE_FLAG.test(flag) || PLAIN_FLAG.test(flag) || takesNext(all[at - 1]),
   );
 }

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { systemTimers } from '../../dist/client/system-host.js';
+import { loadedCode } from '../../dist/definition/code-files.js';
 import { versionsOf } from '../../dist/definition/identify.js';
 import type { Report } from '../../dist/handlers/query-job.js';
 import { Arena } from '../../dist/storage/memory/arena.js';
@@ -18,20 +19,29 @@ describe('query threads that are all stuck in native code', function () {
   it('are reported, refuse further queries, and serve again when they end', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'coterie-stuck-'));
     const reports: Report[] = [];
-    const view = { arena: new Arena(), root: 0, now: 0, section: {}, release: () => undefined };
+    const view = {
+      arena: new Arena(),
+      root: 0,
+      now: 0,
+      unsafeKeys: '',
+      section: {},
+      release: () => undefined,
+    };
     const lane = new QueryThread(
       {
-        source: versionsOf(stuck)!.at(-1)!.source,
+        code: loadedCode(versionsOf(stuck)!.at(-1)!.source),
         timers: systemTimers,
         hold: () => view,
         report: (report) => reports.push(report),
-        unusable: (reason) => assert.fail(reason),
+        loadEnded: () => assert.fail('the engine has not loaded'),
       },
       false,
     );
     const ask = (limitMs: number, ...call: unknown[]): Promise<QueryOutcome | undefined> =>
       new Promise((resolve) =>
-        lane.run([{ line: writeValue(call), limitMs, done: ({ outcome }) => resolve(outcome) }]),
+        lane.run([
+          { line: writeValue(call), limitMs, mode: 'plain', done: ({ outcome }) => resolve(outcome) },
+        ]),
       );
     try {
       for (let count = 0; count < 4; count++) await ask(400, 'waitWhile', folder);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { mock } from 'node:test';
 import { promisify } from 'node:util';
@@ -121,5 +121,60 @@ describe('a commit of 20 MB', function () {
         cpSync(folder, larger, { recursive: true });
         assert.deepEqual(await life(larger), intact({ a: '1' }));
       }));
+  });
+});
+
+describe('a commit that replaces most of a store', function () {
+  this.timeout(90_000);
+  const newFolder = temporaryFolders();
+  const most = Object.fromEntries(
+    Array.from({ length: 300 }, (_, n) => [`k${1000 + n}`, `${1000 + n}`.repeat(25_000)]),
+  );
+  const stores = (folder: string): string[] => readdirSync(folder).filter((name) => name.includes('.store'));
+
+  it('keeps the other records, without a batch of its size', async () => {
+    const folder = newFolder();
+    const refuse = (): never => assert.fail('a thread for one large batch has started');
+    process.on('worker', refuse);
+    await life(folder, { a: '1', b: '2', k1000: 'old' }, { ...most, a: undefined }, { z: '3' }).finally(() =>
+      process.off('worker', refuse),
+    );
+    assert.deepEqual(stores(folder), ['rows.store']);
+    assert.deepEqual(await life(folder), intact({ b: '2', ...most, z: '3' }));
+  });
+
+  it('changes nothing if it fails halfway, and keeps nothing if it is whole', async () => {
+    const folder = newFolder();
+    await life(folder, { a: '1' });
+    const store = storeIn(folder);
+    await store.load();
+    const batch = store.batch();
+    for (const [key, value] of Object.entries(most))
+      batch.defer!(key, value.length, () =>
+        key === 'k1200' ? assert.fail('the encoding has failed') : Buffer.from(value),
+      );
+    await assert.rejects(promisify(batch.commit)(), WRITE_ERROR);
+    const copy = newFolder();
+    cpSync(folder, copy, { recursive: true });
+    assert.deepEqual(await life(copy), intact({ a: '1' }));
+    await commit(store, most, true);
+    await store.close();
+    assert.deepEqual(await life(folder), intact(most));
+  });
+
+  it('leaves a whole store after a crash before, between or after its renames', async () => {
+    for (const [former, next, expected] of [
+      ['rows.store', 'rows.store.new', '1'],
+      ['rows.store.old', 'rows.store.new', '1'],
+      ['rows.store.old', 'rows.store', '2'],
+    ] as const) {
+      const [folder, later] = [newFolder(), newFolder()];
+      await life(folder, { a: '1' });
+      await life(later, { a: '1' }, { a: '2' });
+      renameSync(join(folder, 'rows.store'), join(folder, former));
+      renameSync(join(later, 'rows.store'), join(folder, next));
+      assert.deepEqual(await life(folder), intact({ a: expected }));
+      assert.deepEqual(stores(folder), ['rows.store']);
+    }
   });
 });

@@ -51,10 +51,7 @@ export interface ClusterOptions {
   readonly memory?: (
     node: NodeId,
   ) => { readonly heapBytes: number; readonly processBytes: number } | undefined;
-  /**
-   * If true, a query that is not linearizable can miss a command that another node has just answered, as on real nodes.
-   * By default it waits for all messages that its node has received.
-   */
+  /** @deprecated Has no effect: queries behave as on real nodes. */
   readonly staleReads?: boolean;
   /** Milliseconds that the monotonic clocks show at the start. Default 0. */
   readonly uptime?: number;
@@ -386,7 +383,6 @@ export class SimulatedCluster {
       programs: this.programs(id),
       actions: this.actions.on(id),
       memory: this.options.memory?.(id),
-      staleReads: this.options.staleReads === true,
       startSeq: this.options.startSeq ?? 0,
       random: this.random.fork(),
       coverage: this.coverage,

@@ -6,7 +6,7 @@ import {
   type Ending,
   type RingObserver,
 } from '@coterie/core';
-import { ActionFakes, StaleReads, TimeLimits } from '@coterie/define/internal';
+import { ActionFakes, TimeLimits } from '@coterie/define/internal';
 import { HistoryPages, HistoryStore, recording } from '@coterie/engine-history/internal';
 import { hashPacket } from '@coterie/observe';
 import {
@@ -54,7 +54,6 @@ export interface NodeParts {
   readonly programs: SimulatedPrograms;
   readonly actions: ActionFakes;
   readonly memory: MemoryLimits | undefined;
-  readonly staleReads: boolean;
   readonly socket: Socket;
   /** Other transports than the simulated one, by name. */
   readonly transports: Plugin['transports'];
@@ -129,7 +128,6 @@ export class SimulatedNode {
         [HistoryStore, historyOn(disk)],
         [ActionFakes, parts.actions],
         ...(parts.memory === undefined ? [] : [[NodeMemory, { ...parts.memory, users: new Map() }] as const]),
-        ...(parts.staleReads ? [[StaleReads, true] as const] : []),
         [TimeLimits, (limitMs: number) => new SimulatedTimeLimit(limitMs, random)],
       ]),
       recentLog: this.recent,

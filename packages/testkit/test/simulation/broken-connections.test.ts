@@ -115,6 +115,19 @@ describe('a ring that has to leave out a node which some members hear', function
     }
   });
 
+  it('keeps a voter rather than the non-voters that do not reach it', async () => {
+    for (const voter of [3, 4, 5]) {
+      const trial = new TalkingCluster(5, { nodelist: { 1: { quorum_votes: 0 }, 2: { quorum_votes: 0 } } });
+      for (const from of [1, 2]) trial.break({ from, to: voter, bothWays: true });
+      trial.world.crash(voter);
+      await trial.talk(4);
+      trial.world.start(voter);
+      const hasVoters = (): boolean => trial.world.node(voter).view?.members.join() === '3,4,5';
+      assert.ok(await trial.talk(20, undefined, hasVoters), `node ${voter}`);
+      trial.check();
+    }
+  });
+
   it('keeps its majority, with breaks of at most three token timeouts', async () => {
     const trial = await new TalkingCluster(5).form();
     // Node 3 hears everybody, and nobody else hears the other half.

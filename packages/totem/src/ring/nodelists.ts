@@ -66,3 +66,8 @@ export function settleRefusals({ sides, membership, ports, me }: RingContext): R
   }
   return waits;
 }
+
+/** Where unlisted nodes are admitted, they have no vote. */
+export function votesOf({ votes, admitsUnlisted }: TotemSettings, id: NodeId): number {
+  return votes?.get(id) ?? (admitsUnlisted ? 0 : 1);
+}

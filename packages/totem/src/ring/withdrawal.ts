@@ -1,6 +1,7 @@
 import type { Timer } from '@coterie/contract';
 import type { RingContext } from './context.js';
 import { union, without, type NodeSet } from './node-set.js';
+import { votesOf } from './nodelists.js';
 import { broadcastLeave } from './send-join.js';
 
 /** Token timeouts that a node stays away: at first, and at most. Each return can stall the others again. */
@@ -9,7 +10,7 @@ const LONGEST_ABSENCE = 64;
 
 /** Do these nodes have more than half of the votes of all nodes that are listed or members? */
 export function areMajority({ settings, membership }: RingContext, nodes: NodeSet): boolean {
-  const sum = (ids: NodeSet): number => ids.reduce((all, id) => all + (settings.votes?.get(id) ?? 1), 0);
+  const sum = (ids: NodeSet): number => ids.reduce((all, id) => all + votesOf(settings, id), 0);
   return 2 * sum(nodes) > sum(union(membership.newMembers, [...(settings.votes?.keys() ?? [])]));
 }
 

@@ -5,8 +5,11 @@
 #ifndef N
 #define N 3
 #endif
+#ifndef NON_VOTER
+#define NON_VOTER 0
+#endif
 #ifndef OLD
-#define OLD ALL
+#define OLD (ALL & ~NON_VOTER)
 #endif
 #ifndef NEW
 #define NEW OLD
@@ -41,6 +44,8 @@
 byte filed[N], filedVotes, disk[N];
 /* The nodes whose memory, and whose store, has every acknowledged write. */
 byte current, diskCurrent;
+/* The configuration of the last write. */
+byte lastWritten = 1;
 /* The nodes with the new nodelist, and those whose state comes from a store. */
 byte updated, fromDisk, restarts, wipes;
 
@@ -78,6 +83,7 @@ inline follow() {
   EACH(i) {
     if
     :: IN(i, live) ->
+       if :: cf[known[i]].epoch != cf[now].epoch -> sawLeave = sawLeave & ~BIT(i); sawReturn = sawReturn & ~BIT(i) :: else fi;
        known[i] = now;
        if :: IN(i, loaded) -> holds[i] = data :: else fi
     :: else
@@ -111,6 +117,12 @@ inline synchronise() {
   assert(dataCurrent || (ring & current) == 0);
   EACH(i) { if :: IN(i, ring) && RANK(i) == top -> loaded = loaded | BIT(i) :: else fi }
   decide(wanted);
+  /* NonVoterCopies.follow, on the voters that can pass the state on. */
+  if
+  :: !begun && data > 0 && data >= cf[now].epoch && (ring & NON_VOTER & ~uninterrupted) != 0 ->
+     sawReturn = sawReturn | (loaded & OLD); sawLeave = sawLeave & ~loaded
+  :: else
+  fi;
   /* Durable state never goes back, and a majority with its disks recovers. While the list changes, all nodes do. */
   assert(!durable || !begun || dataCurrent);
   assert(!durable || begun || wipes > 0 || (NEW == OLD -> !MOST(ring, OLD) : ring != ALL))
@@ -156,12 +168,13 @@ inline endRing() {
 active proctype cluster() {
   d_step {
     last = 1; durable = DURABLE;
-    cf[1].epoch = 1; cf[1].members = OLD; cf[1].voters = OLD;
-    EACH(i) { if :: IN(i, OLD) -> known[i] = 1; holds[i] = 1 :: else fi }
-    votes = OLD; uninterrupted = OLD; current = OLD;
+    ring = OLD | NON_VOTER;
+    cf[1].epoch = 1; cf[1].members = ring; cf[1].voters = OLD;
+    EACH(i) { if :: IN(i, ring) -> known[i] = 1; holds[i] = 1 :: else fi }
+    votes = ring; uninterrupted = ring; current = ring;
     updated = (NEW == OLD || RELOADED -> ALL : ALL & ~OLD);
-    ring = OLD; live = OLD; loaded = OLD; voting = OLD; now = 1; data = 1;
-    save(OLD); wanted = DURABLE * OLD; commit(wanted);
+    live = ring; loaded = ring; voting = ring; now = 1; data = 1;
+    save(ring); wanted = DURABLE * ring; commit(wanted);
     dataCurrent = 1; begun = 1; writable = 1; confirmed = 1
   }
 end:
@@ -219,11 +232,11 @@ end:
      }
   :: atomic { writable; some(live & FOLDERS); d_step { save(pick); pick = 0 } }
   :: atomic { writable && durable; some(live & loaded); d_step { commit(pick); pick = 0 } }
-  /* A write is acknowledged. It builds on all earlier ones, unless no listed node has them any more. */
+  /* A write is acknowledged. It builds on all earlier ones, unless no listed node and no non-voter has them any more. */
   :: d_step {
        writable && live == ring && !durable;
-       assert(dataCurrent || (current & NEW) == 0);
-       dataCurrent = 1; current = loaded
+       assert(dataCurrent || (current & (NEW | (NON_VOTER & cf[lastWritten].members))) == 0);
+       dataCurrent = 1; current = loaded; lastWritten = (NON_VOTER -> now : 1)
      }
   /* A durable write is acknowledged, when the stores of a majority have it. */
   :: atomic {
@@ -231,6 +244,9 @@ end:
        choose(loaded);
        d_step {
          count(pick);
+#ifdef NON_VOTER_STORES_COUNT
+         majority = MOST(pick, ring);
+#endif
          if :: majority || pick == ring -> diskCurrent = 0; commit(pick); current = loaded :: else fi;
          pick = 0
        }
@@ -289,6 +305,17 @@ end:
           d_step { follow() }
        :: else -> pick = 0
        fi
+     }
+  /* The non-voter stops, and some voters hear it leave. */
+  :: atomic {
+       (live & NON_VOTER) != 0 && restarts < RESTARTS && data > 0 && data >= cf[now].epoch;
+       some(live & OLD);
+       d_step {
+         sawLeave = sawLeave | pick; sawReturn = sawReturn & ~pick; save(pick); pick = 0;
+         restarts++; endRing();
+         EACH(from) { if :: IN(from, NON_VOTER) -> restart(from) :: else fi }
+         skip
+       }
      }
   :: d_step { ring != 0; endRing() }
   od

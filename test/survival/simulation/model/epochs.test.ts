@@ -10,8 +10,12 @@ const DURABLE_IN_FLIGHT = `${DURABLE} IN_FLIGHT IN_STEP`;
 const WIPED = 'DURABLE STEPS=3 RESTARTS=2 WIPES=2 IN_STEP';
 const DURABLE_GROWING = 'DURABLE STEPS=4 RESTARTS=2 OLD=1 NEW=7 RELOADED IN_STEP';
 const SHRINKING = 'DURABLE STEPS=4 RESTARTS=1 RESTARTING=1 OLD=7 NEW=1 RELOADED IN_STEP';
+const NON_VOTER = 'NON_VOTER=4 STEPS=2 RESTARTS=3 FOLDERS=7';
+const DURABLE_NON_VOTER = 'DURABLE N=4 NON_VOTER=8 STEPS=3 RESTARTS=1 RESTARTING=1 IN_STEP';
 
 const configurations = {
+  'a non-voter that stops and returns': NON_VOTER,
+  'durable state and a non-voter': DURABLE_NON_VOTER,
   'restarts without folders': WITHOUT_FOLDERS,
   'restarts with folders': WITH_FOLDERS,
   'a list that grows from 1 to 3': GROWING,
@@ -24,6 +28,9 @@ const configurations = {
 };
 
 const mutants = {
+  'no ring waits for a non-voter': `ONLY_VOTERS_HOLD ${NON_VOTER}`,
+  'no ring waits for a non-voter that has once left': `RETURN_IGNORED ${NON_VOTER}`,
+  "a non-voter's store counts for an acknowledgement": `NON_VOTER_STORES_COUNT ${DURABLE_NON_VOTER}`,
   'a node without the engine votes': `IDLE_VOTES=4 ${WITH_FOLDERS}`,
   'durable state goes on with what is left when all nodes are present': `DURABLE_STATE_RESETS ${WIPED}`,
   'a replaced disk counts before its first commit': `EMPTY_STORES_COUNT ${WIPED}`,

@@ -24,6 +24,8 @@ byte last;
 byte known[N], holds[N];
 byte votes, uninterrupted, delegated, stored;
 bit durable;
+/* The voters that have seen each non-voter of their epoch leave, and those that have seen one get the state again. */
+byte sawLeave, sawReturn;
 
 /* The members that run the engine, and their decision. */
 byte ring, voting, now, data;
@@ -134,8 +136,16 @@ inline decide(listed) {
   }
   hasLatest = data > 0 && data >= cf[now].epoch;
   awaited = listed | cf[now].voters | cf[now].next;
+  /* EpochDecision.haveNonVotersLeft */
+  tally = 0;
+  EACH(i) { if :: IN(i, ring) && cf[known[i]].epoch == cf[now].epoch -> tally = tally | BIT(i) :: else fi }
+#ifdef RETURN_IGNORED
+  tally = (tally & (sawLeave | sawReturn)) != 0;
+#else
+  tally = (tally & sawLeave) != 0 && (tally & sawReturn) == 0;
+#endif
 #ifndef ONLY_VOTERS_HOLD
-  if :: !hasLatest -> awaited = awaited | cf[now].members :: else fi;
+  if :: !hasLatest && !tally -> awaited = awaited | cf[now].members :: else fi;
 #endif
   everybody = (awaited & ~ring) == 0;
   count(voting);

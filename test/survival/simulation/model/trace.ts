@@ -104,6 +104,7 @@ function start(decision: Decision, reports: reporting.Reports): Transition | und
     `votes = ${saying(reports, Flag.votes)}; uninterrupted = ${saying(reports, Flag.uninterrupted)}`,
     `stored = ${saying(reports, Flag.stored)}; durable = ${Number(decision.some(Flag.durable))}`,
     `suspended = ${mask(suspended)}; bare = ${mask(empty)}; nodelist = ${mask(longestList(decision.reports))}`,
+    `sawLeave = ${saying(reports, Flag.nonVotersLeft)}; sawReturn = ${saying(reports, Flag.nonVoterReturned)}`,
     `forced = ${Number(ids[0]!.generation > 0)}`,
     `listed = ${mask([...decision.reports.values()].flatMap(({ listed }) => listed)) & ~mask(empty)}`,
   ];

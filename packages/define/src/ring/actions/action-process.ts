@@ -3,8 +3,8 @@ import type { Socket } from 'node:net';
 import { attempt, type Timer, type Timers } from '@coterie/contract';
 import type { EngineDescription } from '../../definition/spec.js';
 import type { ClientHost } from '../../client/host.js';
-import { spawnChild } from '../../workers/child.js';
-import type { EngineSource } from '../../definition/version.js';
+import { killGroup, spawnChild } from '../../workers/child.js';
+import { codeChange, type LoadedCode } from '../../definition/code-files.js';
 import { explain } from '../../handlers/explain.js';
 import type { Abort, Ended } from '../../workers/actions/attempt.js';
 import type { AttemptOrder } from '../../workers/actions/context.js';
@@ -21,16 +21,18 @@ const BUSY_PINGS = 2;
  * has outlived its attempt.
  */
 const STUCK_PINGS = 10;
+const LOAD_PINGS = 30_000 / PING_INTERVAL_MS;
 const IDLE_PINGS = (5 * 60_000) / PING_INTERVAL_MS;
 
 export interface ProcessOwner {
   readonly engine: EngineDescription;
-  readonly source: EngineSource;
+  readonly code: LoadedCode;
   readonly timers: Timers;
   injected(): object;
   hostOf(service: number): ClientHost;
   strayError(error: string): void;
-  /** Called if the process cannot load the engine's code. It has not begun these attempts. */
+  loaded(): void;
+  /** Called if the process cannot load the code of this node. It has not begun these attempts. */
   unusable(reason: string, attempts: readonly RunningAttempt[]): void;
 }
 
@@ -42,21 +44,22 @@ export interface RunningAttempt {
 /** One child process that runs attempts. A crash or a hang there affects only those attempts. */
 export class ActionProcess {
   hasEnded = false;
+  /** False while the child loads the engine's code. */
+  isReady = false;
   private readonly child: ChildProcess;
   private readonly running = new Map<number, RunningAttempt>();
   private readonly objects = new RemoteObjects((message) => this.send(message));
   private readonly links: NodeLinks;
   private readonly pinger: Timer;
   private lastAttempt = 0;
-  /** False while the child loads the engine's code. */
-  private isReady = false;
+  private hasAborted = false;
   private unansweredPings = 0;
   private idlePings = 0;
 
   /** @throws Error if the system refuses a process at once */
   constructor(private readonly owner: ProcessOwner) {
     const main = new URL('../../workers/actions/action-main.js', import.meta.url);
-    this.child = spawnChild(main, owner.source, ['ignore', 'inherit', 'inherit', 'pipe', 'pipe']);
+    this.child = spawnChild(main, owner.code.source, ['ignore', 'inherit', 'inherit', 'pipe', 'pipe']);
     this.links = new NodeLinks(
       (service) => owner.hostOf(service),
       (event) => this.send(event),
@@ -88,18 +91,25 @@ export class ActionProcess {
     const attempt = ++this.lastAttempt;
     this.running.set(attempt, { order, ended });
     this.idlePings = 0;
-    this.send({ kind: 'start', attempt, order });
-    return (reason) => void (this.running.delete(attempt) && this.send({ kind: 'abort', attempt, reason }));
+    if (this.isReady) this.send({ kind: 'start', attempt, order });
+    return (reason) => {
+      if (!this.running.delete(attempt)) return;
+      this.hasAborted = true;
+      this.send({ kind: 'abort', attempt, reason });
+    };
   }
 
-  end(error: string): void {
+  /** @param keepsPrograms whether the programs that its actions have started may live on */
+  end(error: string, keepsPrograms = false): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
-    this.child.kill('SIGKILL');
+    if (keepsPrograms) this.child.kill('SIGKILL');
+    else killGroup(this.child);
     for (const stream of this.child.stdio ?? []) stream?.destroy();
     this.pinger.stop();
     this.links.close();
     this.objects.close();
+    if (!this.isReady) return this.owner.unusable(error, this.takeRunning());
     for (const { ended } of this.takeRunning()) ended({ error, terminal: false });
   }
 
@@ -131,9 +141,8 @@ export class ActionProcess {
   private receive(message: FromChild): void {
     switch (message.kind) {
       case 'pong':
-        this.isReady = true;
         this.unansweredPings = 0;
-        return;
+        return this.isReady ? undefined : this.loaded();
       case 'ended': {
         const { ended } = this.running.get(message.attempt) ?? {};
         this.running.delete(message.attempt);
@@ -142,11 +151,19 @@ export class ActionProcess {
       case 'strayError':
         return this.owner.strayError(message.error);
       case 'unusable':
-        this.owner.unusable(message.reason, this.takeRunning());
         return this.end(message.reason);
       default:
         return 'link' in message ? this.links.receive(message) : this.objects.receive(message);
     }
+  }
+
+  private loaded(): void {
+    // An installation may have run during the import.
+    const change = codeChange(this.owner.code);
+    if (change !== undefined) return this.end(change);
+    this.isReady = true;
+    this.owner.loaded();
+    for (const [attempt, { order }] of this.running) this.send({ kind: 'start', attempt, order });
   }
 
   private answer(outcome: Outcome): void {
@@ -167,7 +184,10 @@ export class ActionProcess {
   private ping(): void {
     this.pinger.start(PING_INTERVAL_MS);
     if (this.unansweredPings++ === 0) this.send({ kind: 'ping' });
-    if (this.running.size === 0 && (this.unansweredPings > STUCK_PINGS || ++this.idlePings > IDLE_PINGS))
-      this.end('it is not needed');
+    if (this.running.size > 0) return;
+    if (this.unansweredPings > (this.isReady ? STUCK_PINGS : LOAD_PINGS))
+      this.end('its process does not answer');
+    // An action that has succeeded may have left a program running on purpose.
+    else if (++this.idlePings > IDLE_PINGS) this.end('it is not needed', !this.hasAborted);
   }
 }

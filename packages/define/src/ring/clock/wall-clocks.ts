@@ -1,6 +1,6 @@
 import { type NodeId, sameRing, type SyncDelivery, type Timer } from '@coterie/contract';
 import { syncDelivery } from '@coterie/contract/host';
-import { speakersOf, type Ports } from '../ports.js';
+import { speakersOf, votersOf, type Ports } from '../ports.js';
 import { LATEST_TIME, MessageId, WallReading } from '../../wire/index.js';
 import { majorityRange, type TimeRange } from './majority.js';
 
@@ -42,10 +42,10 @@ export class WallClocks {
     return new Map(Array.from(this.offsets, ([node, offset]) => [node, now + offset]));
   }
 
-  /** The configured nodes that are not in the ring. */
+  /** The voters that are not in the ring. */
   get absent(): NodeId[] {
-    const { nodes = [], view } = this.ports.Cluster;
-    return nodes.filter((node) => !view.members.includes(node));
+    const { Cluster: cluster } = this.ports;
+    return votersOf(cluster).filter((node) => !cluster.view.members.includes(node));
   }
 
   /** The majority's time. Members that do not run the engine have no vote. */

@@ -1,11 +1,12 @@
 import type { ChildProcess } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { getHeapStatistics } from 'node:v8';
 import { attempt, type Timer, type Timers } from '@coterie/contract';
 import { successor, type Keyspace, type Pair } from '../../storage/keyspace.js';
-import { spawnChild } from '../../workers/child.js';
-import type { EngineSource } from '../../definition/version.js';
+import { killGroup, spawnChild } from '../../workers/child.js';
+import { codeChange, type LoadedCode } from '../../definition/code-files.js';
 import {
   STOPPED,
   TRIAL_FD,
@@ -20,6 +21,11 @@ const MAX_HEAP_MIB = 512;
 const OWN_HEAP_MIB = 32;
 const START_TIMEOUT_MS = 10_000;
 const IDLE_MS = 5000;
+/** The signals with which a process ends itself. Any other may come from an operator, a supervisor or the kernel. */
+const CRASHES: readonly string[] = ['SIGABRT', 'SIGTRAP', 'SIGILL', 'SIGSEGV', 'SIGBUS', 'SIGFPE'];
+/** An end that may have another cause is blamed on the job when it has come so often in a row. */
+const MAX_DOUBTFUL_ENDS = 3;
+const REPEAT_DELAY_MS = 500;
 const READ_AHEAD_PAIRS = 256;
 const READ_AHEAD_CHARS = 64 * 1024;
 
@@ -34,6 +40,9 @@ interface Trial {
   readonly ended: (harm: Harm) => void;
   /** Whether the child has taken the order. */
   started: boolean;
+  /** The CPU time of the child at that moment. */
+  cpuMs: number;
+  doubtfulEnds: number;
 }
 
 /** A child process that runs one job at a time in place of this node. It starts when it is needed, and ends when it is idle. */
@@ -43,13 +52,15 @@ export class TrialProcess {
   /** Whether the child is waiting for an order. */
   private isWaiting = false;
   private readonly deadline: Timer;
+  private readonly repeat: Timer;
 
   constructor(
-    private readonly source: EngineSource,
+    private readonly code: LoadedCode,
     private readonly keyspace: () => Keyspace,
     timers: Timers,
   ) {
-    this.deadline = timers.timer(() => this.end('it could not be stopped'));
+    this.deadline = timers.timer(() => this.timedOut());
+    this.repeat = timers.timer(() => this.start());
   }
 
   get isBusy(): boolean {
@@ -57,15 +68,21 @@ export class TrialProcess {
   }
 
   run(order: TrialOrder, ended: Trial['ended']): void {
-    this.trial = { order, ended, started: false };
-    if (this.isWaiting) return this.next();
-    this.deadline.start(START_TIMEOUT_MS);
-    if ((this.child = attempt(() => this.spawn())) === undefined) this.end(undefined);
+    this.trial = { order, ended, started: false, cpuMs: 0, doubtfulEnds: 0 };
+    if (this.isWaiting) this.next();
+    else this.start();
   }
 
   stop(): void {
     this.trial = undefined;
+    this.repeat.stop();
     this.end(undefined);
+  }
+
+  private start(): void {
+    this.deadline.start(START_TIMEOUT_MS);
+    this.child = codeChange(this.code) === undefined ? attempt(() => this.spawn()) : undefined;
+    if (this.child === undefined) this.end(undefined);
   }
 
   private spawn(): ChildProcess {
@@ -74,17 +91,12 @@ export class TrialProcess {
     const main = new URL('../../workers/trials/trial-main.js', import.meta.url);
     const child = spawnChild(
       main,
-      this.source,
+      this.code.source,
       ['ignore', 'ignore', 'ignore', 'pipe'],
       [`--max-old-space-size=${heapMib}`],
     );
-    const gone = (harm: Harm): void => {
-      if (this.child === child) this.end(harm);
-    };
-    child.on('error', () => gone(undefined));
-    child
-      .on('exit', (code, signal) => gone(code === STOPPED ? undefined : (signal ?? `exit code ${code}`)))
-      .unref();
+    child.on('error', () => this.child === child && this.end(undefined));
+    child.on('exit', (code, signal) => this.child === child && this.exited(code, signal));
     const socket = (child.stdio[TRIAL_FD] as Socket).unref();
     // The exit status says more than the socket's error.
     createInterface(socket)
@@ -101,7 +113,9 @@ export class TrialProcess {
     if (request[0] === 'seek') return this.answer(readAhead(this.keyspace(), request));
     const { trial } = this;
     this.isWaiting = true;
-    if (trial?.started === false) return this.next();
+    // An installation may have run during the import, and other code proves nothing.
+    if (trial?.started === false)
+      return codeChange(this.code) === undefined ? this.next() : this.end(undefined);
     this.trial = undefined;
     this.deadline.start(IDLE_MS);
     trial?.ended(undefined);
@@ -110,6 +124,7 @@ export class TrialProcess {
   private next(): void {
     this.isWaiting = false;
     this.trial!.started = true;
+    this.trial!.cpuMs = cpuMsOf(this.child!);
     this.deadline.start(2 * this.trial!.order.limitMs);
     this.answer(this.trial!.order);
   }
@@ -118,14 +133,46 @@ export class TrialProcess {
     (this.child!.stdio[TRIAL_FD] as Socket).write(`${JSON.stringify(answer)}\n`);
   }
 
-  private end(harm: Harm): void {
+  private exited(code: number | null, signal: string | null): void {
+    if (signal === null) this.end(code === STOPPED ? undefined : `exit code ${code}`);
+    else if (CRASHES.includes(signal)) this.end(signal);
+    else this.endInDoubt(signal);
+  }
+
+  /** A child that has not computed may have been paused or starved, or have waited for this node. */
+  private timedOut(): void {
     const { child, trial } = this;
-    this.child = this.trial = undefined;
-    this.isWaiting = false;
-    this.deadline.stop();
-    child?.kill('SIGKILL');
+    const harm = 'it could not be stopped';
+    if (trial?.started !== true || cpuMsOf(child!) - trial.cpuMs >= trial.order.limitMs / 2) this.end(harm);
+    else this.endInDoubt(harm);
+  }
+
+  private endInDoubt(harm: string): void {
+    const { trial } = this;
+    if (trial === undefined || ++trial.doubtfulEnds === MAX_DOUBTFUL_ENDS) return this.end(harm);
+    this.kill();
+    trial.started = false;
+    this.repeat.start(REPEAT_DELAY_MS);
+  }
+
+  private end(harm: Harm): void {
+    const { trial } = this;
+    this.trial = undefined;
+    this.kill();
     trial?.ended(trial.started ? harm : undefined);
   }
+
+  private kill(): void {
+    if (this.child !== undefined) killGroup(this.child);
+    this.child = undefined;
+    this.isWaiting = false;
+    this.deadline.stop();
+  }
+}
+
+/** Returns 0 if the system does not say. */
+function cpuMsOf({ pid }: ChildProcess): number {
+  return attempt(() => Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, 'latin1')) / 1e6) ?? 0;
 }
 
 function readAhead(keyspace: Keyspace, [, from, to, reverse]: TrialRequest & { 0: 'seek' }): Pair[] {

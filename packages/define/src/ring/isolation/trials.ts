@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Timer } from '@coterie/contract';
+import type { LoadedCode } from '../../definition/code-files.js';
 import { nameOf } from '../../handlers/invocation.js';
 import { LimitError } from '../../wire/limit-error.js';
 import type { Ports } from '../ports.js';
@@ -45,16 +46,16 @@ export class Trials {
 
   constructor(
     private readonly runtime: Runtime,
+    code: LoadedCode | undefined,
     private readonly quarantine: Quarantine,
     ports: Ports,
     private readonly host: TrialHost,
   ) {
-    const { Clock, Timers, ImportableEngines } = ports;
+    const { Clock, Timers } = ports;
     this.suspects = new ExpiringMap(Clock, MAX_REMEMBERED);
     this.verdicts = new ExpiringMap(Clock, MAX_REMEMBERED);
     this.soon = Timers.timer(() => this.next());
-    this.process =
-      ImportableEngines && new TrialProcess(runtime.version.source, () => host.keyspace(), Timers);
+    this.process = code && new TrialProcess(code, () => host.keyspace(), Timers);
   }
 
   /** Marks a call that was in flight on a node that has stopped answering. */

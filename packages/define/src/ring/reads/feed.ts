@@ -2,8 +2,9 @@ import { BroadcastChannel } from 'node:worker_threads';
 import type { Client, Timer, Timers } from '@coterie/contract';
 import type { PagedStore } from '../../storage/paged-store.js';
 import type { Hold } from '../../storage/memory/versions.js';
+import type { CodeFile } from '../../definition/code-files.js';
 import type { Version } from '../../definition/version.js';
-import { Control, LAYOUT, NO_ROOT } from '../../workers/queries/control.js';
+import { Control, LAYOUT, type Published } from '../../workers/queries/control.js';
 import type { FeedNote } from '../../workers/queries/feed-protocol.js';
 import type { Report } from '../../handlers/query-job.js';
 import type { ReadSource } from './node-reads.js';
@@ -13,36 +14,46 @@ const LEASE_MS = 2500;
 
 export interface FeedSource extends ReadSource {
   readonly version: Version;
-  /** Whether other threads can import the engine. */
-  hasThreads(): boolean;
+  /** Undefined if other threads cannot import the engine. */
+  readonly files: readonly CodeFile[] | undefined;
   /** Whether programs may read the tables directly. Otherwise every query has to come to the node. */
   isOpen(): boolean;
   report(report: Report): void;
 }
 
 /** Publishes the safe versions of one store to one program, and holds those that it reads. */
-class Publication {
+export class Publication {
   readonly control = new Control();
   /** The number of chunks that the program was sent. */
   chunks = 0;
-  private holds: Hold[] = [];
+  /** The version in each slot. */
+  private readonly holds = new Map<number, Hold>();
 
   constructor(readonly store: PagedStore) {}
 
-  set(root: number, hold: Hold | undefined, now: number): void {
-    const { control, holds } = this;
-    const { versions } = this.store;
-    if (hold !== undefined && !holds.includes(hold)) holds.push(versions.share(hold));
-    control.publish(root, now, LEASE_MS);
-    this.holds = holds.filter(
-      (each) => each === hold || control.isRead(each.root) || (versions.release(each), false),
-    );
+  /** @param hold undefined for an empty store */
+  set(published: Published, hold: Hold | undefined): void {
+    const slot = this.control.publish(published, LEASE_MS);
+    this.release(slot);
+    if (hold !== undefined) this.holds.set(slot, this.store.versions.share(hold));
+    this.releaseUnread();
   }
 
   /** Withdraws the publication. Returns true once the program reads none of its versions any more. */
   end(): boolean {
-    this.set(NO_ROOT, undefined, 0);
-    return this.holds.length === 0;
+    this.control.withdraw();
+    this.releaseUnread();
+    return this.holds.size === 0;
+  }
+
+  private releaseUnread(): void {
+    const inUse = this.control.slotsInUse();
+    for (const slot of this.holds.keys()) if (!inUse.includes(slot)) this.release(slot);
+  }
+
+  private release(slot: number): void {
+    const hold = this.holds.get(slot);
+    if (this.holds.delete(slot)) this.store.versions.release(hold!);
   }
 }
 
@@ -94,13 +105,15 @@ export class Feed {
   update(): void {
     if (this.programs.size === 0) return;
     const { source } = this;
-    const { hold, store } = source.safe;
+    const { hold, store, unsafeKeys } = source.safe;
     // Until the first step, the settings are this node's own.
-    const unused = store.isEmpty && source.version.spec.settings === undefined ? 0 : NO_ROOT;
-    const root = source.isCurrent() && source.isOpen() ? (hold?.root ?? unused) : NO_ROOT;
-    const now = root === NO_ROOT ? 0 : source.now();
-    for (const program of this.programs.values())
-      this.announce(program, store).set(root, root === NO_ROOT ? undefined : hold, now);
+    const unused = store.isEmpty && source.version.spec.settings === undefined ? 0 : undefined;
+    const root = source.isCurrent() && source.isOpen() ? (hold?.root ?? unused) : undefined;
+    for (const program of this.programs.values()) {
+      const publication = this.announce(program, store);
+      if (root === undefined) publication.end();
+      else publication.set({ root, now: source.now(), unsafeKeys }, hold);
+    }
   }
 
   /** Sends the program the memory that it lacks. */
@@ -110,14 +123,8 @@ export class Feed {
     if (program.publication?.store !== store) {
       this.retire(program);
       const { control } = (program.publication = new Publication(store));
-      const { source } = this.source.version;
-      tell({
-        kind: 'store',
-        layout: LAYOUT,
-        control: control.memory,
-        source,
-        hasThreads: this.source.hasThreads(),
-      });
+      const { version, files } = this.source;
+      tell({ kind: 'store', layout: LAYOUT, control: control.memory, source: version.source, files });
     }
     const { publication } = program;
     if (publication.chunks < arena.chunks.length)

@@ -1,4 +1,5 @@
 import { reportProblem } from '@coterie/contract';
+import type { LoadedCode } from '../../definition/code-files.js';
 import type { SettingValues } from '../../definition/spec.js';
 import { resolve, type HandlerEnvironment } from '../../handlers/invocation.js';
 import type { Trials } from '../isolation/trials.js';
@@ -32,7 +33,7 @@ export interface ReadSource {
 /** Runs the queries that come to this node on its last safe version, and decides in which thread. docs/threads.md has the rules. */
 export class NodeReads {
   /** The threads for short and for long queries. Undefined if this node has none. */
-  private threads: readonly [QueryThread, QueryThread] | undefined;
+  private readonly threads: readonly [QueryThread, QueryThread] | undefined;
   /** The lanes in the ring's thread, by time limit. */
   private readonly ringLanes = new Map<number, RingLane>();
   /** The queries that have asked for an injected object. */
@@ -44,19 +45,16 @@ export class NodeReads {
     private readonly ports: Ports,
     private readonly source: ReadSource,
     private readonly trials: Trials,
+    code: LoadedCode | undefined,
   ) {
-    const owner: ThreadOwner = {
-      source: version.source,
+    const owner: ThreadOwner | undefined = code && {
+      code,
       timers: ports.Timers,
       hold: this.hold,
       report: this.report,
-      unusable: (reason, jobs) => this.stayHere(reason, jobs),
+      loadEnded: (jobs) => this.loadEnded(jobs),
     };
-    this.threads = ports.ImportableEngines && [new QueryThread(owner, false), new QueryThread(owner, true)];
-  }
-
-  get hasThreads(): boolean {
-    return this.threads !== undefined;
+    this.threads = owner && [new QueryThread(owner, false), new QueryThread(owner, true)];
   }
 
   /** Whether there is a version to read. Otherwise queries have to wait until a step is safe. */
@@ -65,10 +63,11 @@ export class NodeReads {
     return hold !== undefined || store.isEmpty;
   }
 
-  run(queries: readonly Query[]): void {
+  /** @param wait gets each query that reads an unsafe write. Without it, the queries have waited already. */
+  run(queries: readonly Query[], wait?: (query: Query) => void): void {
     const jobs: Job[] = [];
     for (const query of queries) {
-      const job = this.jobOf(query);
+      const job = this.jobOf(query, wait);
       const known = this.withoutHandler(job);
       if (known === undefined) jobs.push(job);
       else job.done(known);
@@ -88,7 +87,7 @@ export class NodeReads {
 
   private readonly hold = (): HeldView | undefined => {
     const { source } = this;
-    const { hold, store } = source.safe;
+    const { hold, store, unsafeKeys } = source.safe;
     if (!source.isCurrent() || !this.hasVersion) return undefined;
     const { versions } = store;
     if (hold !== undefined) versions.share(hold);
@@ -97,19 +96,22 @@ export class NodeReads {
       arena: versions.arena,
       root,
       now: source.now(),
+      unsafeKeys,
       section: root === 0 ? (this.ports.Config.section as SettingValues) : undefined,
       release: () => hold && versions.release(hold),
     };
   };
 
-  private jobOf(query: Query): Job {
+  private jobOf(query: Query, wait: ((query: Query) => void) | undefined): Job {
     const { line, watcher } = query;
     const name = queryName(line);
     const job: Job = {
       line,
       limitMs: this.version.queryTimeouts.get(name) ?? handlerLimitMs(this.version),
+      mode: watcher !== undefined ? 'watched' : wait === undefined ? 'waited' : 'plain',
       began: watcher && (() => watcher.began()),
-      done: ({ outcome, intervals }) => {
+      done: ({ outcome, intervals, mustWait }) => {
+        if (mustWait) return wait!(query);
         if (outcome === undefined) {
           this.bound.add(name);
           return this.distribute([job]);
@@ -159,9 +161,15 @@ export class NodeReads {
   private laneOf({ line, limitMs }: Job): Lane {
     const { version, ports, threads, ringLanes } = this;
     const name = queryName(line);
+    const thread = threads?.[version.queryTimeouts.has(name) ? 1 : 0];
     // The time limit of a thread would end a query at its breakpoint.
-    if (threads !== undefined && !this.bound.has(name) && !isDebuggerAttached())
-      return threads[version.queryTimeouts.has(name) ? 1 : 0];
+    if (
+      thread !== undefined &&
+      thread.failure === undefined &&
+      !this.bound.has(name) &&
+      !isDebuggerAttached()
+    )
+      return thread;
     // Only a simulated ring can wait for a long query.
     const ringLimitMs = ports.TimeLimits === undefined ? Math.min(limitMs, handlerLimitMs(version)) : limitMs;
     if (!ringLanes.has(ringLimitMs))
@@ -169,14 +177,14 @@ export class NodeReads {
     return ringLanes.get(ringLimitMs)!;
   }
 
-  private stayHere(reason: string, jobs: readonly Job[]): void {
+  private loadEnded(jobs: readonly Job[]): void {
     const { name } = this.version.spec;
-    const waiting = this.threads?.flatMap((thread) => thread.stop()) ?? [];
-    this.threads = undefined;
-    reportProblem(this.ports.Database, name, 'queries', {
-      what: `The queries of the engine ${name} run in the thread of the ring, because another thread cannot load them: ${reason}`,
-      hint: 'There, a slow query delays all nodes. Define the engine once, at the top level of a module that any thread can import.',
-    });
-    this.distribute([...jobs, ...waiting]);
+    const failure = this.threads![0].failure ?? this.threads![1].failure;
+    const problem = {
+      what: `The queries of the engine ${name} run in the thread of the ring, because another thread cannot load them: ${failure}`,
+      hint: 'There, a slow query delays all nodes. After an installation, restart the node. Otherwise define the engine once, at the top level of a module that any thread can import.',
+    };
+    reportProblem(this.ports.Database, name, 'queries', failure === undefined ? undefined : problem);
+    this.distribute(jobs);
   }
 }

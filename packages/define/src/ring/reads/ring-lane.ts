@@ -69,8 +69,8 @@ export class RingLane implements Lane {
     runner.runtime.limited(() => {
       results.length = thrown.length = 0;
       const until = Clock.now() + SLICE_MS;
-      for (const [{ line, began }, number] of this.queue) {
-        results.push(runner.evaluate(line, began !== undefined, () => timeLimit.begin(`query ${number}`)));
+      for (const [{ line, mode }, number] of this.queue) {
+        results.push(runner.evaluate(line, mode, () => timeLimit.begin(`query ${number}`)));
         if (Clock.now() >= until) return;
       }
     }, timeLimit);

@@ -3,6 +3,7 @@ import { ActionPool } from '../actions/action-pool.js';
 import { ActionRunner } from '../actions/action-runner.js';
 import { Loopback } from '../actions/loopback.js';
 import { CallStatistics } from '../call-statistics.js';
+import { loadedCode } from '../../definition/code-files.js';
 import type { EngineDescription, SettingValues } from '../../definition/spec.js';
 import type { Applied, Form, StepSender } from '../form.js';
 import { unusable, type HandlerEnvironment } from '../../handlers/invocation.js';
@@ -61,12 +62,13 @@ export class TablesForm implements Form {
       () => (replica.tables.started ? replica.tables.settings : (ports.Config.section as SettingValues)),
       replica.limits,
     );
+    const code = ports.ImportableEngines && loadedCode(version.source);
     const loopback = (this.loopback = new Loopback(ports));
     const statistics = new CallStatistics(version, ports);
     // Actions end outside of any handler, and perhaps after the engine.
     const report = ports.Timers.timer(() => sender.requestToken());
     this.runner = new ActionRunner(ports, {
-      pool: new ActionPool(engine, version, ports, loopback, () => environment.injected(version)),
+      pool: new ActionPool(engine, version, code, ports, loopback, () => environment.injected(version)),
       statistics,
       settings: this.runtime.settings,
       report: () => void (report.running || report.start(0)),
@@ -74,17 +76,17 @@ export class TablesForm implements Form {
     this.gauges = new SizeGauges(engine.name, ports, replica, this.runtime.schemas);
     this.schemaReport = new SchemaReport(engine.name, ports, replica, this.runtime.schemas);
     this.work = new WorkReport(engine.name, ports, () => replica.tables.store, replica.peers);
-    this.trials = new Trials(this.runtime, quarantine, ports, {
+    this.trials = new Trials(this.runtime, code, quarantine, ports, {
       keyspace: () => replica.tables.store,
       now: () => sender.now(),
       decided: () => void (report.running || report.start(0)),
     });
     const source = { safe: replica.safe, isCurrent: () => sender.isCurrent(), now: () => sender.now() };
-    const reads = (this.reads = new NodeReads(version, environment, ports, source, this.trials));
+    const reads = (this.reads = new NodeReads(version, environment, ports, source, this.trials, code));
     this.feed = new Feed(ports.Timers, {
       ...source,
       version,
-      hasThreads: () => reads.hasThreads,
+      files: code?.files,
       isOpen: () => replica.usesTables && quarantine.isEmpty,
       report: reads.report,
     });

@@ -1,3 +1,4 @@
+import type { NodeId } from '@coterie/contract';
 import { failed, invalid } from '../../handlers/invocation.js';
 import { notOnAllNodes, type Peers } from '../peers.js';
 import { firstWith } from '../../storage/keyspace.js';
@@ -10,7 +11,7 @@ import { nextChange } from './catalog-changes.js';
 import { indexPrefix, named, type Catalog } from '../../definition/catalog.js';
 import { continueClearing } from './clearing.js';
 import { advanceCheck, verdictOf } from './migration-check.js';
-import type { TableSchema } from '../../definition/table-schema.js';
+import { storedIn, type TableSchema } from '../../definition/table-schema.js';
 
 /** How long the result of a check is kept for its caller, who polls for it. */
 const CHECK_RESULT_MS = 5000;
@@ -56,6 +57,8 @@ export class SchemaChanges {
   /** The command `migrate`: once all rows have passed a check, they are written in this code's shapes. */
   migrate(batch: Batch): ReturnType<RunCall> {
     const changed = this.changed(batch.catalog);
+    const outdated = this.outdatedNodes();
+    if (outdated.length > 0) return invalid(notOnAllNodes(outdated));
     if (changed.length > 0) {
       const refusal = this.refusal(batch, changed) ?? this.check(batch, changed);
       if (refusal !== undefined) return refusal;
@@ -76,6 +79,19 @@ export class SchemaChanges {
       return failed(new Error(`${titleOf(stuck)} is stuck: ${stuck.backfill.error}`), true);
     const isRunning = tasks.length > 0 || batch.catalog.tables.some(({ clearing }) => clearing !== undefined);
     return success(writeValue(isRunning ? 'running' : 'done'));
+  }
+
+  /** If another member has a migration that this node's code lacks, these are the nodes without it. */
+  private outdatedNodes(): NodeId[] {
+    const { peers, schemas } = this;
+    const later = peers.codes
+      .flatMap(({ tables = [] }) => tables)
+      .filter(({ name, shape }) => shape > (storedIn(schemas, name)?.shape ?? shape));
+    return later.length === 0
+      ? []
+      : peers.lacking(({ tables }) =>
+          later.every(({ name, shape }) => (named(tables, name)?.shape ?? 0) >= shape),
+        );
   }
 
   private tasks({ catalog }: Batch): Task[] {

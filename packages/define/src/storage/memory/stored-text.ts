@@ -12,14 +12,14 @@ export interface Block {
 
 /**
  * A page or an entry of the redo log, as a transfer, a commit and a backup get it. Its bytes are in the arena of a store. It counts
- * references: if the store frees the bytes while the entry is lent, the entry first copies them to the heap.
+ * references: if the store frees the bytes while the entry is lent, the entry first copies them to a buffer.
  */
 export class StoredText {
   readonly bytes: number;
   private versions: Versions | undefined;
   private address = 0;
   private loans = 0;
-  private copy: string | undefined;
+  private copy: string | Buffer | undefined;
 
   constructor(text: string) {
     this.copy = text;
@@ -41,15 +41,16 @@ export class StoredText {
   toString(): string {
     const at = contentOffset(this.address);
     return (
-      this.versions?.arena.chunkOf(this.address).bytes.toString('utf8', at, at + this.bytes) ?? this.ownCopy
+      this.versions?.arena.chunkOf(this.address).bytes.toString('utf8', at, at + this.bytes) ??
+      this.ownCopy.toString()
     );
   }
 
   /** Copies the bytes, and returns the offset after them. */
   writeTo(target: Buffer, offset: number): number {
-    if (this.versions === undefined) return offset + target.write(this.ownCopy, offset);
-    const at = contentOffset(this.address);
-    return offset + this.versions.arena.chunkOf(this.address).bytes.copy(target, offset, at, at + this.bytes);
+    const { versions } = this;
+    const source = versions === undefined ? this.ownCopy : this.bytesIn(versions);
+    return offset + (typeof source === 'string' ? target.write(source, offset) : source.copy(target, offset));
   }
 
   /** Moves the text into a new block, followed by a newline and `freeBytes` of free space. */
@@ -71,11 +72,17 @@ export class StoredText {
 
   /** Called before the entry's block is freed. */
   leaveArena(): void {
-    if (this.loans > 0) this.copy = this.toString();
+    // In the heap, one character beyond Latin-1 would double its size.
+    if (this.loans > 0 && this.versions !== undefined) this.copy = Buffer.from(this.bytesIn(this.versions));
     this.versions = undefined;
   }
 
-  private get ownCopy(): string {
+  private bytesIn({ arena }: Versions): Buffer {
+    const at = contentOffset(this.address);
+    return arena.chunkOf(this.address).bytes.subarray(at, at + this.bytes);
+  }
+
+  private get ownCopy(): string | Buffer {
     if (this.copy === undefined) throw new Error('an entry is read after its release');
     return this.copy;
   }

@@ -1,9 +1,8 @@
 /** A process that runs the actions of one engine for its node. */
 import { readSync, writeSync } from 'node:fs';
 import { Socket } from 'node:net';
-import { Worker } from 'node:worker_threads';
 import { codeOrigin, refuseExit } from '@coterie/contract/host';
-import { sourceOfChild } from '../child.js';
+import { endWithParent, killGroup, sourceOfChild } from '../child.js';
 import { importVersion } from '../../definition/source.js';
 import { SystemHost } from '../../client/system-host.js';
 import type { Version } from '../../definition/version.js';
@@ -15,18 +14,15 @@ import { ChildLinks } from './links.js';
 import { MESSAGES_FD, OPERATIONS_FD, type FromChild, type ToChild } from './protocol.js';
 import { RemoteObjects, type Operation, type Outcome } from './remote-objects.js';
 
-/** An action in an endless loop would not notice the end of its node. */
-const ORPHAN_WATCH = `setInterval(() => process.ppid === ${process.ppid} || process.kill(process.pid, 'SIGKILL'), 500);`;
-new Worker(ORPHAN_WATCH, { eval: true, execArgv: [], env: {} }).on('error', () => undefined).unref();
-
-const exit = process.exit.bind(process);
+endWithParent();
+const exit = (): void => killGroup(process);
 // `process.exit` in one action would also end the attempts that run beside it.
 refuseExit();
 const socket = new Socket({ fd: MESSAGES_FD });
 const send = (message: FromChild): void => void socket.write(frameOf(message));
 const late = (error: unknown): void => send({ kind: 'strayError', error: explain(error) });
 socket.on('error', () => exit()).on('close', () => exit());
-// A terminal or a supervisor signals the whole group, and the node then lets running attempts finish.
+// A supervisor may signal every process of the service, and the node then lets running attempts finish.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
 for (const event of ['uncaughtException', 'unhandledRejection'])
   process.on(event, (error: unknown) => (codeOrigin.getStore()?.claimant ?? late)(error));

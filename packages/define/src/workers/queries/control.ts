@@ -1,79 +1,120 @@
 /* The shared words through which a program in the node's process finds the last safe version, without a message. */
+import { MAX_UNSAFE_CHARS } from '../../handlers/unsafe-keys.js';
 
 /**
  * Increment this when the layout of a store or of these words changes: a program and an engine may have
  * different copies of the SDK.
  */
-export const LAYOUT = 1;
-/** Stands in place of a root when there is no version to read. */
-export const NO_ROOT = -1;
+export const LAYOUT = 2;
+/** Stands in place of a slot when there is no version to read. */
+export const NO_SLOT = 0;
 
 /** The program reads in its own thread, and in one each for short and long queries. */
 export const Reader = { inline: 1, short: 2, long: 3 } as const;
 export type Reader = (typeof Reader)[keyof typeof Reader];
 
-const ROOT = 0;
+/** The first word names the current slot, and each further one the slot that a reader has pinned. */
+const CURRENT = 0;
 const WORDS = 4;
-const EXPIRES = 0;
-const TIME_BASE = 1;
+/** Slots are numbered from 1. One more than the words can name, so one is always free. */
+const SLOTS = WORDS + 1;
+const Field = { serial: 0, root: 1, timeBase: 2, expires: 3, keyBytes: 4 } as const;
+const FIELDS = 5;
+const KEY_BYTES = 2 * MAX_UNSAFE_CHARS;
+const KEYS_AT = 4 * WORDS + 8 * FIELDS * SLOTS;
 /** The engine's clock may slew by 1%, and a query must not be ahead of it. */
 const SLOWEST_RATE = 0.99;
+
+export interface Published {
+  readonly root: number;
+  readonly now: number;
+  readonly unsafeKeys: string;
+}
 
 /** Milliseconds by a monotonic clock that all threads share. */
 function uptimeMs(): number {
   return 1000 * process.uptime();
 }
 
-/** Each reader announces the root that it reads (a hazard pointer), and the node frees no version that is announced. */
+/**
+ * The node fills a slot that nobody reads, and then publishes its number with one atomic store. Each reader announces the slot that it
+ * reads (a hazard pointer), and the node leaves that slot and its version alone. So only the atomic words are ever accessed by two threads
+ * at once, and the protocol also holds on processors with a weak memory order.
+ */
 export class Control {
   private readonly words: Int32Array;
-  private readonly times: Float64Array;
+  private readonly fields: Float64Array;
+  private readonly keys: Buffer;
+  /** Counts the publications, so that a reader decodes the keys of each only once. */
+  private serial = 0;
+  private decodedKeys = '';
 
-  constructor(readonly memory = new SharedArrayBuffer(4 * WORDS + 16)) {
+  constructor(readonly memory = new SharedArrayBuffer(KEYS_AT + SLOTS * KEY_BYTES)) {
     this.words = new Int32Array(memory, 0, WORDS);
-    this.times = new Float64Array(memory, 4 * WORDS);
+    this.fields = new Float64Array(memory, 4 * WORDS, FIELDS * SLOTS);
+    this.keys = Buffer.from(memory, KEYS_AT);
   }
 
   /**
-   * The node publishes a root.
+   * The node publishes a version. Returns its slot.
    * @param leaseMs after this time, the program assumes that the node has hung, and sends its queries there
    */
-  publish(root: number, now: number, leaseMs: number): void {
+  publish({ root, now, unsafeKeys }: Published, leaseMs: number): number {
+    const { words, fields } = this;
+    const taken = this.slotsInUse();
+    let slot = 1;
+    while (taken.includes(slot)) slot++;
+    const at = (slot - 1) * FIELDS;
     const uptime = uptimeMs();
-    this.times[TIME_BASE] = now - SLOWEST_RATE * uptime;
-    this.times[EXPIRES] = uptime + leaseMs;
-    Atomics.store(this.words, ROOT, root);
+    fields[at + Field.serial] = ++this.serial;
+    fields[at + Field.root] = root;
+    fields[at + Field.timeBase] = now - SLOWEST_RATE * uptime;
+    fields[at + Field.expires] = uptime + leaseMs;
+    fields[at + Field.keyBytes] = this.keys.write(unsafeKeys, (slot - 1) * KEY_BYTES, KEY_BYTES, 'utf16le');
+    Atomics.store(words, CURRENT, slot);
+    return slot;
   }
 
-  /** Whether a reader has pinned this root. The node calls this after it has published another root. */
-  isRead(root: number): boolean {
-    for (let reader = Reader.inline; reader < WORDS; reader++)
-      if (Atomics.load(this.words, reader) === root) return true;
-    return false;
+  withdraw(): void {
+    Atomics.store(this.words, CURRENT, NO_SLOT);
+  }
+
+  /** The current slot and the pinned ones. No reader can pin another one until the node publishes it. */
+  slotsInUse(): number[] {
+    const slots: number[] = [];
+    for (let word = 0; word < WORDS; word++) slots.push(Atomics.load(this.words, word));
+    return slots;
   }
 
   /**
-   * Pins the current root for a reader of the program. Returns that root, which stays valid until
-   * {@link unpin}, or NO_ROOT.
+   * Pins the current version for a reader of the program, until {@link unpin}. Returns undefined if there is none, or if its lease has
+   * expired.
    */
-  pin(reader: Reader): number {
+  pin(reader: Reader): Published | undefined {
     const { words } = this;
     for (;;) {
-      const root = Atomics.load(words, ROOT);
-      Atomics.store(words, reader, root);
-      if (Atomics.load(words, ROOT) === root) return root;
+      const slot = Atomics.load(words, CURRENT);
+      Atomics.store(words, reader, slot);
+      if (Atomics.load(words, CURRENT) === slot) return slot === NO_SLOT ? undefined : this.read(slot);
     }
   }
 
   unpin(reader: Reader): void {
-    Atomics.store(this.words, reader, NO_ROOT);
+    Atomics.store(this.words, reader, NO_SLOT);
   }
 
-  /** The engine's time, or undefined if the lease has expired. */
-  now(): number | undefined {
+  private read(slot: number): Published | undefined {
+    const { fields } = this;
+    const at = (slot - 1) * FIELDS;
     const uptime = uptimeMs();
-    return uptime < this.times[EXPIRES]!
-      ? Math.floor(this.times[TIME_BASE]! + SLOWEST_RATE * uptime)
-      : undefined;
+    if (uptime >= fields[at + Field.expires]!) return undefined;
+    const serial = fields[at + Field.serial]!;
+    if (serial !== this.serial) {
+      const from = (slot - 1) * KEY_BYTES;
+      this.serial = serial;
+      this.decodedKeys = this.keys.toString('utf16le', from, from + fields[at + Field.keyBytes]!);
+    }
+    const now = Math.floor(fields[at + Field.timeBase]! + SLOWEST_RATE * uptime);
+    return { root: fields[at + Field.root]!, now, unsafeKeys: this.decodedKeys };
   }
 }

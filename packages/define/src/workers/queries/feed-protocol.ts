@@ -1,3 +1,4 @@
+import type { CodeFile } from '../../definition/code-files.js';
 import type { EngineSource } from '../../definition/version.js';
 
 /** A message from a node to a program in its process. The program sends reports back. */
@@ -8,7 +9,7 @@ export type FeedNote =
       readonly layout: number;
       readonly control: SharedArrayBuffer;
       readonly source: EngineSource;
-      /** Whether other threads can import the engine. */
-      readonly hasThreads: boolean;
+      /** Undefined if other threads cannot import the engine. */
+      readonly files: readonly CodeFile[] | undefined;
     }
   | { readonly kind: 'chunks'; readonly chunks: readonly SharedArrayBuffer[] };

@@ -1,6 +1,6 @@
 import type { SettingValues } from '../../definition/spec.js';
 import type { EngineSource } from '../../definition/version.js';
-import type { Evaluation, Report } from '../../handlers/query-job.js';
+import type { Evaluation, ReadMode, Report } from '../../handlers/query-job.js';
 
 /**
  * The words that a query thread shares with its owner: the number of the running job, from 1, and the
@@ -23,9 +23,10 @@ export interface ThreadData {
 export interface Order {
   readonly root: number;
   readonly now: number;
+  readonly unsafeKeys: string;
   readonly lines: readonly string[];
-  /** The indexes of the lines that are live queries. */
-  watched?: readonly number[];
+  /** The mode of each line. Absent if all are plain. */
+  modes?: readonly ReadMode[];
   section?: SettingValues;
   /** The chunks from number `first` on. If `first` is 0, they belong to a new store. */
   memory?: { readonly first: number; readonly chunks: readonly SharedArrayBuffer[] };

@@ -17,19 +17,19 @@ const tell = (note: ThreadNote): void => parentPort!.postMessage(note);
 const environment = remoteEnvironment(tell);
 let arena = new Arena();
 
-function serve(runner: QueryRunner, { root, now, lines, watched, section, memory }: Order): void {
+function serve(runner: QueryRunner, { root, now, unsafeKeys, lines, modes, section, memory }: Order): void {
   if (memory?.first === 0) {
     arena.abandon();
     arena = new Arena();
   }
   for (const chunk of memory?.chunks ?? []) arena.add(chunk);
-  runner.open({ arena, root, now, section });
+  runner.open({ arena, root, now, unsafeKeys, section });
   const results: (string | Evaluation)[] = [];
   const until = performance.now() + SLICE_MS;
   do {
     const at = results.length;
     Atomics.store(progress, RUNNING, at + 1);
-    const evaluation = runner.evaluate(lines[at]!, watched?.includes(at) === true);
+    const evaluation = runner.evaluate(lines[at]!, modes?.[at] ?? 'plain');
     const { outcome, intervals } = evaluation;
     results.push(outcome?.kind === 'answered' && intervals === undefined ? outcome.answer : evaluation);
   } while (results.length < lines.length && performance.now() < until);

@@ -4,7 +4,8 @@ import { describe } from '../../handlers/invocation.js';
 import { LimitError } from '../../wire/limit-error.js';
 import type { Arena } from '../../storage/memory/arena.js';
 import { timeLimitExceeded } from '../../handlers/time-limit/terminable.js';
-import type { EngineSource } from '../../definition/version.js';
+import { codeChange, type LoadedCode } from '../../definition/code-files.js';
+import { LoadRetry } from '../load-retry.js';
 import {
   UNAVAILABLE,
   answered,
@@ -37,13 +38,13 @@ const MAX_THREADS = 4;
 const MAX_BLAMELESS_ENDS = 3;
 
 export interface ThreadOwner {
-  readonly source: EngineSource;
+  readonly code: LoadedCode;
   readonly timers: Timers;
   /** Holds the last safe version. Returns undefined if there is none to read now. */
   hold(): HeldView | undefined;
   report(report: Report): void;
-  /** Called if no thread can run the engine's code. The jobs are handed back. */
-  unusable(reason: string, jobs: readonly Job[]): void;
+  /** Called when {@link QueryThread.failure} has changed. After a failure, the jobs are handed back. */
+  loadEnded(jobs: readonly Job[]): void;
 }
 
 interface Started {
@@ -65,6 +66,7 @@ export class QueryThread implements Lane {
   private readonly watchdog: ThreadWatchdog;
   /** Times out the start of the thread, and then its idle time. */
   private readonly deadline: Timer;
+  private readonly retry: LoadRetry;
 
   constructor(
     private readonly owner: ThreadOwner,
@@ -78,6 +80,12 @@ export class QueryThread implements Lane {
     this.deadline = owner.timers.timer(() =>
       this.thread!.isReady ? this.terminate() : this.giveUp('its import does not end'),
     );
+    this.retry = new LoadRetry(owner.timers, owner.code, () => this.start());
+  }
+
+  /** Why no thread can run the code of this node at present. Meanwhile the lane must get no jobs. */
+  get failure(): string | undefined {
+    return this.retry.failure;
   }
 
   run(jobs: readonly Job[]): void {
@@ -87,6 +95,7 @@ export class QueryThread implements Lane {
 
   /** Returns the jobs that have no result. */
   stop(): Job[] {
+    this.retry.stop();
     this.terminate();
     return this.queue.splice(0);
   }
@@ -107,9 +116,12 @@ export class QueryThread implements Lane {
   }
 
   private start(): void {
+    const { code } = this.owner;
+    const change = codeChange(code);
+    if (change !== undefined) return this.giveUp(change);
     if (this.threads >= MAX_THREADS) return this.refuse();
     const progress = new Int32Array(new SharedArrayBuffer(8));
-    const workerData: ThreadData = { source: this.owner.source, progress, nice: this.isLong ? LONG_NICE : 0 };
+    const workerData: ThreadData = { source: code.source, progress, nice: this.isLong ? LONG_NICE : 0 };
     let worker: Worker;
     try {
       worker = new Worker(new URL('query-main.js', import.meta.url), {
@@ -145,18 +157,27 @@ export class QueryThread implements Lane {
     );
     this.owner.report({ kind: 'threw', where: 'a query', error, answered: false });
     for (const job of this.queue.splice(0)) job.done(UNAVAILABLE);
+    if (this.failure !== undefined) this.retry.failed(this.failure);
   }
 
   private heard(note: ThreadNote): void {
     if (Array.isArray(note)) this.finish(note);
     else if (note.kind === 'unusable') return this.giveUp(note.reason);
     else if (note.kind !== 'ready') return this.owner.report(note);
-    else {
-      this.thread!.isReady = true;
-      this.deadline.stop();
-    }
+    else this.loaded();
     this.proceed();
     if (this.isLong && this.thread !== undefined && this.underway === undefined) this.deadline.start(IDLE_MS);
+  }
+
+  private loaded(): void {
+    // An installation may have run during the import.
+    const change = codeChange(this.owner.code);
+    if (change !== undefined) return this.giveUp(change);
+    const hadFailed = this.failure !== undefined;
+    this.thread!.isReady = true;
+    this.deadline.stop();
+    this.retry.loaded();
+    if (hadFailed) this.owner.loadEnded([]);
   }
 
   private finish(results: readonly (string | Evaluation)[]): void {
@@ -196,7 +217,9 @@ export class QueryThread implements Lane {
   }
 
   private giveUp(reason: string): void {
-    this.owner.unusable(reason, this.stop());
+    const jobs = this.stop();
+    this.retry.failed(codeChange(this.owner.code) ?? reason);
+    this.owner.loadEnded(jobs);
   }
 
   private terminate(): void {
@@ -218,10 +241,11 @@ export class QueryThread implements Lane {
   }
 }
 
-function orderOf(jobs: readonly Job[], { arena, root, now, section }: HeldView, thread: Started): Order {
-  const order: Order = { root, now, lines: jobs.map(({ line }) => line) };
-  const watched = jobs.flatMap(({ began }, at) => (began === undefined ? [] : (began(), [at])));
-  if (watched.length > 0) order.watched = watched;
+function orderOf(jobs: readonly Job[], view: HeldView, thread: Started): Order {
+  const { arena, root, now, unsafeKeys, section } = view;
+  const order: Order = { root, now, unsafeKeys, lines: jobs.map(({ line }) => line) };
+  for (const { began } of jobs) began?.();
+  if (jobs.some(({ mode }) => mode !== 'plain')) order.modes = jobs.map(({ mode }) => mode);
   if (section !== undefined) order.section = section;
   const first = thread.arena === arena ? thread.chunks : 0;
   if (thread.arena !== arena || first < arena.chunks.length)

@@ -41,6 +41,8 @@ export class ThreadWatchdog {
     const job = Atomics.load(this.progress, RUNNING);
     if (job === FINISHED) return;
     const usage = usageOf(this.progress[THREAD_ID]!);
+    // This thread may have been paused between the two readings, and then `usage` includes later work.
+    if (Atomics.load(this.progress, RUNNING) !== job) return this.timer.start(TICK_MS);
     if (this.seen?.job !== job) this.seen = { job, since: usage, ticks: 0 };
     const { since } = this.seen;
     const limitMs = this.limitOf(job);

@@ -11,7 +11,7 @@ import { runTerminable } from '../../handlers/time-limit/terminable.js';
 import { RealTimeLimit } from '../../handlers/time-limit/time-limit.js';
 import { Transaction } from '../../handlers/transaction.js';
 import type { Version } from '../../definition/version.js';
-import { sourceOfChild } from '../child.js';
+import { endWithParent, sourceOfChild } from '../child.js';
 import { importVersion } from '../../definition/source.js';
 import { STOPPED, TRIAL_FD, type TrialAnswer, type TrialOrder, type TrialRequest } from './protocol.js';
 
@@ -20,6 +20,7 @@ const buffer = Buffer.alloc(64 * 1024);
 /** How long the callbacks that a job has left behind count as part of it. */
 const MAX_LINGER_MS = 1000;
 const exit = process.exit.bind(process);
+endWithParent();
 // Neither `process.exit` nor a stray error would end a node, so they must not fail a trial.
 refuseExit(() => true);
 for (const event of ['uncaughtException', 'unhandledRejection']) process.on(event, () => undefined);

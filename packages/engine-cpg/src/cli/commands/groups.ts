@@ -10,6 +10,7 @@ export default class Groups extends DaemonCommand {
   static override summary = 'Show the process groups of the ring and their members';
   static override description = 'A member is shown as its node id and process id, as in 2:4711.';
   static override enableJsonFlag = true;
+  protected override readOnly = true;
 
   async run(): Promise<{ groups: GroupListing[] }> {
     const { flags } = await this.parse(Groups);

@@ -40,6 +40,7 @@ export default class History extends DaemonCommand {
     until: timeFlag({ summary: 'Only what came earlier' }),
     'state-dir': stateDir,
   };
+  protected override readOnly = true;
 
   async run(): Promise<NodeHistory | AllHistories> {
     const { args, flags } = await this.parse(History);

@@ -29,6 +29,7 @@ export default class Why extends DaemonCommand {
     }),
     'state-dir': stateDir,
   };
+  protected override readOnly = true;
 
   async run(): Promise<Verdict & { readonly missing: readonly Missing[] }> {
     const { argv, flags } = await this.parse(Why);

@@ -22,6 +22,7 @@ export default class Backup extends DaemonCommand {
       ignoreStdin: true,
     }),
   };
+  protected override readOnly = true;
 
   async run(): Promise<{ file: string; bytes: number }> {
     const { args, flags } = await this.parse(Backup);

@@ -7,6 +7,7 @@ export default class DbGet extends DatabaseCommand {
   static override args = { key: Args.string({ description: 'The full key', required: true }) };
   static override enableJsonFlag = true;
   protected override readonly onlyReads = true;
+  protected override readOnly = true;
 
   async run(): Promise<{ key: string; type: TypeName; value: string | number }> {
     const { args, flags } = await this.parse(DbGet);

@@ -14,6 +14,7 @@ export default class DbWatch extends DatabaseCommand {
     times,
   };
   static override enableJsonFlag = true;
+  protected override readOnly = true;
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(DbWatch);

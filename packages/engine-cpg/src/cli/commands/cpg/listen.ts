@@ -19,6 +19,7 @@ export default class CpgListen extends DaemonCommand {
   static override args = { group: Args.string({ description: 'Name of the group', required: true }) };
   static override flags = { times };
   static override enableJsonFlag = true;
+  protected override readOnly = true;
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(CpgListen);

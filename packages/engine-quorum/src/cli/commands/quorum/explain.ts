@@ -7,6 +7,7 @@ export default class QuorumExplain extends DaemonCommand {
   static override summary = 'Explain why this node is quorate or not, and what would change that';
   static override description = 'Exit code 2: the node is not quorate.';
   static override enableJsonFlag = true;
+  protected override readOnly = true;
 
   async run(): Promise<Explanation> {
     const { flags } = await this.parse(QuorumExplain);

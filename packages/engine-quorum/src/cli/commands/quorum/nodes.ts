@@ -6,6 +6,7 @@ export default class QuorumNodes extends DaemonCommand {
   static override summary = 'Show the votes of every node';
   static override description = 'Exit code 2: the node is not quorate.';
   static override enableJsonFlag = true;
+  protected override readOnly = true;
 
   async run(): Promise<{ nodes: NodeVotes[] }> {
     const { flags } = await this.parse(QuorumNodes);

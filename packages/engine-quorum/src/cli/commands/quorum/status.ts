@@ -5,6 +5,7 @@ export default class QuorumStatus extends DaemonCommand {
   static override summary = 'Show whether this node is quorate, and the votes';
   static override description = 'Exit code 2: the node is not quorate.';
   static override enableJsonFlag = true;
+  protected override readOnly = true;
 
   async run(): Promise<RingStatus> {
     const { flags } = await this.parse(QuorumStatus);

@@ -6,6 +6,7 @@ export default class QuorumWatch extends DaemonCommand {
   static override summary = 'Print the members, and whether they are quorate, at each change until Ctrl-C';
   static override enableJsonFlag = true;
   static override flags = { times };
+  protected override readOnly = true;
 
   async run(): Promise<void> {
     const { flags } = await this.parse(QuorumWatch);

@@ -12,6 +12,7 @@ export default class SamList extends DaemonCommand {
   static override description =
     'The list has the programs of the sam section in corosync.conf, those of "coterie sam run", and those that use the client library or libsam.';
   static override enableJsonFlag = true;
+  protected override readOnly = true;
 
   async run(): Promise<{ programs: Listing[] }> {
     const { flags } = await this.parse(SamList);

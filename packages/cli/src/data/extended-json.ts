@@ -1,0 +1,60 @@
+/* The Extended JSON of MongoDB, in its relaxed and its canonical form. It writes a typed value as an object with one `$` field. */
+import { parsePlainJson } from '@coterie/sdk/define';
+
+/** No plain data stands for these. The last three are from Convex. */
+const UNSUPPORTED = new Set(
+  'regularExpression regex timestamp minKey maxKey code symbol dbPointer integer float bytes'
+    .split(' ')
+    .map((name) => `$${name}`),
+);
+const NON_FINITE = /^(NaN|-?Infinity)$/;
+
+/** Rewrites Extended JSON in the notation of `coterie export`. @throws TypeError or RangeError if a value would change */
+export function fromExtendedJson(value: unknown, depth = 0): unknown {
+  // `withTypes` refuses what is deeper.
+  if (typeof value !== 'object' || value === null || depth > 200) return value;
+  if (Array.isArray(value)) return value.map((item) => fromExtendedJson(item, depth + 1));
+  const fields = Object.entries(value);
+  const typed = fields[0]?.[0].startsWith('$') === true ? typedValueOf(...fields[0]) : undefined;
+  if (typed === undefined)
+    return Object.fromEntries(fields.map(([name, field]) => [name, fromExtendedJson(field, depth + 1)]));
+  if (fields.length > 1) throw unsupported(fields[0]![0]);
+  return typed;
+}
+
+/** Returns undefined if the field is ordinary data, such as `$ref`. */
+function typedValueOf(type: string, content: unknown): unknown {
+  const { $numberLong: milliseconds, base64 } = Object(content) as Record<string, unknown>;
+  switch (type) {
+    case '$oid':
+    case '$uuid':
+      return content;
+    case '$date':
+      return { $: 'Date', v: String(milliseconds ?? content) };
+    case '$binary':
+      return { $: 'Buffer', v: base64 ?? content };
+    case '$undefined':
+      return { $: 'undefined' };
+    case '$numberInt':
+    case '$numberLong':
+    case '$numberDouble':
+    case '$numberDecimal':
+      return numberOf(type, String(content));
+    default:
+      if (UNSUPPORTED.has(type)) throw unsupported(type);
+      return undefined;
+  }
+}
+
+function numberOf(type: string, text: string): unknown {
+  if (NON_FINITE.test(text)) return { $: 'number', v: text };
+  const number = parsePlainJson(text, { exact: true });
+  if (typeof number !== 'number') throw unsupported(type);
+  return number;
+}
+
+function unsupported(type: string): TypeError {
+  return new TypeError(
+    `it has a value ${type} in Extended JSON, which a row cannot hold: export that field as a string`,
+  );
+}

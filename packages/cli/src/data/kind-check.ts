@@ -1,0 +1,67 @@
+import { paint, printable } from '@coterie/cli-kit';
+import type { EngineAdmin, EngineInspector, TableRow } from '@coterie/sdk/define';
+
+const SAMPLE_ROWS = 20;
+const MAX_FIELDS = 1000;
+/** The samples disagree, so any kind may be meant. */
+const MIXED = '';
+
+/** Finds keys, rows and fields of another kind than the table has. Types exist only in the compiler, so its rows are the only evidence. */
+export class KindCheck {
+  private readonly kinds = new Map<string, string>();
+  private hasSample = false;
+
+  /** Takes the first rows of the table as the sample. */
+  static async of(inspector: EngineInspector, admin: EngineAdmin, table: string): Promise<KindCheck> {
+    const check = new KindCheck();
+    const { items } = await inspector.rows(table, { limit: SAMPLE_ROWS });
+    // The inspector shows rows in the shapes in which they are stored.
+    for (const row of await Promise.all(items.map(({ key }) => admin.get(table, key))))
+      if (row !== undefined) check.learn(row);
+    return check;
+  }
+
+  /** Returns a warning for each part of the row that differs, once for each part. In an empty table, the first row is the sample. */
+  warnings(row: TableRow): string[] {
+    if (!this.hasSample) this.learn(row);
+    return partsOf(row).flatMap(([part, kind]) => {
+      const usual = this.kinds.get(part) ?? MIXED;
+      if (usual === MIXED || usual === kind) return [];
+      this.kinds.set(part, MIXED);
+      const effect = part === 'the key' ? ', so it never replaces one of them' : '';
+      return `${part} is ${kind}, and in other rows ${usual}${effect}`;
+    });
+  }
+
+  private learn(row: TableRow): void {
+    this.hasSample = true;
+    for (const [part, kind] of partsOf(row))
+      this.kinds.set(part, (this.kinds.get(part) ?? kind) === kind ? kind : MIXED);
+  }
+}
+
+export function warning(message: string): void {
+  process.stderr.write(`${paint.warn('warning')}: ${printable(message)}\n`);
+}
+
+/** A row with a `shape` has yet to be migrated, so only its key can be compared. */
+function partsOf({ key, row, shape }: TableRow): (readonly [part: string, kind: string])[] {
+  const parts: (readonly [string, string])[] = [
+    ['the key', Array.isArray(key) ? `[${key.map(kindOf).join(', ')}]` : kindOf(key)],
+  ];
+  if (shape !== undefined) return parts;
+  parts.push(['the row', kindOf(row)]);
+  if (kindOf(row) !== 'an object') return parts;
+  for (const [name, field] of Object.entries(row as object).slice(0, MAX_FIELDS))
+    if (field !== null && field !== undefined) parts.push([`the field "${name}"`, kindOf(field)]);
+  return parts;
+}
+
+function kindOf(value: unknown): string {
+  if (value === null || value === undefined) return String(value);
+  if (typeof value !== 'object') return `a ${typeof value}`;
+  if (Array.isArray(value)) return 'a list';
+  if (value instanceof Uint8Array) return 'bytes';
+  const type = [Date, Map, Set].find((each) => value instanceof each);
+  return type === undefined ? 'an object' : `a ${type.name}`;
+}

@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describeWith, program, until } from '@coterie/test-support';
+import { freePorts } from '@coterie/test-support/cluster/loopback';
+import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS } from '@coterie/test-support/members/deployment';
+import { joining, MemberProject, onPorts } from '@coterie/test-support/members/member-program';
+
+const SOURCE = `
+import { threadId } from 'node:worker_threads';
+import { defineEngine, table } from '@coterie/sdk/define';
+const where = () => ['old', process.pid + '/' + threadId];
+export const plugin = defineEngine({
+  name: '${NAME}',
+  tables: { rows: table() },
+  internal: { put: ({ rows }, key, value) => void rows.set(key, value) },
+  actions: { note: ({ call }, key) => call('put', key, where()) },
+  commands: { command: where, act: ({ after }, key) => after(0, 'note', key) },
+  queries: { query: where, get: ({ rows }, key) => rows.get(key) },
+});`;
+
+type Where = [version: string, thread: string];
+
+for (const host of HOSTS)
+  describeWith([program('setpriv')], `${host}s between an installation and their restart`, function () {
+    this.timeout(5 * PATIENCE_MS);
+
+    it('run the old code everywhere, say so, and isolate it again when its files are back', () =>
+      Deployment.of(host, SOURCE, async (deployment) => {
+        const install = (source: string): void => {
+          for (const node of NODES) writeFileSync(join(deployment.engineFolder(node), 'plugin.js'), source);
+        };
+        const client = deployment.client(1);
+        let actions = 0;
+        const action = async (): Promise<Where> => {
+          const key = ++actions;
+          await client.call('act', key);
+          await until(async () => (await client.call('get', key)) !== undefined, 'the action', PATIENCE_MS);
+          return (await client.call('get', key)) as Where;
+        };
+        install(SOURCE.replace("'old'", "'new'"));
+        const inRing = (await client.call('command')) as Where;
+        assert.deepEqual(await client.call('query'), inRing);
+        assert.equal((await action())[0], 'old');
+        await deployment.status(1, /plugin\.js has changed since this node started.*restart the node/);
+        install(SOURCE);
+        await deployment.status(1, /All is well\./);
+        const nodes = NODES.map((node) => `${deployment.process(node).pid}`);
+        const [query, attempt] = [(await client.call('query')) as Where, await action()];
+        assert.deepEqual([query[0], attempt[0]], ['old', 'old']);
+        assert.ok(query[1] !== inRing[1] && !nodes.includes(attempt[1].split('/')[0]!));
+      }));
+
+    it('try again if another thread could not load the engine', async () => {
+      const source = `import { existsSync } from 'node:fs';
+        if (existsSync(new URL('broken', import.meta.url))) throw new Error('not now');${SOURCE}`;
+      await Deployment.of(host, source, async (deployment) => {
+        const file = join(deployment.engineFolder(1), 'broken');
+        writeFileSync(file, '');
+        await deployment.client(1).call('query');
+        await deployment.status(1, /cannot load them: not now/);
+        renameSync(file, `${file}.gone`);
+        await deployment.status(1, /All is well\./);
+      });
+    });
+  });
+
+describe("a member's program", function () {
+  this.timeout(3 * PATIENCE_MS);
+  let app: MemberProject;
+  beforeEach(() => void (app = new MemberProject()));
+  afterEach(() => app.remove());
+
+  /** Runs a program that prints what a query and an action return. */
+  async function run(engine: string, beforeCalls: string, ...flags: string[]): Promise<string[]> {
+    writeFileSync(join(app.folder, 'engine.mjs'), engine);
+    const start = joining({ members: onPorts(await freePorts(1)), node: 1 }).replace(
+      '{',
+      '{engines: [plugin],',
+    );
+    const code = `import { writeFileSync } from 'node:fs';
+      import { plugin } from './engine.mjs';
+      ${start}
+      const client = member.use(plugin);
+      await client.command();
+      ${beforeCalls}
+      await client.act(1);
+      console.log('got', (await client.query())[0]);
+      for await (const row of client.get.watch(1)) if (row) console.log('got', row[0], row[1].startsWith(process.pid) ? 'here' : 'apart');`;
+    const started = app.start(code, (node, file) => [node!, ...flags, file!]);
+    await started.says(/^got \S+ \w+$/m);
+    return started.all(/^got (.*)$/gm);
+  }
+
+  it('keeps the modules that its engine imports', async () => {
+    const helper = join(app.folder, 'helper.mjs');
+    writeFileSync(helper, "export default 'old';");
+    const engine = `import version from './helper.mjs';${SOURCE.replace("'old'", 'version')}`;
+    assert.deepEqual(await run(engine, `writeFileSync('helper.mjs', "export default 'new';");`), [
+      'old',
+      'old here',
+    ]);
+    assert.match(readFileSync(helper, 'utf8'), /new/);
+  });
+
+  it('has its actions run with --env-file, after it has changed its directory', async () => {
+    writeFileSync(join(app.folder, '.env'), 'VERSION=set');
+    mkdirSync(join(app.folder, 'elsewhere'));
+    const engine = SOURCE.replace("'old'", 'process.env.VERSION');
+    assert.deepEqual(await run(engine, "process.chdir('elsewhere');", '--env-file=.env'), [
+      'set',
+      'set apart',
+    ]);
+  });
+
+  it('has its actions run with a relative --import, after it has changed its directory', async () => {
+    writeFileSync(join(app.folder, 'setup.mjs'), '');
+    mkdirSync(join(app.folder, 'elsewhere'));
+    assert.equal((await run(SOURCE, "process.chdir('elsewhere');", '--import', './setup.mjs')).length, 2);
+  });
+
+  const permission = process.allowedNodeEnvironmentFlags.has('--permission')
+    ? '--permission'
+    : '--experimental-permission';
+  const allowed = [permission, '--allow-fs-read=*', '--allow-fs-write=*', '--allow-worker', '--allow-addons'];
+
+  it('has its actions run under --permission without child processes', async () =>
+    assert.deepEqual(await run(SOURCE, '', ...allowed), ['old', 'old here']));
+
+  it('has its actions run within its permissions in a child process', async () => {
+    const engine = SOURCE.replace("'old'", "process.permission?.has('wasi')");
+    assert.deepEqual(await run(engine, '', ...allowed, '--allow-child-process'), ['false', 'false apart']);
+  });
+});
