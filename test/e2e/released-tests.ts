@@ -12,11 +12,13 @@ const IMPORT = /from '([^']+)'/g;
 /** Fills `folder` with a copy of this build, in which the tests are those of a built release. */
 export function overlay(release: string, folder: string): void {
   const copy = (from: string, path: string): void => {
-    if (existsSync(join(from, path))) cpSync(join(from, path), join(folder, path), { recursive: true, verbatimSymlinks: true });
+    if (existsSync(join(from, path)))
+      cpSync(join(from, path), join(folder, path), { recursive: true, verbatimSymlinks: true });
   };
   const fill = (path: string, kept: readonly string[], skipped: readonly string[] = []): void => {
     for (const name of kept) copy(release, join(path, name));
-    for (const name of readdirSync(join(ROOT, path))) if (![...kept, ...skipped].includes(name)) copy(ROOT, join(path, name));
+    for (const name of readdirSync(join(ROOT, path)))
+      if (![...kept, ...skipped].includes(name)) copy(ROOT, join(path, name));
   };
   fill('.', KEPT, ['.git', 'bench', 'build', 'node_modules', 'packages']);
   for (const name of readdirSync(join(ROOT, 'packages'))) fill(join('packages', name), PACKAGE_TESTS);
@@ -51,7 +53,11 @@ export function publicTests(folder: string): string[] {
     );
   };
   return sources.filter(
-    (file) => file.endsWith('.test.ts') && !file.includes('/test/simulation/') && isPublic(file),
+    (file) =>
+      file.endsWith('.test.ts') &&
+      !file.includes('/test/simulation/') &&
+      !OF_LAYOUT.test(file) &&
+      isPublic(file),
   );
 }
 

@@ -1,10 +1,15 @@
 /** manual.test.ts runs this file in the project that it has compiled from the listings of the manual. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { test } from 'node:test';
+import { join } from 'coterie';
 import { cluster } from 'coterie/testkit';
 import { caches, keepFresh } from './dist/caches.js';
 import { checkout } from './dist/checkout.js';
+import { feed } from './dist/feed.js';
 import { limiter } from './dist/limiter.js';
+import { site } from './dist/login.js';
+import { notes } from './dist/notes.js';
 import { queue } from './dist/queue.js';
 import { sessions } from './dist/sessions.js';
 import { stock } from './dist/stock.js';
@@ -93,4 +98,46 @@ await test('the job of a dead worker goes to another', async () => {
   await two.done(job.id);
   await c.run(2000);
   assert.equal(await two.take(1000), undefined);
+});
+
+await test('a list of watched ranges hides no row, and doubles none', async () => {
+  const [c, one, two] = await running(feed);
+  const keys = Array.from({ length: 70 }, (_, at) => `${1000 + 2 * at}`);
+  for (const key of keys) await one.put(key, '');
+  const last = (await two.part(null, null)).at(-1)[0];
+  const parts = [];
+  const follow = async (at, ...range) => {
+    for await (const rows of two.part.watch(...range)) parts[at] = rows.map(([key]) => key);
+  };
+  void Promise.all([follow(0, null, last), follow(1, last, null)]);
+  await one.put('1001', '');
+  await c.run(1000);
+  assert.deepEqual(parts.flat(), [...keys, '1001'].sort());
+  await Promise.all(['1001', '1000', last].map((key) => one.remove(key)));
+  await c.run(1000);
+  assert.deepEqual(
+    parts.flat(),
+    keys.slice(1).filter((key) => key !== last),
+  );
+});
+
+await test('a login works on every replica, and its logout ends the streams there', async () => {
+  const settings = { quorum: { handover_timeout: 0 } };
+  const members = await join.local(2, { engines: [sessions, notes], settings, log: () => undefined });
+  const servers = members.map((member) => site(member, async ({ name }) => name).listen(0, '127.0.0.1'));
+  try {
+    await Promise.all(servers.map((server) => once(server, 'listening')));
+    await Promise.all(members.map(({ ready }) => ready));
+    const [here, there] = servers.map((server) => `http://127.0.0.1:${server.address().port}`);
+    const form = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"name":"ann"}' };
+    const headers = { cookie: (await fetch(`${here}/login`, form)).headers.get('set-cookie').split(';')[0] };
+    const stream = await fetch(`${there}/api/notes/events/sent`, { headers });
+    assert.equal(stream.status, 200);
+    await fetch(`${here}/logout`, { method: 'POST', headers });
+    assert.match(await stream.text(), /streams were ended/);
+    assert.equal((await fetch(`${there}/api/notes/send`, { method: 'POST', headers })).status, 401);
+  } finally {
+    for (const server of servers) server.close().closeAllConnections();
+    await Promise.all(members.map((member) => member.close()));
+  }
 });

@@ -1,5 +1,6 @@
 import { CoterieError, type ErrorCode } from '@coterie/sdk';
-import { Args, Flags, Command as OclifCommand } from '@oclif/core';
+import { printableJson } from '@coterie/sdk/portable';
+import { Args, Flags, Command as OclifCommand, ux } from '@oclif/core';
 import { runDirOf, type OnSkipped } from './daemon.js';
 import { whenHung } from './hang.js';
 import { outputWritten } from './output.js';
@@ -36,6 +37,12 @@ export abstract class Command extends OclifCommand {
       process.exit(1);
     });
     return runDir;
+  }
+
+  /** JSON leaves some characters as they are that can control a terminal. */
+  protected override logJson(json: unknown): void {
+    const lines = (JSON.stringify(json, undefined, 2) ?? '').split('\n');
+    ux.stdout(lines.map(printableJson).join('\n'));
   }
 
   protected override finally(error: Error | undefined): Promise<unknown> {

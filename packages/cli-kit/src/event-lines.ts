@@ -1,3 +1,4 @@
+import { printableJson } from '@coterie/sdk/portable';
 import { Flags } from '@oclif/core';
 import { paint } from './paint.js';
 
@@ -21,7 +22,7 @@ export class EventLines {
     const now = new Date();
     const time = this.timed ? `${paint.quiet(stamp(now))} ` : '';
     process.stdout.write(
-      `${this.json ? JSON.stringify({ ...event, at: now.toISOString() }) : `${time}${text}`}\n`,
+      `${this.json ? printableJson(JSON.stringify({ ...event, at: now.toISOString() })) : `${time}${text}`}\n`,
     );
   }
 }

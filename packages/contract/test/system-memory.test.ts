@@ -24,16 +24,24 @@ describe('the memory of a node', () => {
 });
 
 describe('the memory limit of a cgroup', () => {
-  const limitWith = (files: Record<string, string>): number => cgroupLimit((path) => files[path.replace('/sys/fs/cgroup', '')]);
+  const limitWith = (files: Record<string, string>): number =>
+    cgroupLimit((path) => files[path.replace('/sys/fs/cgroup', '')]);
 
   it('is the lowest of its ancestors with cgroup v2', () => {
-    const files = { '/proc/self/cgroup': '0::/pods/a/b\n', '/pods/a/b/memory.max': 'max\n', '/pods/a/memory.max': '500\n' };
+    const files = {
+      '/proc/self/cgroup': '0::/pods/a/b\n',
+      '/pods/a/b/memory.max': 'max\n',
+      '/pods/a/memory.max': '500\n',
+    };
     assert.equal(limitWith({ ...files, '/pods/memory.max': '900\n' }), 500);
     assert.equal(limitWith({}), Infinity);
   });
 
   it('is found in a container with cgroup v1, which does not see its own path', () => {
     const stat = 'cache 1\nhierarchical_memory_limit 700\n';
-    assert.equal(limitWith({ '/proc/self/cgroup': '4:memory:/docker/abc\n0::/\n', '/memory/memory.stat': stat }), 700);
+    assert.equal(
+      limitWith({ '/proc/self/cgroup': '4:memory:/docker/abc\n0::/\n', '/memory/memory.stat': stat }),
+      700,
+    );
   });
 });

@@ -81,6 +81,12 @@ export const errors = declareErrors({
     remedy:
       'Install a version of the engine that knows the state, and keep functions and instances of classes out of it.',
   },
+  COTERIE_W_RESULT_FIELD: {
+    meaning:
+      'An end user has got a field that the schema in "returns" would strip. That schema only checks a result, and never changes it.',
+    remedy:
+      'Return only the fields that users may see. With a strict schema, such as z.strictObject, any other field fails the call.',
+  },
 });
 
 type Codes = typeof errors;

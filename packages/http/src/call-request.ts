@@ -7,7 +7,7 @@ import { Refusal, invalidCall } from './problem.js';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
-/** @param reserve throws unless there is room for so many more bytes @throws Refusal */
+/** @param reserve throws unless there is room for so many more bytes of the body @throws Refusal */
 export async function readBody(
   request: IncomingMessage & { body?: unknown },
   reserve: (bytes: number) => void,
@@ -19,30 +19,42 @@ export async function readBody(
   const chunks: Buffer[] = [];
   let bytes = 0;
   let timer: NodeJS.Timeout | undefined;
-  await new Promise((resolve, reject) => {
-    const take = (chunk: Buffer): void => {
-      try {
-        if ((bytes += chunk.length) > MAX_BODY_BYTES)
-          throw invalidCall(413, `a body has ${MAX_BODY_BYTES} bytes at most`);
-        reserve(chunk.length);
-        chunks.push(chunk);
-      } catch (error) {
-        // The rest is discarded: a client that still sends would not read the answer of a closed connection.
-        request.off('data', take);
-        reject(error);
-      }
-    };
-    request
-      .on('data', take)
-      .on('end', resolve)
-      .on('error', () => reject(new Refusal(400, 'the body is incomplete')));
-    timer = setTimeout(
-      () => reject(new Refusal(408, 'the body has not arrived', { connection: 'close' })),
-      PEER_TIMEOUT_MS,
-    );
-  }).finally(() => clearTimeout(timer));
+  let take: (chunk: Buffer) => void;
   try {
-    return utf8.decode(Buffer.concat(chunks));
+    await new Promise((resolve, reject) => {
+      take = (chunk) => {
+        try {
+          if ((bytes += chunk.length) > MAX_BODY_BYTES)
+            throw invalidCall(413, `a body has ${MAX_BODY_BYTES} bytes at most`);
+          reserve(chunk.length);
+          chunks.push(chunk);
+        } catch (error) {
+          // The rest is discarded: a client that still sends would not read the answer of a closed connection.
+          request.off('data', take);
+          reject(error);
+        }
+      };
+      request
+        .on('data', take)
+        .on('end', resolve)
+        .on('error', () => reject(new Refusal(400, 'the body is incomplete')));
+      timer = setTimeout(
+        () => reject(new Refusal(408, 'the body has not arrived', { connection: 'close' })),
+        PEER_TIMEOUT_MS,
+      );
+    });
+    return textOf(Buffer.concat(chunks));
+  } finally {
+    clearTimeout(timer);
+    request.off('data', take!);
+    // A stream keeps its request, whose listeners would keep the body.
+    chunks.length = 0;
+  }
+}
+
+function textOf(body: Buffer): string {
+  try {
+    return utf8.decode(body);
   } catch {
     throw new Refusal(400, 'the body is not UTF-8');
   }

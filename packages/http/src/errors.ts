@@ -12,6 +12,17 @@ export const errors = declareErrors({
     remedy:
       'Repeat the request on another node, with the same idempotency key. The typed client does so by itself.',
   },
+  COTERIE_E_HTTP_USER_CHANGED: {
+    meaning:
+      "The token or the cookie of a remote client now stands for another user. So the former user's watches, listeners and unanswered calls have ended.",
+    remedy:
+      'Subscribe again for the new user. For a command, "mayHaveTakenEffect" says whether it may have run for the former one.',
+  },
+  COTERIE_W_HTTP_KEYS: {
+    meaning:
+      'The keys for JWTs cannot be fetched from their issuer. The known keys stay valid for 24 hours since the last fetch, and tokens with other keys get 503.',
+    remedy: 'See the message. The node tries again by itself, while requests come.',
+  },
   COTERIE_W_HTTP_AUTHENTICATE: {
     meaning:
       'The function "authenticate" has thrown or has returned no valid identity, or the keys for JWTs cannot be fetched. Requests of end users fail meanwhile.',

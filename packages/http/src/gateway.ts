@@ -1,9 +1,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Problem } from '@coterie/sdk';
 import type { DaemonOptions } from '@coterie/sdk/client';
+import { oneLine } from '@coterie/sdk/portable';
 import { Authenticator, type Credentials } from './access/authenticator.js';
 import { Grants } from './access/grants.js';
 import { Origins } from './access/origins.js';
-import { onBehalfOf, permit, refusalFor, type Principal } from './access/principal.js';
+import { confirmUser, onBehalfOf, permit, refusalFor, type Principal } from './access/principal.js';
+import { onKeyOutage } from './access/remote-keys.js';
 import {
   argumentsInUrl,
   callOf,
@@ -13,6 +16,14 @@ import {
   refuseParameters,
 } from './call-request.js';
 import { EVENT_STREAM, NEW_STREAM, STREAMS, SUSPECT_HEADER } from './client/protocol.js';
+import {
+  CALL_BYTES,
+  CHUNK_BYTES,
+  TEXT_FACTOR,
+  identityBytes,
+  parsedBytes,
+  requestBytes,
+} from './footprint.js';
 import { openApiOf } from './openapi.js';
 import { Output } from './output.js';
 import { Refusal, stopping } from './problem.js';
@@ -25,6 +36,12 @@ export interface Routes {
   readonly engines: readonly EngineAddress[];
   readonly origins?: readonly string[] | undefined;
   readonly prefix?: string;
+}
+
+export interface GatewayHost {
+  readonly warn: (text: string) => void;
+  /** Shows a problem in the status of the node, or with undefined removes it. */
+  readonly report?: ((problem: Problem | undefined) => void) | undefined;
 }
 
 interface Served {
@@ -52,6 +69,7 @@ export class Gateway {
   private readonly served = new Map<string, Promise<Served>>();
   private readonly output = new Output();
   private readonly usage = new Usage();
+  private readonly stopReporting: () => void;
   private closing: Promise<void> | undefined;
   private idle: (() => void) | undefined;
 
@@ -59,13 +77,18 @@ export class Gateway {
     { engines, origins, prefix = '' }: Routes,
     credentials: Credentials,
     private readonly daemon: DaemonOptions,
-    warn: (text: string) => void,
+    { warn, report }: GatewayHost,
   ) {
     this.prefix = `/${prefix}/`.replace(/\/+/g, '/');
     this.addresses = new Map(engines.map((engine) => [engine.name, engine]));
     this.origins = new Origins(origins);
     this.authenticator = new Authenticator(credentials, this.origins, warn);
     this.grants = new Grants(this.authenticator);
+    const hint = 'Known keys stay valid for 24 hours. Check the issuer, and the network to it.';
+    this.stopReporting = onKeyOutage((outage) => {
+      if (outage !== undefined) warn(`COTERIE_W_HTTP_KEYS: ${oneLine(outage)}`);
+      report?.(outage === undefined ? undefined : { what: `HTTP: ${oneLine(outage)}.`, hint });
+    });
   }
 
   owns(request: IncomingMessage): boolean {
@@ -77,10 +100,10 @@ export class Gateway {
     if (this.origins.applyCors(request, response)) return;
     const { steps, search } = this.parse(request);
     let isOperator = false;
-    this.authenticator
-      .check(request)
+    this.authenticate(request)
       .then((sender) => {
         isOperator = sender.access !== 'user';
+        confirmUser(sender, request, response);
         return this.route({ request, response, search, sender }, steps.map(decoded));
       })
       .catch((error: unknown) =>
@@ -94,7 +117,15 @@ export class Gateway {
     return this.grants.recheck();
   }
 
+  /** Ends the streams of a user on all nodes. */
+  async endStreams(user: string): Promise<void> {
+    await Promise.all(
+      Array.from(this.addresses.keys(), async (name) => (await this.open(name)).engine.endStreams(user)),
+    );
+  }
+
   close(): Promise<void> {
+    this.stopReporting();
     return (this.closing ??= (async () => {
       const all = (await Promise.allSettled(this.served.values())).flatMap((each) =>
         each.status === 'fulfilled' ? each.value : [],
@@ -103,6 +134,16 @@ export class Gateway {
       if (this.usage.of('calls') > 0) await new Promise<void>((resolve) => (this.idle = resolve));
       await Promise.all(all.map(({ engine }) => engine.close()));
     })());
+  }
+
+  /** A request holds memory while it waits for a session store or an issuer. */
+  private async authenticate(request: IncomingMessage): Promise<Principal> {
+    const release = this.usage.take('callMemory', undefined, requestBytes(request));
+    try {
+      return await this.authenticator.check(request);
+    } finally {
+      release();
+    }
   }
 
   private parse({ url = '' }: IncomingMessage): { steps: string[]; search: string } {
@@ -119,6 +160,8 @@ export class Gateway {
     if (steps.length === 2) return this.call(exchange, served, second);
     if (steps.length === 3 && second === 'events') return this.listen(exchange, served, third);
     if (steps.length === 3 && second === STREAMS) return this.share(exchange, served, third);
+    if (steps.length === 4 && second === 'users' && steps[3] === STREAMS)
+      return this.endStreamsOf(exchange, served, third);
     throw new Refusal(404, `${first} has no such command, query or event: see ${OPENAPI}`);
   }
 
@@ -178,25 +221,55 @@ export class Gateway {
   private async share(exchange: Exchange, { streams }: Served, id: string): Promise<void> {
     const { request, response, sender } = exchange;
     allow(request, ['POST']);
-    const change = await this.withText(exchange, (text) => Promise.resolve(changeOf(text)));
-    if (id === NEW_STREAM) await streams.openShared(response, sender, change);
-    else this.output.value(response, streams.change(id, request, sender, change));
+    if (id !== NEW_STREAM)
+      return this.withText(exchange, (text) =>
+        this.output.value(response, streams.change(id, request, sender, changeOf(text))),
+      );
+    // The body counts as that of a call until the stream has taken it.
+    const { ended } = await this.withText(exchange, async (text) => {
+      const first = [changeOf(text)];
+      let taken: () => void;
+      const isTaken = new Promise<void>((resolve) => (taken = resolve));
+      const stream = streams.openShared(response, sender, () => (taken(), first.pop()!));
+      await Promise.race([isTaken, stream]);
+      return { ended: stream };
+    });
+    await ended;
+  }
+
+  private async endStreamsOf(
+    { request, response, sender }: Exchange,
+    { engine }: Served,
+    user: string,
+  ): Promise<void> {
+    allow(request, ['DELETE']);
+    // It needs the same right as a call for that user.
+    onBehalfOf(sender, { id: user });
+    this.output.value(response, await engine.endStreams(user));
   }
 
   /** Reads the arguments and runs `work`, within the limits for calls. */
   private async withText<T>(
     { request, search, sender }: Exchange,
-    work: (text: string) => Promise<T>,
+    work: (text: string) => T | Promise<T>,
   ): Promise<T> {
     const { usage } = this;
     const user = sender.auth?.id;
     const releases = [usage.take('calls', user)];
+    const reserve = (bytes: number): void => void releases.push(usage.take('callMemory', user, bytes));
     try {
-      if (request.method === 'GET') return await work(argumentsInUrl(request, search));
-      refuseParameters(search);
-      return await work(
-        await readBody(request, (bytes) => releases.push(usage.take('bodyBytes', user, bytes))),
-      );
+      reserve(CALL_BYTES + requestBytes(request) + identityBytes(sender.auth));
+      if (request.method !== 'GET') refuseParameters(search);
+      const text =
+        request.method === 'GET'
+          ? argumentsInUrl(request, search)
+          : await readBody(request, (bytes) => {
+              releases.push(usage.take('bodyBytes', user, bytes));
+              // Each chunk has a buffer of its own, however small it is.
+              reserve(bytes + CHUNK_BYTES);
+            });
+      reserve((TEXT_FACTOR - 1) * text.length + parsedBytes(text));
+      return await work(text);
     } finally {
       for (const release of releases) release();
       if (usage.of('calls') === 0) this.idle?.();

@@ -1,4 +1,5 @@
 import type { IncomingMessage, OutgoingHttpHeader, ServerResponse } from 'node:http';
+import type { Problem } from '@coterie/sdk';
 import type { DaemonOptions } from '@coterie/sdk/client';
 import type { Authenticate } from './access/authenticator.js';
 import { Tokens, type TokenLists } from './access/tokens.js';
@@ -39,22 +40,35 @@ export interface HttpHandler {
     },
     done: () => void,
   ) => void;
-  /** Calls `authenticate` again for all open streams, and ends those that it refuses. Call it after a logout. */
+  /** Calls `authenticate` again for all open streams, and ends those that it refuses. It gets the requests that opened them, so it has to ask the session store. */
   reauthenticate(): Promise<void>;
+  /**
+   * Ends the streams of this user on all nodes. Call it after a logout. A client that still has a valid credential opens them again.
+   * @throws CoterieError like a command
+   */
+  endStreams(user: string): Promise<void>;
   /** Ends the streams, which a server would wait for, and refuses further requests. Resolves when all calls have their answers. */
   close(): Promise<void>;
 }
 
 /**
  * Serves engines of a daemon or a member over HTTP: see docs/http.md.
+ * @param report shows a problem in the status of the node, or with undefined removes it
  * @throws TypeError without tokens and `authenticate`, or for an invalid token or origin
  */
-export function httpHandler(options: HttpOptions, daemon: DaemonOptions = {}): HttpHandler {
+export function httpHandler(
+  options: HttpOptions,
+  daemon: DaemonOptions = {},
+  report?: (problem: Problem | undefined) => void,
+): HttpHandler {
   const { authenticate } = options;
   const tokens = new Tokens(options.tokens ?? {});
   if (tokens.size === 0 && typeof authenticate !== 'function')
     throw new TypeError('serving HTTP needs a bearer token, or the function "authenticate"');
-  const gateway = new Gateway(options, { tokens, authenticate }, daemon, (text) => process.emitWarning(text));
+  const gateway = new Gateway(options, { tokens, authenticate }, daemon, {
+    warn: (text) => process.emitWarning(text),
+    report,
+  });
   const fastify: HttpHandler['fastify'] = ({ raw: request }, reply, done) => {
     if (!gateway.owns(request)) return done();
     for (const [name, value] of Object.entries(reply.getHeaders()))
@@ -67,6 +81,10 @@ export function httpHandler(options: HttpOptions, daemon: DaemonOptions = {}): H
   return Object.assign(handler, {
     fastify,
     reauthenticate: () => gateway.reauthenticate(),
+    endStreams: (user: string) =>
+      typeof user === 'string'
+        ? gateway.endStreams(user)
+        : Promise.reject(new TypeError('"endStreams" takes the id of a user, which is a string')),
     close: () => gateway.close(),
   });
 }

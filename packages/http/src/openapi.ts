@@ -107,12 +107,18 @@ export function openApiOf(engines: readonly EngineDescription[]): object {
 }
 
 function argumentsSchema(
-  { argumentSchemas = {} }: EngineDescription,
+  { argumentSchemas = {}, requiredArguments = {} }: EngineDescription,
   method: string,
   pointer: string,
 ): object {
   const given = Object.hasOwn(argumentSchemas, method) ? argumentSchemas[method]! : undefined;
   if (given === undefined) return { type: 'array', items: {} };
   const prefixItems = given.map((schema, at) => embedded(schema, `${pointer}/prefixItems/${at}`));
-  return { type: 'array', ...(given.length > 0 && { prefixItems }), maxItems: given.length };
+  const minItems = Object.hasOwn(requiredArguments, method) ? requiredArguments[method]! : 0;
+  return {
+    type: 'array',
+    ...(given.length > 0 && { prefixItems }),
+    ...(minItems > 0 && { minItems }),
+    maxItems: given.length,
+  };
 }

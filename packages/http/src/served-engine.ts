@@ -5,6 +5,7 @@ import {
   type EngineDescription,
   type Identity,
 } from '@coterie/sdk/define';
+import { USER_WINDOWS } from './limits.js';
 import { Refusal } from './problem.js';
 import { SharedClient } from './shared-client.js';
 
@@ -12,6 +13,8 @@ import { SharedClient } from './shared-client.js';
 const PING = '';
 /** Has the node try a call in a child process before it runs it. Earlier releases refuse this query. */
 const SUSPECT = '$suspect';
+/** The command that ends a user's streams, and its event. Earlier releases refuse it. */
+const END_STREAMS = '$endStreams';
 const PING_TIMEOUT_MS = 5000;
 
 export interface EngineAddress {
@@ -29,18 +32,21 @@ export class ServedEngine {
   private readonly pinged: EngineDescription;
   /** Undefined: the node may have restarted with other code since it has told its filters. */
   private filtersKnown: Promise<void> | undefined;
+  /** The ping that has yet to be sent. */
+  private nextPing: Promise<void> | undefined;
 
   private constructor(
     readonly description: EngineDescription,
     private readonly daemon: DaemonOptions,
   ) {
-    this.commands = new SharedClient(description, daemon);
+    this.commands = new SharedClient(description, daemon, USER_WINDOWS.commands);
     this.pinged = {
       ...description,
       commands: [],
       queries: [...description.queries, PING, SUSPECT],
+      events: [...description.events, END_STREAMS],
     };
-    this.queries = new SharedClient(this.pinged, daemon, { linearizable: true });
+    this.queries = new SharedClient(this.pinged, daemon, USER_WINDOWS.queries, { linearizable: true });
   }
 
   /** @throws Refusal */
@@ -88,16 +94,35 @@ export class ServedEngine {
       });
   }
 
-  /** Resolves if the node has quorum and the latest state. */
-  async ping(): Promise<void> {
+  /** Resolves when all nodes have been told to end the streams of this user. Only an engine that exposes something has any. */
+  async endStreams(user: string): Promise<void> {
+    if (this.description.exposed !== undefined) await this.commands.call(END_STREAMS, [user]);
+  }
+
+  /** Returns the function that stops listening. */
+  onStreamsEnded(ended: (user: string) => void, missed: () => void): () => void {
+    const client = this.queries.prompt;
+    const stops = [client.on(END_STREAMS, (user) => ended(user as string)), client.onResync(missed)];
+    return () => stops.forEach((stop) => stop());
+  }
+
+  /** Resolves if the node has quorum and the latest state. The thousand listeners of one request share a ping. */
+  ping(): Promise<void> {
+    return (this.nextPing ??= new Promise(setImmediate).then(() => {
+      this.nextPing = undefined;
+      return this.sendPing();
+    }));
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.commands.close(), this.queries.close()]);
+  }
+
+  private async sendPing(): Promise<void> {
     await this.queries
       .call(PING, [], { timeout: PING_TIMEOUT_MS })
       .catch((error: Error & { code?: string }) => {
         if (error.code !== 'COTERIE_E_CALL_INVALID') throw new Refusal(503, error.message.replace('.:', ':'));
       });
-  }
-
-  async close(): Promise<void> {
-    await Promise.all([this.commands.close(), this.queries.close()]);
   }
 }

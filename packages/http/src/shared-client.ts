@@ -1,19 +1,38 @@
 import type { DaemonOptions } from '@coterie/sdk/client';
 import { use, type CallOptions, type EngineClient, type EngineDescription } from '@coterie/sdk/define';
 import { CALL_TIMEOUT_MS } from './limits.js';
+import { UserTurns } from './user-turns.js';
 
 /** Makes the calls of unrelated callers. A client's calls run in order, so those that have to wait get a second client. */
 export class SharedClient {
   readonly prompt: EngineClient;
   private readonly patient: EngineClient;
+  private readonly turns: UserTurns;
 
-  constructor(engine: EngineDescription, daemon: DaemonOptions, options: CallOptions = {}) {
+  constructor(
+    engine: EngineDescription,
+    daemon: DaemonOptions,
+    userWindow: number,
+    options: CallOptions = {},
+  ) {
+    this.turns = new UserTurns(userWindow);
     const timeout = CALL_TIMEOUT_MS;
     this.prompt = use(engine, daemon, { timeout, failWhenBlocked: true }).withOptions(options);
     this.patient = use(engine, daemon, { timeout }).withOptions(options);
   }
 
-  async call(name: string, args: readonly unknown[], options?: CallOptions): Promise<unknown> {
+  call(name: string, args: readonly unknown[], options?: CallOptions): Promise<unknown> {
+    const user = options?.auth?.id;
+    return user === undefined
+      ? this.send(name, args, options)
+      : this.turns.run(user, () => this.send(name, args, options));
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.prompt.close(), this.patient.close()]);
+  }
+
+  private async send(name: string, args: readonly unknown[], options?: CallOptions): Promise<unknown> {
     const began = performance.now();
     try {
       return await (options === undefined ? this.prompt : this.prompt.withOptions(options)).call(
@@ -25,9 +44,5 @@ export class SharedClient {
       const timeout = Math.max(1, Math.round(CALL_TIMEOUT_MS - (performance.now() - began)));
       return this.patient.withOptions({ ...options, timeout }).call(name, ...args);
     }
-  }
-
-  async close(): Promise<void> {
-    await Promise.all([this.prompt.close(), this.patient.close()]);
   }
 }

@@ -1,10 +1,10 @@
 import { SHARED_LIMITS } from './limits.js';
-import { Refusal } from './problem.js';
+import { Refusal, invalidCall } from './problem.js';
 
 type Resource = keyof typeof SHARED_LIMITS;
 
 /** Calls end within seconds, so a client waits for them. Streams may stay for good, and their refusal is final. */
-const BRIEF: readonly Resource[] = ['calls', 'bodyBytes'];
+const BRIEF: readonly Resource[] = ['calls', 'bodyBytes', 'callMemory'];
 
 /** Counts what callers hold on this node, so that no end user takes it all. */
 export class Usage {
@@ -19,12 +19,19 @@ export class Usage {
   take(resource: Resource, user: string | undefined, amount = 1): () => void {
     const limit = SHARED_LIMITS[resource];
     const own = user === undefined ? undefined : `${resource} ${user}`;
+    if (resource === 'callMemory' && amount > (own === undefined ? limit.node : limit.user))
+      throw invalidCall(413, `the arguments need more than the node's ${limit.what}`);
     if (own !== undefined && (this.held.get(own) ?? 0) + amount > limit.user) {
       const code = BRIEF.includes(resource) ? 'COTERIE_E_HTTP_UNAVAILABLE' : 'COTERIE_E_HTTP_REFUSED';
-      throw new Refusal(429, `a user may have ${limit.user} ${limit.what}`, { 'retry-after': '1' }, code);
+      throw new Refusal(
+        429,
+        `a user may have ${Math.floor(limit.user)} ${limit.what}`,
+        { 'retry-after': '1' },
+        code,
+      );
     }
     if (this.of(resource) + amount > limit.node)
-      throw new Refusal(503, `a node takes ${limit.node} ${limit.what}`);
+      throw new Refusal(503, `a node takes ${Math.floor(limit.node)} ${limit.what}`);
     const change = (by: number): void => {
       this.add(resource, by);
       if (own !== undefined) this.add(own, by);

@@ -1,6 +1,6 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { httpHandler, type HttpHandler, type HttpOptions } from '@coterie/http';
-import type { CoterieError, NodeId } from '@coterie/sdk';
+import type { CoterieError, NodeId, Problem } from '@coterie/sdk';
 import type { DaemonOptions, StreamSocket } from '@coterie/sdk/client';
 import { use, type EngineClient, type EngineDescription } from '@coterie/sdk/define';
 import { ended } from './ended.js';
@@ -19,6 +19,8 @@ export interface NodeHandle {
   readonly nodeId: NodeId;
   connect(port: MessagePort, leases: boolean | undefined): void;
   leave(reason: string): void;
+  /** Shows a problem of the program's HTTP server in the status, or with undefined removes it. */
+  report(problem: Problem | undefined): void;
   /** Resolves when the node has left: with the reason, unless it was asked to. */
   readonly left: Promise<CoterieError | undefined>;
 }
@@ -107,7 +109,7 @@ export class Member implements AsyncDisposable {
    */
   http(options: HttpOptions): HttpHandler {
     for (const engine of options.engines) this.mustRun(engine);
-    const handler = httpHandler(options, { open: this.open });
+    const handler = httpHandler(options, { open: this.open }, (problem) => this.node.report(problem));
     this.handlers.push(handler);
     return handler;
   }

@@ -3,7 +3,7 @@ import { rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import type { MessagePort } from 'node:worker_threads';
-import { CoterieError, type NodeId } from '@coterie/sdk';
+import { CoterieError, type NodeId, type Problem } from '@coterie/sdk';
 import { SOCKET_NAME, connect } from '@coterie/sdk/client';
 import { attempt } from '@coterie/sdk/internal';
 import { onAbort } from '@coterie/sdk/portable';
@@ -45,6 +45,7 @@ export class NodeHost {
   private readonly streams = new Set<PortStream>();
   /** Hands a client to the node. False: that does not listen now. */
   private serve: ((stream: PortStream) => boolean | Promise<boolean>) | undefined;
+  private node: { report(problem: Problem | undefined): void } | undefined;
   private over = false;
   /** The replicated states, while discovery gives this replica another id. */
   private readonly states = new Map<string, unknown>();
@@ -80,6 +81,11 @@ export class NodeHost {
       }
     })();
     return stream;
+  }
+
+  /** A process that only passes its clients on has no node to show the problem, and just warns. */
+  report(problem: Problem | undefined): void {
+    this.node?.report(problem);
   }
 
   leave(reason: string): void {
@@ -178,6 +184,7 @@ export class NodeHost {
     const node = await MemberNode.build({ ...options, nodes }, id, listener, this.log, carryOver);
     this.events.running(true);
     const starting = node.start();
+    this.node = node;
     onAbort(leaving, () => node.leave(leaving.reason as string));
     void node.ready.then(() => {
       this.serve = (stream) => listener.connect(stream);

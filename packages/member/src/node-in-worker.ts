@@ -51,6 +51,7 @@ export function startInWorker(options: MemberConfiguration, log: Log, joined: ()
     },
     connect: (port, leases) => say({ connect: port, leases }, port),
     leave,
+    report: (problem) => say({ problem }),
     left,
   };
 }

@@ -24,7 +24,7 @@ import {
   systemRandom,
 } from '@coterie/platform';
 import { HistoryFiles, HistoryStore, MemoryHistory } from '@coterie/engine-history/internal';
-import type { Logger, NodeId, Storage } from '@coterie/sdk';
+import { type Logger, type NodeId, type Problem, reportProblem, type Storage } from '@coterie/sdk';
 import { ImportableEngines, NodeMemory, systemMemory } from '@coterie/sdk/host';
 import type { MemberConfiguration } from './configuration.js';
 import { configure } from './configure.js';
@@ -154,6 +154,10 @@ export class MemberNode {
     const reload = planReload(this.configuration, this.read(nodes), this.executive.database);
     this.executive.reload(reload);
     this.configuration = reload.configuration;
+  }
+
+  report(problem: Problem | undefined): void {
+    reportProblem(this.executive.database, 'http', 'keys', problem);
   }
 
   leave(reason: string): void {

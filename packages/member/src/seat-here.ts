@@ -19,6 +19,7 @@ export function startInProgram(options: MemberConfiguration, log: Log, joined: (
     },
     connect: (port) => void host.connect(port),
     leave: (reason) => host.leave(reason),
+    report: (problem) => host.report(problem),
     left: host.ended,
   };
 }

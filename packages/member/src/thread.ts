@@ -1,4 +1,5 @@
 import type { MessagePort } from 'node:worker_threads';
+import type { Problem } from '@coterie/sdk';
 import type { MemberConfiguration } from './configuration.js';
 import type { Log } from './log.js';
 
@@ -14,6 +15,7 @@ export interface ThreadData {
 export type ToThread =
   | { readonly connect: MessagePort; readonly leases: boolean | undefined }
   | { readonly leave: string }
+  | { readonly problem: Problem | undefined }
   | { readonly pong: true };
 
 export type FromThread =

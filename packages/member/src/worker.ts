@@ -31,6 +31,7 @@ program.on('message', (note: ToThread) => {
     else if (watchdog && note.leases === undefined)
       onUndeclaredLeases(note.connect, () => watchdog.watch(stream));
   } else if ('leave' in note) host.leave(note.leave);
+  else if ('problem' in note) host.report(note.problem);
   else watchdog?.answered();
 });
 

@@ -23,11 +23,13 @@ export const plugin = defineEngine({
   tables: { rows: table() },
   internal: {
     allocateLater: ({ rows }, size) => void rows.set('done', allocate(undefined, size)),
-    /** Its first trial waits for a signal. */
-    healthy({ rows }, file) {
-      if (process.argv[1].endsWith('trial-main.js') && !existsSync(file)) {
-        appendFileSync(file, String(process.pid));
-        execFileSync('sleep', ['2']);
+    /** Its first node dies, and its first trial on each other node gets the signal, as if from outside. */
+    healthy({ rows }, file, signal) {
+      const isTrial = process.argv[1].endsWith('trial-main.js');
+      const mark = isTrial ? file + process.ppid : file;
+      if (!existsSync(mark)) {
+        appendFileSync(mark, '.');
+        execFileSync('sh', ['-c', 'kill -s $0 $1', isTrial ? signal : 'KILL', String(process.pid)]);
       }
       rows.set('done', true);
     },
@@ -36,7 +38,7 @@ export const plugin = defineEngine({
   commands: {
     allocate,
     after: ({ after }, name, size) => after(100, name, size),
-    later: ({ after }, file) => after(1500, 'healthy', file),
+    later: ({ after }, ...args) => after(100, 'healthy', ...args),
     put: ({ rows }, key) => void rows.set(key, true),
     block(_, file, seconds) {
       appendFileSync(file, '.');
@@ -125,21 +127,16 @@ for (const host of HOSTS)
           await until(done, 'the same work with a small size', PATIENCE_MS);
         }));
 
-    for (const signal of ['SIGTERM', 'SIGKILL'] as const)
-      it(`does not blame a timer for a ${signal} that its trial gets`, () =>
+    for (const signal of ['TERM', 'KILL'])
+      it(`does not blame a timer for a SIG${signal} that its trial gets`, () =>
         run(async (deployment) => {
           const file = join(deployment.folder, 'trial');
-          await deployment.client(1).call('later', file);
-          const dueAt = performance.now() + 1500;
-          // A node tries the timers that are due when it starts.
-          await deployment.kill(...NODES);
-          await until(() => performance.now() > dueAt);
-          for (const node of NODES) deployment.start(node);
-          await until(() => existsSync(file) && readFileSync(file, 'utf8') !== '', 'the trial', PATIENCE_MS);
-          process.kill(Number(readFileSync(file, 'utf8')), signal);
-          const client = deployment.client(1);
+          await deployment.client(1).call('later', file, signal);
+          const node = await mustHaveLostOne(deployment);
+          const client = deployment.client(node);
           await until(async () => (await client.call('get', 'done')) === true, 'the timer', PATIENCE_MS);
-          await deployment.status(1, /All is well\./);
+          assert.ok(deployment.running.some((each) => existsSync(file + deployment.process(each).pid)));
+          assert.doesNotMatch(await deployment.coterie(node, 'status'), /can end or block|failed work/);
         }));
 
     it('runs a command that blocks for 0.3 s at most three times', () =>

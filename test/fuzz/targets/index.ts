@@ -8,6 +8,7 @@ import { database } from './database.js';
 import { discovery } from './discovery.js';
 import { frames } from './frames.js';
 import { history } from './history.js';
+import { httpRequests, serverEvents } from './http.js';
 import { jsonPayloads } from './json.js';
 import { manifest } from './manifest.js';
 import { groups, packets } from './packets.js';
@@ -26,5 +27,6 @@ export const targets: readonly Target[] = [
   ...[conf, manifest, ringId, history],
   ...[discovery, adminMessages, invitationTokens, joinRequests],
   ...[callValues, engineCalls, backups],
+  ...[serverEvents, httpRequests],
   ...[ring, requests, stream],
 ];

@@ -30,11 +30,13 @@ const CHECKOUT = process.env['SCENARIO_PROJECT'] ?? ROOT;
 
 const MEMBER_PROGRAM = `
 import { createServer } from 'node:http';
+import { jwt } from '@coterie/http';
 import { join } from '@coterie/member';
 import { plugin } from '${NAME}/plugin.js';
-const { port, ...options } = JSON.parse(process.argv[2]);
+const { port, jwtKey, ...options } = JSON.parse(process.argv[2]);
 const member = await join({ ...options, engines: [plugin] });
-createServer(member.http({ engines: [plugin], tokens: { full: '${TOKEN}' } })).listen(port, '127.0.0.1');`;
+const authenticate = jwtKey && jwt({ key: jwtKey, issuer: 'login', audience: '${NAME}' });
+createServer(member.http({ engines: [plugin], tokens: { full: '${TOKEN}' }, authenticate })).listen(port, '127.0.0.1');`;
 
 export interface StartOptions {
   /** In place of the source that the deployment began with. */
@@ -43,6 +45,8 @@ export interface StartOptions {
   readonly flags?: readonly string[];
   /** Returns what goes before the command of a node. */
   readonly prefix?: (node: number) => readonly string[];
+  /** Admits end users with JWTs of the issuer `login`. A daemon reads the secret from the file. */
+  readonly jwt?: { readonly key: string; readonly file: string };
   /** False: a daemon's project does not list the engine. */
   readonly withEngine?: boolean;
   /** Further options of `join`. */
@@ -146,6 +150,7 @@ export class Deployment {
       join: more,
       program = '',
       ownSdk,
+      jwt,
     }: StartOptions = {},
   ): void {
     const cwd = this.install(source, CHECKOUT);
@@ -159,7 +164,9 @@ export class Deployment {
     const state = this.stateDir(node);
     mkdirSync(state, { recursive: true, mode: 0o700 });
     const args =
-      this.host === 'member' ? this.member(node, cwd, program, more) : this.daemon(node, cwd, state);
+      this.host === 'member'
+        ? this.member(node, cwd, program, { ...more, jwtKey: jwt?.key })
+        : this.daemon(node, cwd, state, jwt?.file);
     const log = join(this.folder, `node${node}.log`);
     this.children.set(node, launch([...prefix(node), process.execPath, ...flags, ...args], { cwd, log }));
   }
@@ -238,7 +245,11 @@ export class Deployment {
     return ['member.mjs', JSON.stringify({ cluster: NAME, key, node, members, ...places, ...more })];
   }
 
-  private daemon(node: number, cwd: string, state: string): string[] {
+  private daemon(node: number, cwd: string, state: string, secretFile: string | undefined): string[] {
+    const users =
+      secretFile === undefined
+        ? ''
+        : `jwt_secret_file: ${secretFile}\njwt_issuer: login\njwt_audience: ${NAME}\n`;
     const nodes = NODES.map(
       (id) => `node {\nnodeid: ${id}\nring0_addr: 127.0.0.1\nring0_port: ${this.ringPorts[id - 1]}\n}`,
     );
@@ -249,7 +260,7 @@ export class Deployment {
       'logging {\nto_stderr: yes\nto_syslog: no\n}',
       // Three daemons with a real-time priority would starve the test on a small machine.
       'system {\nsched_rr: no\n}',
-      `http {\nengines: ${NAME}\nlisten: 127.0.0.1:${this.httpPorts[node - 1]}\ntoken_file: ${join(this.folder, 'tokens')}\n}`,
+      `http {\n${users}engines: ${NAME}\nlisten: 127.0.0.1:${this.httpPorts[node - 1]}\ntoken_file: ${join(this.folder, 'tokens')}\n}`,
     ];
     writeFileSync(join(cwd, 'corosync.conf'), sections.join('\n'));
     return [

@@ -4,6 +4,7 @@ import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { QuorumClient } from '@coterie/engine-quorum/client';
 import { formatRing } from '@coterie/sdk';
 import { plainValue } from '@coterie/engine-confdb/internal';
+import { printableJson } from '@coterie/sdk/portable';
 
 /** Keys with these prefixes are counters and times, which change all the time. */
 const STATISTICS = ['stats.', 'runtime.'];
@@ -36,7 +37,9 @@ interface Source {
 }
 
 function print(type: string, event: object): void {
-  process.stdout.write(`${JSON.stringify({ at: new Date().toISOString(), type, ...event })}\n`);
+  process.stdout.write(
+    `${printableJson(JSON.stringify({ at: new Date().toISOString(), type, ...event }))}\n`,
+  );
 }
 
 async function quorum(options: Source): Promise<void> {

@@ -4,6 +4,7 @@ import { runDirOf } from '@coterie/cli-kit/internal';
 import { HistoryClient } from '@coterie/engine-history/client';
 import { localTime, missingText, nodeNames, type Missing } from '@coterie/engine-history/internal/cli';
 import { CoterieError, type NodeId } from '@coterie/sdk';
+import { printableJson } from '@coterie/sdk/portable';
 import { ClusterLog } from '../logs/cluster-log.js';
 import { severities, type LogEntry, type Severity } from '../logs/entry.js';
 
@@ -122,5 +123,5 @@ export default class Logs extends Command {
 }
 
 function json({ at, ...entry }: LogEntry): string {
-  return JSON.stringify({ at: new Date(at).toISOString(), ...entry });
+  return printableJson(JSON.stringify({ at: new Date(at).toISOString(), ...entry }));
 }

@@ -1,4 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
+import { printableJson } from '@coterie/sdk/portable';
 import { keepConnected } from '../live/keep-connected.js';
 import { LiveView } from '../live/view.js';
 import { findings } from './findings.js';
@@ -25,7 +26,9 @@ export async function watchStatus(runDir: string, json: boolean): Promise<void> 
         if (terminal || state !== before) {
           const at = Date.now();
           view.show((columns) =>
-            json ? [JSON.stringify({ ...now, findings: findings(now) })] : liveScreen(now, at, columns),
+            json
+              ? [printableJson(JSON.stringify({ ...now, findings: findings(now) }))]
+              : liveScreen(now, at, columns),
           );
         }
         before = state;

@@ -1,4 +1,5 @@
 import { paint } from '@coterie/cli-kit';
+import { printableJson } from '@coterie/sdk/portable';
 import { keepConnected } from '../live/keep-connected.js';
 import type { LiveNode } from '../live/node.js';
 import { LiveView } from '../live/view.js';
@@ -80,7 +81,7 @@ export class Top {
     if (rates === undefined) return;
     const keys = this.nodes.length > 1 ? 's sort, p pause, n next node, q quit' : 's sort, p pause, q quit';
     this.view?.show(() => {
-      if (this.options.json) return [JSON.stringify(rates)];
+      if (this.options.json) return [printableJson(JSON.stringify(rates))];
       const lines = topScreen(rates, order);
       return this.terminal ? [...lines, '', paint.quiet(`${paused ? 'Paused. ' : ''}Keys: ${keys}`)] : lines;
     });

@@ -72,6 +72,14 @@ describe('The command line', function () {
     assert.match(none.err, /^COTERIE_E_TRACE_FILE: /);
   });
 
+  it('escapes the characters in --json that could control a terminal', async () => {
+    const name = 'a\u009b2J\u202eb';
+    const refused = new Coterie(['check', join(folder, name), '--json'], folder);
+    assert.equal(await refused.code(), 1);
+    assert.doesNotMatch(refused.out, /[\u009b\u202e]/);
+    assert.ok((JSON.parse(refused.out) as { error: { message: string } }).error.message.includes(name));
+  });
+
   it('refuses an unknown command', async () => {
     const unknown = new Coterie(['frobnicate'], folder);
     assert.equal(await unknown.code(), 1);

@@ -1,6 +1,6 @@
 /** Helpers for clients and tools. They import nothing outside this folder, so they also run in a browser. */
 export { onAbort, sleep, unlessAborted, withController } from './abort.js';
 export { AsyncQueue } from './async-queue.js';
-export { oneLine, printable } from './escape.js';
+export { oneLine, printable, printableJson } from './escape.js';
 export { LatestValue } from './latest-value.js';
 export { fromTypedJson, toTypedJson, withTypes } from './typed-json.js';

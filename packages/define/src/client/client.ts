@@ -1,11 +1,12 @@
 import { CoterieError } from '@coterie/contract';
 import { withEffect } from '@coterie/contract/client';
+import type { Receiver } from './audience.js';
 import { Caller } from './caller.js';
 import type { CallOptions, ClientOptions } from './calls.js';
 import type { EngineDefinition, EngineDescription, EventTypes, PayloadOf } from '../definition/spec.js';
 import type { ClientHost } from './host.js';
-import { Subscriptions, type Accepts } from './subscriptions.js';
-import { filterOf, hears } from '../definition/exposure.js';
+import { Subscriptions } from './subscriptions.js';
+import { filterOf } from '../definition/exposure.js';
 import { checkIdentity, type Identity } from '../definition/identity.js';
 import { readValue } from '../wire/values.js';
 
@@ -89,15 +90,15 @@ export function clientOn<D extends EngineDescription>(
   const caller = new Caller(engine, host, subscriptions, timeout, failWhenBlocked);
   subscriptions.changed = () => caller.subscribe();
   /** @throws TypeError or CoterieError unless the client may listen */
-  const audience = (name: string, { auth }: ClientOptions): Accepts => {
+  const receiverOf = (name: string, { auth }: ClientOptions): Receiver | undefined => {
     if (auth === undefined) {
-      if (engine.events.includes(name)) return () => true;
+      if (engine.events.includes(name)) return undefined;
       throw Object.assign(new TypeError(`${engine.name} has no event ${name}`), {
         code: 'COTERIE_E_CALL_INVALID',
       });
     }
     const filter = filterOf(engine.exposed, name);
-    if (filter !== undefined) return (payload) => hears(filter, auth, payload);
+    if (filter !== undefined) return { auth, filter };
     const message = `the event ${name} of ${engine.name} is not exposed to users`;
     throw withEffect(new CoterieError('COTERIE_E_CALL_FORBIDDEN', message), false);
   };
@@ -105,7 +106,7 @@ export function clientOn<D extends EngineDescription>(
     call: (name, ...args) => caller.call(name, args, options),
     on(name, listener, onError) {
       try {
-        return subscriptions.on(name, audience(name, options), listener, onError);
+        return subscriptions.on(name, receiverOf(name, options), listener, onError);
       } catch (error) {
         if (onError === undefined) throw error;
         queueMicrotask(() => onError(error as Error));
@@ -113,7 +114,7 @@ export function clientOn<D extends EngineDescription>(
       }
     },
     events(name) {
-      const loop = subscriptions.loop(name, audience(name, options));
+      const loop = subscriptions.loop(name, receiverOf(name, options));
       if (caller.isClosed) subscriptions.end(undefined);
       return loop;
     },

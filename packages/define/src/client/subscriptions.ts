@@ -1,4 +1,5 @@
 import { EventQueue } from '@coterie/contract/client';
+import { Audience, type Receiver } from './audience.js';
 import { LiveQueries } from './live-queries.js';
 import { readValue } from '../wire/values.js';
 
@@ -6,11 +7,10 @@ import { readValue } from '../wire/values.js';
 const MAX_UNREAD_EVENTS = 8192;
 
 type Listener = (payload: unknown) => void;
-/** Returns false for an event that is meant for other users. */
-export type Accepts = (payload: unknown) => boolean;
 
 interface Subscription {
-  readonly accepts: Accepts;
+  /** Undefined for a program, which gets every event. */
+  readonly receiver: Receiver | undefined;
   readonly listener: Listener;
   readonly onError: ((error: Error) => void) | undefined;
 }
@@ -20,7 +20,7 @@ export class Subscriptions {
   /** Called when {@link names} or {@link wantsConnection} may have changed. */
   changed: () => void = () => undefined;
   readonly live = new LiveQueries(() => this.changed());
-  private readonly listeners = new Map<string, Set<Subscription>>();
+  private readonly listeners = new Map<string, Audience<Subscription>>();
   private readonly resyncs = new Set<() => void>();
   private readonly loops = new Map<EventQueue<unknown>, () => void>();
 
@@ -36,10 +36,16 @@ export class Subscriptions {
     return this.any || this.resyncs.size > 0;
   }
 
-  on(name: string, accepts: Accepts, listener: Listener, onError?: (error: Error) => void): () => void {
+  on(
+    name: string,
+    receiver: Receiver | undefined,
+    listener: Listener,
+    onError?: (error: Error) => void,
+  ): () => void {
     const { listeners } = this;
-    const subscription = { accepts, listener, onError };
-    listeners.set(name, (listeners.get(name) ?? new Set<Subscription>()).add(subscription));
+    const subscription = { receiver, listener, onError };
+    if (!listeners.has(name)) listeners.set(name, new Audience());
+    listeners.get(name)!.add(subscription);
     this.changed();
     return () => this.remove(name, subscription);
   }
@@ -50,7 +56,7 @@ export class Subscriptions {
     return () => void this.resyncs.delete(listener);
   }
 
-  loop(name: string, accepts: Accepts): EventQueue<unknown> {
+  loop(name: string, receiver: Receiver | undefined): EventQueue<unknown> {
     const left = (): void => {
       this.loops.get(queue)?.();
       this.loops.delete(queue);
@@ -58,7 +64,7 @@ export class Subscriptions {
     const queue: EventQueue<unknown> = new EventQueue(MAX_UNREAD_EVENTS, { full: () => undefined, left });
     this.loops.set(
       queue,
-      this.on(name, accepts, (payload) => queue.push(payload)),
+      this.on(name, receiver, (payload) => queue.push(payload)),
     );
     return queue;
   }
@@ -66,8 +72,8 @@ export class Subscriptions {
   receive(text: string): void {
     for (const line of text.split('\n')) {
       const [name, payload] = readValue(line) as [string, unknown];
-      for (const { accepts, listener } of [...(this.listeners.get(name) ?? [])])
-        if (accepts(payload)) safely(listener, payload);
+      for (const { listener } of this.listeners.get(name)?.receiversOf(payload) ?? [])
+        safely(listener, payload);
     }
   }
 
@@ -91,8 +97,8 @@ export class Subscriptions {
 
   /** Removes the listeners that have `onError`. The others stay, for a later connection. */
   private refuseListeners(reason: Error): void {
-    for (const [name, all] of this.listeners)
-      for (const subscription of all) {
+    for (const [name, { all }] of this.listeners)
+      for (const subscription of all.keys()) {
         const { onError } = subscription;
         if (onError === undefined) continue;
         this.remove(name, subscription);
@@ -101,8 +107,9 @@ export class Subscriptions {
   }
 
   private remove(name: string, subscription: Subscription): void {
-    const all = this.listeners.get(name);
-    if (all?.delete(subscription) === true && all.size === 0) this.listeners.delete(name);
+    const audience = this.listeners.get(name);
+    audience?.delete(subscription);
+    if (audience?.all.size === 0) this.listeners.delete(name);
     this.changed();
   }
 }

@@ -55,7 +55,7 @@ export function hears(filter: EventFilter, auth: Identity, payload: unknown): bo
   });
 }
 
-function valuesOf(holder: unknown, field: string): unknown[] {
+export function valuesOf(holder: unknown, field: string): unknown[] {
   if (!isRecord(holder) || !Object.hasOwn(holder, field)) return [];
   return [holder[field]].flat().filter((value) => value !== undefined && value !== null);
 }

@@ -2,10 +2,10 @@ import { writeValue } from '../wire/values.js';
 
 const MAX_ID_CHARS = 255;
 /** An identity travels with each call, and is kept with each live query. */
-const MAX_IDENTITY_CHARS = 8192;
+const MAX_IDENTITY_CHARS = 32_768;
 
 /**
- * The end user for whom a call is made: plain data of at most 8,192 characters when serialised, with a unique
+ * The end user for whom a call is made: plain data of at most 32,768 characters when serialised, with a unique
  * `id` of 1 to 255 characters.
  */
 export interface Identity {
@@ -29,7 +29,7 @@ export function identity<U extends { readonly id: string } = Identity>(): Identi
 
 /**
  * Validates an {@link Identity}, and returns it serialised.
- * @throws TypeError if the value is not plain data, lacks a valid `id`, or has over 8,192 characters
+ * @throws TypeError if the value is not plain data, lacks a valid `id`, or has over 32,768 characters
  */
 export function checkIdentity(value: unknown): string {
   if (!isIdentity(value))

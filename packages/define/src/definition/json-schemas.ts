@@ -8,6 +8,10 @@ type Dialect = keyof typeof DIALECTS;
 /** OpenAPI and editors add these, and `x-…`. Other unknown keywords are refused, because a misspelt one would check nothing. */
 const ANNOTATIONS = ['example', 'externalDocs', 'xml', 'discriminator', 'markdownDescription'];
 
+const LABEL = String.raw`[\p{L}\p{N}\p{M}]([\p{L}\p{N}\p{M}-]{0,61}[\p{L}\p{N}\p{M}])?`;
+const IDN_HOSTNAME = new RegExp(String.raw`^(?=.{1,253}$)${LABEL}(\.${LABEL})*\.?$`, 'u');
+const NON_ASCII = /[\u{a0}-\u{10ffff}]/gu;
+
 const compilers = new Map<Dialect, Ajv>();
 
 /** Compiles an author's JSON Schema in the dialect that it names. @throws Error for an invalid one */
@@ -43,6 +47,17 @@ function createCompiler(dialect: Dialect): Ajv {
   const { default: Compiler } = require(DIALECTS[dialect]) as { default: typeof Ajv };
   const ajv = new Compiler({ strictTypes: false, strictTuples: false, addUsedSchema: false });
   (require('ajv-formats') as (ajv: Ajv) => void)(ajv);
+  // ajv-formats lacks the international formats, which allow any letter where the others allow one of ASCII.
+  for (const [name, ascii] of Object.entries({
+    iri: 'uri',
+    'iri-reference': 'uri-reference',
+    'idn-email': 'email',
+  })) {
+    const format = ajv.formats[ascii] as RegExp | ((text: string) => boolean);
+    const test = format instanceof RegExp ? (text: string) => format.test(text) : format;
+    ajv.addFormat(name, (text) => test(text.replaceAll(NON_ASCII, 'a')));
+  }
+  ajv.addFormat('idn-hostname', IDN_HOSTNAME);
   for (const keyword of ANNOTATIONS) if (ajv.RULES.keywords[keyword] !== true) ajv.addKeyword(keyword);
   return ajv;
 }

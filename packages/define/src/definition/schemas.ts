@@ -18,15 +18,39 @@ interface Standard {
 }
 /** The JSON Schema extension of Standard Schema, which Zod and ArkType implement. */
 interface StandardJson {
-  readonly jsonSchema?: { input(options: { readonly target: string }): object };
+  readonly jsonSchema?: {
+    input(options: { readonly target: string; readonly libraryOptions?: object }): object;
+  };
 }
 interface Issue {
   readonly message: string;
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[];
 }
 
+const DATE = { type: 'string', format: 'date-time' };
+const SENT_AS: Readonly<Record<string, object>> = {
+  date: DATE,
+  bigint: { type: 'string' },
+  set: { type: 'array' },
+  map: { type: 'array' },
+};
+/** Makes Zod, and with `fallback` ArkType, describe the types that JSON lacks, where they would refuse the whole schema. */
+const AS_HTTP_SENDS = {
+  unrepresentable: 'any',
+  override: ({
+    zodSchema,
+    jsonSchema,
+  }: {
+    zodSchema: { _zod: { def: { type: string } } };
+    jsonSchema: object;
+  }) => Object.assign(jsonSchema, SENT_AS[zodSchema._zod.def.type]),
+  fallback: { date: () => DATE, default: ({ base }: { base: object }) => base },
+};
+
 /** @param lossless whether to refuse an argument from which its schema would drop a field */
 export type ArgumentCheck = (args: unknown[], lossless: boolean) => unknown[];
+
+export type ResultCheck = (result: unknown, isForUser: boolean) => string | undefined;
 
 /** Compiles a schema for each argument into a function that returns the arguments, or throws. @throws Error for an invalid schema */
 export function argumentCheck(schemas: readonly ArgumentSchema[]): ArgumentCheck {
@@ -50,13 +74,19 @@ export function argumentCheck(schemas: readonly ArgumentSchema[]): ArgumentCheck
 /**
  * A JSON Schema validates the result as HTTP would send it, and a Standard Schema the value itself. Neither
  * changes the result.
+ * @returns a function that throws for an invalid result. With `isForUser`, it returns the path of a field that the schema would strip, once.
  */
-export function resultCheck(schema: ArgumentSchema): (result: unknown) => void {
+export function resultCheck(schema: ArgumentSchema): ResultCheck {
   const check = checkOf(schema);
   const isJson = schema !== true && !('~standard' in schema);
-  return (result) => {
+  let hasFound = false;
+  return (result, isForUser) => {
     try {
-      check(isJson ? JSON.parse(toPlainJson(result)) : result);
+      const parsed = check(isJson ? JSON.parse(toPlainJson(result)) : result);
+      if (isJson || !isForUser || hasFound) return undefined;
+      const stripped = droppedField(result, parsed, check);
+      hasFound = stripped !== undefined;
+      return stripped;
     } catch (cause) {
       throw new TypeError(`the result does not fit "returns": ${(cause as Error).message}`, { cause });
     }
@@ -69,11 +99,18 @@ type Declared<T> = Readonly<Record<string, T | undefined>> | undefined;
 export function jsonSchemasOf(spec: {
   readonly schemas?: Declared<readonly ArgumentSchema[]>;
   readonly returns?: Declared<ArgumentSchema>;
-}): Pick<EngineDescription, 'argumentSchemas' | 'resultSchemas'> {
+}): Pick<EngineDescription, 'argumentSchemas' | 'requiredArguments' | 'resultSchemas'> {
+  const required = Object.entries(spec.schemas ?? {}).map(([name, list]) => [
+    name,
+    list!.findLastIndex((one) => !isOptional(one)) + 1,
+  ]);
   const args = Object.entries(spec.schemas ?? {}).map(([name, list]) => [name, list!.map(jsonSchemaOf)]);
   const results = Object.entries(spec.returns ?? {}).map(([name, one]) => [name, resultSchemaOf(one!)]);
   return {
-    ...(args.length > 0 && { argumentSchemas: Object.fromEntries(args) }),
+    ...(args.length > 0 && {
+      argumentSchemas: Object.fromEntries(args),
+      requiredArguments: Object.fromEntries(required),
+    }),
     ...(results.length > 0 && { resultSchemas: Object.fromEntries(results) }),
   };
 }
@@ -82,16 +119,23 @@ export function jsonSchemasOf(spec: {
 function jsonSchemaOf(schema: ArgumentSchema): object {
   if (schema === true) return {};
   if (!('~standard' in schema)) return schema;
+  const { jsonSchema } = schema['~standard'] as StandardJson;
+  const target = 'draft-2020-12';
   return (
-    attempt(() => (schema['~standard'] as StandardJson).jsonSchema?.input({ target: 'draft-2020-12' })) ?? {}
+    attempt(() => jsonSchema?.input({ target })) ??
+    attempt(() => jsonSchema?.input({ target, libraryOptions: AS_HTTP_SENDS })) ??
+    {}
   );
+}
+
+function isOptional(schema: ArgumentSchema): boolean {
+  return attempt(() => (checkOf(schema)(undefined), true)) === true;
 }
 
 /** Like {@link jsonSchemaOf}, but an optional result may be null, because JSON has no undefined. */
 function resultSchemaOf(schema: ArgumentSchema): object {
   const json = jsonSchemaOf(schema);
-  const isOptional = json !== schema && attempt(() => (checkOf(schema)(undefined), true)) === true;
-  if (!isOptional) return json;
+  if (json === schema || !isOptional(schema)) return json;
   const { $defs, $schema: _, ...rest } = json as Record<string, unknown>;
   return { anyOf: [rest, { type: 'null' }], ...($defs !== undefined && { $defs }) };
 }

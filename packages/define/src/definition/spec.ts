@@ -328,6 +328,8 @@ export interface EngineDescription {
    * sets this.
    */
   readonly argumentSchemas?: Readonly<Record<string, readonly object[]>>;
+  /** The number of leading arguments that a call must have, for each method with schemas. */
+  readonly requiredArguments?: Readonly<Record<string, number>>;
   /** A JSON Schema for each result that `returns` describes. Only `describeEngine` sets this. */
   readonly resultSchemas?: Readonly<Record<string, object>>;
   /** What end users may use. Absent if the definition has no `expose`. */

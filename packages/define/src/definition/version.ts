@@ -1,11 +1,11 @@
 import { actionsOf, type Action, type ActionFunction, type ActionOptions } from './action.js';
 import { scheduleOf, type Schedule } from './cron.js';
 import type { ArgumentSchema, EngineSpec, EventTypes, Handlers, SettingValues, Tokens } from './spec.js';
-import { argumentCheck, resultCheck, type ArgumentCheck } from './schemas.js';
 import { schemasOf, type TableSchema } from './table-schema.js';
 import type { TableTypes } from './table.js';
 import { exposureOf, type Exposure } from './exposure.js';
 import { DROP_ACTION, MIGRATE, RETRY_ACTION } from '../wire/index.js';
+import { argumentCheck, type ArgumentCheck, resultCheck, type ResultCheck } from './schemas.js';
 
 /** An `EngineSpec` or a `TablesSpec` without its types. */
 export interface Spec extends Omit<Untyped, 'gone'> {
@@ -36,7 +36,7 @@ export interface Handler {
   readonly run: Handlers<object>[string];
   readonly check: ArgumentCheck | undefined;
   /** @throws TypeError for a result that its schema refuses */
-  readonly checkResult: ((result: unknown) => void) | undefined;
+  readonly checkResult: ResultCheck | undefined;
   /** Whether the command is internal: only timers, actions and administrators run it. */
   readonly internal: boolean;
 }

@@ -16,6 +16,7 @@ export function remoteEnvironment(report: (report: Report) => void): HandlerEnvi
         ),
       ),
     randomId: () => '',
+    warn: (message) => logger.warn(message),
     threw: (where, error, answered) => report({ kind: 'threw', where, error: cloneable(error), answered }),
   };
 }

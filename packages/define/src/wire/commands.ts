@@ -12,6 +12,8 @@ export const NO_OP_CALL = 'j[]';
 /** An operator's commands, which take the number of a timer, or a `WorkSelection`. */
 export const RETRY_ACTION = '$retry';
 export const DROP_ACTION = '$drop';
+/** A command that emits the event of the same name with a user's id, for the HTTP servers of all nodes. */
+export const END_STREAMS = '$endStreams';
 /** A query that every engine with tables has. Its arguments are a call that may have killed another node. */
 export const SUSPECT = '$suspect';
 

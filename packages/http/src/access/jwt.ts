@@ -1,113 +1,105 @@
-import { X509Certificate, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
-import type { JSONWebKeySet, JWTVerifyGetKey } from 'jose';
+import type { JWTPayload, JWTVerifyOptions } from 'jose';
 import { bearerOf, unauthorised, type Authenticate } from './authenticator.js';
+import { keysOf, secretOf, type VerificationKey } from './jwt-keys.js';
+import { remoteKeys } from './remote-keys.js';
 
 export interface JwtOptions {
-  /** A public key or a certificate in PEM, a JSON Web Key Set as text, the URL of one, or a shared secret of at least 32 characters. */
-  readonly key: string | URL;
+  /**
+   * Public keys or certificates in PEM, a JSON Web Key Set as text, or the URL or file of either. For compatibility it also takes a
+   * shared secret that looks like none of these.
+   */
+  readonly key?: string | URL;
+  /** In place of `key`: a shared secret of at least 32 bytes. */
+  readonly secret?: string | Uint8Array;
   /** The claims `iss` and `aud` that a token must have. Without them, tokens for any other service of the issuer would work here. */
   readonly issuer: string;
   readonly audience: string;
+  /** The claim with the audience, if tokens have no `aud`: `azp` for Clerk, and `client_id` for the access tokens of Cognito. */
+  readonly audienceClaim?: string | undefined;
 }
 
 type Jose = typeof import('jose');
+type KeySource = (fits: (key: VerificationKey) => boolean) => Promise<readonly VerificationKey[]>;
 
-const MIN_SECRET_CHARS = 32;
-/** The token is not at fault: the keys could not be fetched. */
-const OUTAGES: readonly unknown[] = ['ERR_JOSE_GENERIC', 'ERR_JWKS_TIMEOUT', 'ERR_JWKS_INVALID'];
+/** How far the issuer's clock may be ahead. An expiry gets no tolerance. */
+const CLOCK_TOLERANCE_SECONDS = 60;
 
 /**
  * An `authenticate` for JSON Web Tokens in the header `Authorization`. A token needs `sub` and `exp`. The identity has its claims, and
  * `sub` as `id`.
  * @throws TypeError for invalid options
  */
-export function jwt({ key, issuer, audience }: JwtOptions): Authenticate {
+export function jwt(given: JwtOptions): Authenticate {
+  const { issuer, audience, audienceClaim = 'aud' } = given;
   if (!issuer || !audience) throw new TypeError('verifying JWTs needs an issuer and an audience');
-  const keysWith = keysOf(key);
-  const options = { issuer, audience, requiredClaims: ['sub', 'exp'] };
-  let keys: JWTVerifyGetKey | undefined;
+  const findKeys = sourceOf(given);
+  const options = { issuer, requiredClaims: ['sub', 'exp'], clockTolerance: CLOCK_TOLERANCE_SECONDS };
   return async (request) => {
     const token = bearerOf(request);
     if (token === undefined) return undefined;
     // Only programs that verify JWTs load the library.
     const jose = await import('jose');
-    const find = (keys ??= keysWith(jose));
-    let isOutage = false;
-    const noting: JWTVerifyGetKey = async (...args) => {
-      try {
-        return await find(...args);
-      } catch (error) {
-        isOutage = !(error instanceof jose.errors.JOSEError) || OUTAGES.includes(error.code);
-        throw error;
-      }
-    };
-    const { payload } = await jose.jwtVerify(token, noting, options).catch((error: unknown) => {
-      if (isOutage) throw error;
-      throw refusal(
-        error instanceof jose.errors.JOSEError ? error.message : 'its algorithm does not fit the key',
-      );
-    });
+    const { kid, alg } = headerOf(jose, token);
+    const keys = await findKeys(
+      (key) => (kid === undefined || (key.kid ?? kid) === kid) && (key.alg ?? alg) === alg,
+    );
     // Without the claims that differ in each token, a user's tabs share their live queries.
-    const { exp, iat: _, nbf: __, jti: ___, ...claims } = payload;
-    if (typeof payload.sub !== 'string' || payload.sub === '') throw refusal('"sub" is no string');
-    return { ...claims, id: payload.sub, expires: exp! * 1000 };
+    const { exp, iat: _, nbf: __, jti: ___, ...claims } = await verified(jose, token, keys, options);
+    if (![claims[audienceClaim]].flat().includes(audience))
+      throw refusal(
+        Object.hasOwn(claims, audienceClaim)
+          ? `unexpected "${audienceClaim}" claim value`
+          : `it has no claim "${audienceClaim}": name another one in "audienceClaim"`,
+      );
+    if (typeof claims.sub !== 'string' || claims.sub === '') throw refusal('"sub" is no string');
+    if (exp! * 1000 <= Date.now()) throw refusal('it has expired');
+    return { ...claims, id: claims.sub, expires: exp! * 1000 };
   };
 }
 
-function refusal(why: string): Error {
-  return Object.assign(unauthorised(`the token is not known, or is an invalid JWT: ${why}`), {
-    statusCode: 401,
-  });
-}
-
-/** Whatever looks like a public key must never count as a secret, with which anybody could sign. @throws TypeError */
-function keysOf(key: string | URL): (jose: Jose) => JWTVerifyGetKey {
-  const text = String(key ?? '').trim();
+/** @throws TypeError */
+function sourceOf({ key, secret }: JwtOptions): KeySource {
   try {
-    if (/^https?:\/\//i.test(text)) {
-      const url = new URL(text);
-      if (url.protocol === 'http:' && !/^(127(\.\d+){3}|\[::1\]|localhost)$/.test(url.hostname))
-        throw new Error('the URL of a key set needs https');
-      return (jose) => jose.createRemoteJWKSet(url);
-    }
-    if (/^[{[]/.test(text)) {
-      const set = JSON.parse(text) as JSONWebKeySet;
-      if (!Array.isArray(set.keys) || set.keys.length === 0) throw new Error('a key set has a list "keys"');
-      for (const each of set.keys) createPublicKey({ key: each as never, format: 'jwk' });
-      return (jose) => jose.createLocalJWKSet(set);
-    }
-    const fixed = text.includes('-----') ? publicKeyOf(text) : secretOf(text);
-    return () => () => fixed;
+    if (key !== undefined && secret !== undefined) throw new Error('give either "key" or "secret"');
+    const keys = secret === undefined ? keysOf(key!) : secretOf(secret);
+    if (!(keys instanceof URL)) return (fits) => Promise.resolve(keys.filter(fits));
+    const set = remoteKeys(keys);
+    return (fits) => set.find(fits);
   } catch (cause) {
     const why = cause instanceof SyntaxError ? 'it is not JSON' : (cause as Error).message;
     throw new TypeError(`the key for JWTs is unusable: ${why}`, { cause });
   }
 }
 
-function publicKeyOf(pem: string): KeyObject {
-  return pem.includes('BEGIN CERTIFICATE') ? new X509Certificate(pem).publicKey : createPublicKey(pem);
+function headerOf(jose: Jose, token: string): { kid?: unknown; alg?: unknown } {
+  try {
+    return jose.decodeProtectedHeader(token);
+  } catch {
+    throw refusal('it has no header');
+  }
 }
 
-function secretOf(text: string): KeyObject {
-  if (text.length < MIN_SECRET_CHARS || /[^!-~]/.test(text))
-    throw new Error(`a secret has at least ${MIN_SECRET_CHARS} printable ASCII characters, and no blanks`);
-  if (isBarePublicKey(text)) throw new Error('a public key needs the BEGIN and END lines of PEM');
-  return createSecretKey(Buffer.from(text));
-}
-
-/** Some identity providers show their key so. */
-function isBarePublicKey(text: string): boolean {
-  const der = Buffer.from(text, 'base64');
-  const readers = [
-    () => createPublicKey({ key: der, format: 'der', type: 'spki' }),
-    () => new X509Certificate(der),
-  ];
-  return readers.some((read) => {
+async function verified(
+  jose: Jose,
+  token: string,
+  keys: readonly VerificationKey[],
+  options: JWTVerifyOptions,
+): Promise<JWTPayload> {
+  let why = 'no key has its id and algorithm';
+  for (const { key } of keys)
     try {
-      read();
-      return true;
-    } catch {
-      return false;
+      return (await jose.jwtVerify(token, key, options)).payload;
+    } catch (error) {
+      why = error instanceof jose.errors.JOSEError ? error.message : 'its algorithm does not fit the key';
+      // The signature was valid.
+      if (error instanceof jose.errors.JWTClaimValidationFailed || error instanceof jose.errors.JWTExpired)
+        break;
     }
+  throw refusal(why);
+}
+
+function refusal(why: string): Error {
+  return Object.assign(unauthorised(`the token is not known, or is an invalid JWT: ${why}`), {
+    statusCode: 401,
   });
 }

@@ -1,10 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { EXPIRES_HEADER, KEY_HEADER, SUSPECT_HEADER } from '../client/protocol.js';
+import { EXPIRES_HEADER, KEY_HEADER, SUSPECT_HEADER, USER_HEADER } from '../client/protocol.js';
 import { Refusal } from '../problem.js';
 
 const PREFLIGHT = {
   'access-control-allow-methods': 'GET, POST',
-  'access-control-allow-headers': `authorization, content-type, ${KEY_HEADER}, ${EXPIRES_HEADER}, ${SUSPECT_HEADER}`,
+  'access-control-allow-headers': `authorization, content-type, ${KEY_HEADER}, ${EXPIRES_HEADER}, ${SUSPECT_HEADER}, ${USER_HEADER}`,
   'access-control-max-age': '7200',
 };
 
@@ -26,7 +26,7 @@ export class Origins {
     const { origin } = headers;
     if (origin === undefined || !(this.isOpen || this.trusted.has(origin))) return false;
     response.setHeader('access-control-allow-origin', origin);
-    response.setHeader('access-control-expose-headers', 'retry-after');
+    response.setHeader('access-control-expose-headers', `retry-after, ${USER_HEADER}`);
     if (this.trusted.has(origin)) response.setHeader('access-control-allow-credentials', 'true');
     response.setHeader('vary', [response.getHeader('vary') ?? [], 'Origin'].flat().join(', '));
     if (method !== 'OPTIONS' || headers['access-control-request-method'] === undefined) return false;

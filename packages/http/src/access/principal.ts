@@ -1,4 +1,7 @@
+import { hash } from 'node:crypto';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { EngineDescription, Identity } from '@coterie/sdk/define';
+import { USER_CHANGED, USER_HEADER } from '../client/protocol.js';
 import { Refusal, invalidCall } from '../problem.js';
 
 /** Who has sent a request: the holder of an operator's token, or an end user. */
@@ -46,4 +49,12 @@ export function onBehalfOf(sender: Principal, auth: Identity | undefined): Princ
   if (auth === undefined) return sender;
   if (sender.access === 'full' && sender.only === undefined) return { access: 'user', auth };
   throw new Refusal(403, 'only a full token may call for a user', {}, 'COTERIE_E_CALL_FORBIDDEN');
+}
+
+/** Names the sender's user in the response. @throws Refusal if the request continues the work of another user */
+export function confirmUser({ auth }: Principal, request: IncomingMessage, response: ServerResponse): void {
+  const user = auth === undefined ? 'operator' : hash('sha256', auth.id, 'base64url').slice(0, 22);
+  response.setHeader(USER_HEADER, user);
+  if ((request.headers[USER_HEADER] ?? user) !== user)
+    throw new Refusal(409, 'the credential is now that of another user', {}, USER_CHANGED);
 }

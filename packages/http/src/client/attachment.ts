@@ -1,10 +1,12 @@
-import type { Nodes } from './nodes.js';
+import { backOff, type Nodes } from './nodes.js';
 import { sleep, withController } from './portable.js';
-import { REFUSED, STREAMS, SUSPECT_HEADER, UNAVAILABLE } from './protocol.js';
+import { REFUSED, STREAMS, SUSPECT_HEADER, USER_CHANGED } from './protocol.js';
 import { randomId } from './random-id.js';
-import { RemoteError, isSuspect, isUnauthorised, unreachable } from './remote-error.js';
-import { SILENCE_MS, errorIn, readEvents, type ServerEvent } from './server-events.js';
+import { RemoteError, isSuspect, isTransient, isUnauthorised, unreachable } from './remote-error.js';
+import { SILENCE_MS, UPLOAD_CHARS_PER_MS, errorIn, readEvents, type ServerEvent } from './server-events.js';
 import type { Subscription } from './subscription.js';
+import type { UserBinding } from './user-binding.js';
+import { UserGate } from './user-gate.js';
 
 /** For one request. A larger subscription has a request of its own. */
 const MAX_CHANGE_CHARS = 200_000;
@@ -39,11 +41,15 @@ export class Attachment {
   private last = 0;
   private address: StreamAddress | undefined;
   private isFlushing = false;
+  readonly gate = new UserGate(() => this.isSameUser());
+  /** The refusals of credentials in a row, and when the last one came. */
+  private refusals = { count: 0, at: -Infinity, isDue: false };
 
   /** @param session it is aborted, with the reason, when the attachment has to be replaced */
   constructor(
     private readonly nodes: Nodes,
     subscriptions: Iterable<Subscription>,
+    private readonly binding: UserBinding,
     private readonly session: AbortController,
   ) {
     this.unsent = new Set(subscriptions);
@@ -88,10 +94,15 @@ export class Attachment {
   /** Takes an event of the stream, and ignores those of other clients. */
   receive(event: ServerEvent): void {
     const [client, number] = event.id.split('.');
-    const sent = client === this.client ? this.sent.get(Number(number)) : undefined;
-    if (sent === undefined) return;
-    if (event.kind === 'error') this.failed(sent, errorIn(event));
-    else this.deliver(sent, event);
+    // An idle stream has to notice a change of the user too.
+    if (event.kind === 'heartbeat') return this.gate.pass(() => undefined);
+    if (client !== this.client) return;
+    this.gate.pass(() => {
+      const sent = this.sent.get(Number(number));
+      if (sent === undefined) return;
+      if (event.kind === 'error') this.failed(sent, errorIn(event));
+      else this.deliver(sent, event);
+    });
   }
 
   /** The stream has broken. */
@@ -104,6 +115,20 @@ export class Attachment {
     await this.post(JSON.stringify({ client, add: [], remove: 'all' })).catch(() => undefined);
   }
 
+  /** Otherwise it aborts the session. */
+  private async isSameUser(): Promise<boolean> {
+    const { session } = this;
+    try {
+      const isKnown = this.binding.isSame(await this.nodes.currentCredential(session.signal));
+      if (!isKnown && this.address?.id !== undefined)
+        await this.send(JSON.stringify({ client: this.client, add: [], remove: [] }));
+      return true;
+    } catch (error) {
+      session.abort(error);
+      return false;
+    }
+  }
+
   private deliver(sent: Sent, event: ServerEvent): void {
     const isFirst = !sent.isAnswered;
     sent.isAnswered = true;
@@ -111,10 +136,12 @@ export class Attachment {
   }
 
   private failed({ subscription, isAnswered }: Sent, error: RemoteError): void {
-    if (error.code === UNAVAILABLE) return this.session.abort(error);
+    if (endsSession(error)) return this.session.abort(error);
     // The client may have a newer credential. If it has not, the request is refused.
-    if (isUnauthorised(error) && (isAnswered || this.address?.id !== undefined))
+    if (isUnauthorised(error) && (isAnswered || this.address?.id !== undefined)) {
+      this.refusals.isDue = true;
       return this.resend(subscription);
+    }
     this.forget(subscription);
     subscription.inbox.end(error);
   }
@@ -146,6 +173,7 @@ export class Attachment {
     this.isFlushing = true;
     // The changes of this turn share a request.
     await Promise.resolve();
+    await this.pauseAfterRefusal();
     if (address.id === undefined) {
       this.removed = [];
       for (const subscription of this.unsent) void this.readSingle(address.url, subscription);
@@ -153,37 +181,59 @@ export class Attachment {
     while (this.unsent.size + this.removed.length > 0 && !session.signal.aborted) {
       const { body, added } = this.takeChange();
       await this.post(body).catch((error: unknown) => {
-        if (!(error instanceof RemoteError) || error.code === UNAVAILABLE) return session.abort(error);
+        if (!(error instanceof RemoteError) || endsSession(error)) return session.abort(error);
         for (const subscription of added) {
           this.forget(subscription);
           subscription.inbox.end(error);
         }
       });
+      await this.pauseAfterRefusal();
     }
     this.isFlushing = false;
   }
 
+  /** A node may accept a credential and revoke it at once, again and again. */
+  private async pauseAfterRefusal(): Promise<void> {
+    const { count, at, isDue } = this.refusals;
+    if (!isDue) return;
+    const earlier = performance.now() - at > 2 * SILENCE_MS ? 0 : count;
+    if (earlier > 0) await backOff(earlier, this.session.signal);
+    this.refusals = { count: earlier + 1, at: performance.now(), isDue: false };
+  }
+
   /** @throws RemoteError or Unroutable */
   private async post(body: string): Promise<void> {
-    const { url, id } = this.address!;
     for (let misses = 0; misses < MAX_MISSES; misses++) {
-      const isFound = await withController(this.session.signal, async (controller) => {
-        const timer = setTimeout(() => controller.abort(new Error('it has not answered')), SILENCE_MS);
-        try {
-          const response = await this.nodes.request(url, `${STREAMS}/${id}`, body, {}, controller.signal);
-          return (await response.text()) === 'true';
-        } catch (thrown) {
-          const error = unreachable(url, thrown);
-          if (isOfEarlierRelease(error)) return false;
-          throw error;
-        } finally {
-          clearTimeout(timer);
-        }
-      });
-      if (isFound) return;
+      if (await this.send(body)) return;
       await sleep(MISS_PAUSE_MS * Math.random(), this.session.signal);
     }
     throw new Unroutable();
+  }
+
+  /** Returns false if the request has reached a node without the stream. @throws RemoteError */
+  private send(body: string): Promise<boolean> {
+    const { url, id } = this.address!;
+    return withController(this.session.signal, async (controller) => {
+      const timeoutMs = SILENCE_MS + body.length / UPLOAD_CHARS_PER_MS;
+      const timer = setTimeout(() => controller.abort(new Error('it has not answered')), timeoutMs);
+      try {
+        const response = await this.nodes.request(
+          url,
+          `${STREAMS}/${id}`,
+          body,
+          {},
+          this.binding,
+          controller.signal,
+        );
+        return (await response.text()) === 'true';
+      } catch (thrown) {
+        const error = unreachable(url, thrown);
+        if (isOfEarlierRelease(error)) return false;
+        throw error;
+      } finally {
+        clearTimeout(timer);
+      }
+    });
   }
 
   private async readSingle(url: string, subscription: Subscription): Promise<void> {
@@ -196,7 +246,7 @@ export class Attachment {
       const headers = subscription.isSuspect ? { [SUSPECT_HEADER]: '1' } : {};
       await readEvents(
         this.nodes,
-        { url, ...single, headers },
+        { url, ...single, headers, binding: this.binding },
         (event) => this.deliver(sent, event),
         stop.signal,
       ).catch((error: RemoteError) => {
@@ -206,6 +256,11 @@ export class Attachment {
       });
     });
   }
+}
+
+/** Whether the error concerns the stream, and not single subscriptions. */
+export function endsSession(error: RemoteError): boolean {
+  return isTransient(error) || error.code === USER_CHANGED;
 }
 
 /** Such a node has no route for shared streams. */

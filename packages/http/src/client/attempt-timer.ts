@@ -14,17 +14,23 @@ export class AttemptTimer {
 
   /**
    * Runs `attempt`, and calls `expired` if that takes too long.
+   * @param attempt calls its argument when a part of the answer has arrived, which restarts the time
    * @param round how often all nodes have failed. Each doubles the time.
    */
-  async time<T>(round: number, attempt: () => Promise<T>, expired: () => void): Promise<T> {
+  async time<T>(
+    round: number,
+    attempt: (progressed: () => void) => Promise<T>,
+    expired: () => void,
+  ): Promise<T> {
     const began = performance.now();
-    const leftMs = (): number => began + this.timeoutMs * 2 ** Math.min(round, 16) - performance.now();
+    let heardAt = began;
+    const leftMs = (): number => heardAt + this.timeoutMs * 2 ** Math.min(round, 16) - performance.now();
     const check = (): void => (leftMs() > 0 ? wait() : expired());
     const wait = (): void => void (timer = setTimeout(() => (timer = setTimeout(check, GRACE_MS)), leftMs()));
     let timer: ReturnType<typeof setTimeout> | undefined;
     wait();
     try {
-      const result = await attempt();
+      const result = await attempt(() => (heardAt = performance.now()));
       const at = performance.now();
       if (at - began > this.latencyMs) this.slowest = { latencyMs: at - began, at };
       return result;

@@ -1,13 +1,14 @@
 import { sleep, unlessAborted } from './portable.js';
-import { REFUSED, TYPED_JSON, UNAVAILABLE } from './protocol.js';
-import { RemoteError, failureOf } from './remote-error.js';
+import { REFUSED, TYPED_JSON, UNAVAILABLE, USER_HEADER } from './protocol.js';
+import { RemoteError, failureOf, tokenFailure } from './remote-error.js';
+import type { Credential, UserBinding } from './user-binding.js';
 
 export interface RemoteOptions {
   /** The name of the engine. */
   readonly engine: string;
   /** The base URLs of the nodes, each with its prefix: `https://node-1:8406`, `https://shop.example/api`. */
   readonly urls: readonly string[];
-  /** A bearer token, or a function that returns a current one and is called for each request. */
+  /** A bearer token, or a function that returns a current one. It is called for each request and before results are delivered: when it returns the token of another user, the former user's work ends. */
   readonly token?: string | (() => string | Promise<string>);
   /** Makes a page send its cookies instead of a token: to its own site, or with `include` also to others. */
   readonly credentials?: 'same-origin' | 'include';
@@ -25,7 +26,10 @@ const MAX_RETRY_AFTER_MS = 3_600_000;
 /** The nodes of a client. It stays with one until that fails. */
 export class Nodes {
   readonly urls: readonly string[];
+  /** Called when a node names another user than the last one. */
+  userChanged: () => void = () => undefined;
   private at: number;
+  private credential: Credential = { authorization: undefined, user: undefined };
   /** By URL: the monotonic time until which a node has asked to be left alone. */
   private readonly busyUntil = new Map<string, number>();
 
@@ -52,9 +56,7 @@ export class Nodes {
   async failOver(url: string, failures: number, signal: AbortSignal): Promise<void> {
     const { length } = this.urls;
     if (url === this.current) this.at = (this.at + 1) % length;
-    if (failures % length !== 0) return;
-    const pause = Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (failures / length - 1));
-    await sleep(pause * (0.5 + Math.random()), signal);
+    if (failures % length === 0) await backOff(failures / length, signal);
   }
 
   /** The first node from the current one on that has not sent `Retry-After`. If all have, it waits for one. */
@@ -79,37 +81,66 @@ export class Nodes {
     path: string,
     body: string | undefined,
     headers: Record<string, string>,
+    binding: UserBinding,
     signal: AbortSignal,
   ): Promise<Response> {
     const { credentials, fetch: send = fetch } = this.options;
-    const authorization = await this.authorization(signal);
+    const { credential, expected } = binding.next(await this.currentCredential(signal));
+    const { authorization } = credential;
     const response = await send(url + path, {
       ...(body !== undefined && { method: 'POST', body }),
       ...(credentials && { credentials }),
       headers: {
         ...(authorization && { authorization }),
+        ...(expected && { [USER_HEADER]: expected }),
         'content-type': TYPED_JSON,
         accept: TYPED_JSON,
         ...headers,
       },
       signal,
     });
+    const user = response.headers.get(USER_HEADER) ?? (response.ok ? '' : undefined);
+    const hasChanged = Boolean(user && credential.user) && user !== credential.user;
+    credential.user = user ?? credential.user;
+    if (response.ok || (user !== undefined && user === (expected ?? user))) binding.accepted(credential);
+    if (hasChanged) this.userChanged();
     if (response.ok) return response;
     const delay = delayOf(response.headers.get('retry-after') ?? '');
     if (delay > 0) this.busyUntil.set(url, performance.now() + Math.min(delay, MAX_RETRY_AFTER_MS));
     throw await failureOf(response);
   }
 
+  /** @throws RemoteError if there is no token */
+  async currentCredential(signal: AbortSignal): Promise<Credential> {
+    const authorization = await this.authorization(signal);
+    if (authorization !== this.credential.authorization) this.credential = { authorization, user: undefined };
+    return this.credential;
+  }
+
   private async authorization(signal: AbortSignal): Promise<string | undefined> {
     const { token } = this.options;
     if (typeof token !== 'function') return token && bearer(token);
+    let hasReturned = false;
     try {
-      return bearer(await unlessAborted(Promise.resolve(token()), signal));
+      const given = await unlessAborted(Promise.resolve(token()), signal);
+      hasReturned = true;
+      return bearer(given);
     } catch (cause) {
       const code = signal.aborted ? UNAVAILABLE : REFUSED;
-      throw new RemoteError(code, `there is no token: ${(cause as Error | null)?.message}`, false, cause);
+      const error = new RemoteError(
+        code,
+        `there is no token: ${(cause as Error | null)?.message}`,
+        false,
+        cause,
+      );
+      throw hasReturned ? error : tokenFailure(error);
     }
   }
+}
+
+/** The pause before a retry. @param round counts the failures in a row, from 1 */
+export function backOff(round: number, signal: AbortSignal): Promise<void> {
+  return sleep(Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (round - 1)) * (0.5 + Math.random()), signal);
 }
 
 function bearer(token: unknown): string {

@@ -7,6 +7,9 @@ export const KEY_HEADER = 'idempotency-key';
 export const EXPIRES_HEADER = 'idempotency-expires';
 /** Says that a node has stopped answering while it had this request. The request may be the cause. */
 export const SUSPECT_HEADER = 'coterie-suspect';
+/** In a response, a digest of the sender's user. In a request, the user whose work it continues: any other is refused. */
+export const USER_HEADER = 'coterie-user';
+export const USER_CHANGED = 'COTERIE_E_HTTP_USER_CHANGED';
 export const UNAVAILABLE = 'COTERIE_E_HTTP_UNAVAILABLE';
 export const REFUSED = 'COTERIE_E_HTTP_REFUSED';
 /** A POST to `ENGINE/streams/new` opens a shared stream, and one to `ENGINE/streams/ID` changes it. */

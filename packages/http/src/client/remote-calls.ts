@@ -1,11 +1,13 @@
 import type { CallOptions } from '@coterie/sdk/define';
 import { AttemptTimer } from './attempt-timer.js';
-import type { Nodes } from './nodes.js';
+import { backOff, type Nodes } from './nodes.js';
 import { fromTypedJson, onAbort, unlessAborted, withController } from './portable.js';
 import { EXPIRES_HEADER, KEY_HEADER, SUSPECT_HEADER, UNAVAILABLE } from './protocol.js';
 import { randomId } from './random-id.js';
 import { RemoteError, aborted, closed, invalid, isSuspect, serialised, unreachable } from './remote-error.js';
+import { textsOf } from './server-events.js';
 import { Slots } from './slots.js';
+import { UserBinding } from './user-binding.js';
 
 /** The key of a call outlasts its timeout by so much, for clocks that differ. */
 const EXPIRY_MARGIN_MS = 30_000;
@@ -20,6 +22,7 @@ interface Call {
   /** Undefined: the client makes the key. */
   readonly ownKey: Record<string, string> | undefined;
   readonly timeout: number;
+  readonly binding: UserBinding;
   /** Aborts when nobody waits for the call any more. */
   readonly signal: AbortSignal;
   /** True: an attempt may have taken effect. */
@@ -59,6 +62,7 @@ export class RemoteCalls {
       name,
       ...requestOf(name, args, options),
       timeout,
+      binding: new UserBinding(),
       signal,
       inDoubt: false,
       lastFailure: 'it was not sent',
@@ -68,6 +72,13 @@ export class RemoteCalls {
     const stops = [onAbort(options.signal, end), onAbort(this.closing, end)];
     this.pending++;
     try {
+      // A call that has to wait belongs to the user who has made it.
+      if (after !== undefined || this.pending > MAX_IN_FLIGHT)
+        call.binding.next(
+          await this.nodes
+            .currentCredential(signal)
+            .catch((error: unknown) => (signal.throwIfAborted(), Promise.reject(error as Error))),
+        );
       if (after !== undefined) await unlessAborted(after, signal);
       await this.slots.take(signal);
       return await this.attempts(call).finally(() => this.slots.release());
@@ -89,7 +100,7 @@ export class RemoteCalls {
     const { nodes } = this;
     const { name, ownKey, signal } = call;
     let headers = ownKey ?? this.newKey(call);
-    for (let failures = 0; ;) {
+    for (let failures = 0, expiries = 0; ;) {
       const url = await nodes.choose(signal);
       signal.throwIfAborted();
       try {
@@ -105,6 +116,7 @@ export class RemoteCalls {
               `${name}: its key has expired before its answer came`,
               true,
             );
+          if (expiries++ > 0) await backOff(expiries - 1, signal);
           headers = this.newKey(call);
         } else if (error.code === UNAVAILABLE) {
           call.inDoubt ||= error.mayHaveTakenEffect;
@@ -127,10 +139,22 @@ export class RemoteCalls {
 
   private attempt(url: string, call: Call, headers: Record<string, string>, round: number): Promise<unknown> {
     return withController(call.signal, (controller) => {
-      const send = async (): Promise<unknown> => {
+      const send = async (progressed: () => void): Promise<unknown> => {
         const path = encodeURIComponent(call.name);
-        const response = await this.nodes.request(url, path, call.body, headers, controller.signal);
-        return fromTypedJson(await response.text());
+        const response = await this.nodes.request(
+          url,
+          path,
+          call.body,
+          headers,
+          call.binding,
+          controller.signal,
+        );
+        let text = '';
+        for await (const part of textsOf(response)) {
+          text += part;
+          progressed();
+        }
+        return fromTypedJson(text);
       };
       return this.timer.time(round, send, () => controller.abort(new Error('it has not answered')));
     });
@@ -140,7 +164,7 @@ export class RemoteCalls {
 /** Only the engine's answer to an expiring key settles the earlier attempts. A gateway refuses names and rights by itself. */
 function isOfEngine(error: RemoteError): boolean {
   if (error.code === 'COTERIE_E_CALL_INVALID') return error.cause !== undefined;
-  return error.code !== 'COTERIE_E_HTTP_REFUSED' && error.code !== 'COTERIE_E_CALL_FORBIDDEN';
+  return !error.code.startsWith('COTERIE_E_HTTP_') && error.code !== 'COTERIE_E_CALL_FORBIDDEN';
 }
 
 /** @throws RemoteError COTERIE_E_CALL_INVALID */

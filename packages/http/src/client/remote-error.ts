@@ -58,6 +58,19 @@ export function isUnauthorised(error: RemoteError): boolean {
   return error.code === REFUSED && Reflect.get(error, 'statusCode') === 401;
 }
 
+const tokenFailures = new WeakSet<RemoteError>();
+
+/** Marks the error of a token function that has thrown, as one does while the network is down. */
+export function tokenFailure(error: RemoteError): RemoteError {
+  tokenFailures.add(error);
+  return error;
+}
+
+/** Whether a subscription is tried again after this error. */
+export function isTransient(error: RemoteError): boolean {
+  return error.code === UNAVAILABLE || tokenFailures.has(error);
+}
+
 export function invalid(message: string, cause?: unknown): RemoteError {
   return new RemoteError('COTERIE_E_CALL_INVALID', message, false, cause);
 }

@@ -2,9 +2,14 @@ import type { Nodes } from './nodes.js';
 import { fromTypedJson, withController } from './portable.js';
 import { EVENT_STREAM, TYPED_JSON, type Problem } from './protocol.js';
 import { errorOf, unreachable, type RemoteError } from './remote-error.js';
+import type { UserBinding } from './user-binding.js';
 
 /** For the first bytes, and beyond the time at which a heartbeat is due. */
 export const SILENCE_MS = 5000;
+/** A request gets time for its body at 10 kB a second. */
+export const UPLOAD_CHARS_PER_MS = 10;
+/** Above any result, even with its types and escapes. */
+const MAX_EVENT_CHARS = 32 * 1024 * 1024;
 
 /** A server-sent event. A heartbeat has the milliseconds until the next one as its data. */
 export interface ServerEvent {
@@ -20,29 +25,38 @@ export interface StreamRequest {
   readonly path: string;
   readonly body: string | undefined;
   readonly headers?: Record<string, string>;
+  readonly binding: UserBinding;
 }
 
 /** Reads one stream until it ends or falls silent. @throws RemoteError with the reason, in any case */
 export function readEvents(
   nodes: Nodes,
-  { url, path, body, headers }: StreamRequest,
+  { url, path, body, headers, binding }: StreamRequest,
   receive: (event: ServerEvent) => void,
   signal: AbortSignal,
 ): Promise<never> {
   return withController(signal, async (controller) => {
     const abort = (): void => controller.abort(new Error('the stream is silent'));
-    let timer = setTimeout(abort, SILENCE_MS);
+    let timer = setTimeout(abort, SILENCE_MS + (body?.length ?? 0) / UPLOAD_CHARS_PER_MS);
+    let heartbeat: ServerEvent = { kind: 'heartbeat', id: '', data: '0' };
+    let heartbeatAt = performance.now();
     try {
       const all = { ...headers, accept: `${EVENT_STREAM}, ${TYPED_JSON}` };
-      for await (const block of blocksOf(await nodes.request(url, path, body, all, controller.signal))) {
-        const event = eventOf(block);
-        if (event === undefined || controller.signal.aborted) continue;
-        if (event.kind === 'error' && event.id === '') throw errorIn(event);
-        if (event.kind === 'heartbeat') {
-          clearTimeout(timer);
-          timer = setTimeout(abort, Number(event.data) + SILENCE_MS);
+      const parser = new EventParser();
+      for await (const text of textsOf(
+        await nodes.request(url, path, body, all, binding, controller.signal),
+      )) {
+        const events = parser.take(text);
+        // Heartbeats queue behind a long result. Other tabs need one meanwhile, or they take this one for frozen.
+        if (performance.now() > heartbeatAt + SILENCE_MS) events.push(heartbeat);
+        for (const event of events) {
+          if (controller.signal.aborted) break;
+          if (event.kind === 'error' && event.id === '') throw errorIn(event);
+          if (event.kind === 'heartbeat') [heartbeat, heartbeatAt] = [event, performance.now()];
+          receive(event);
         }
-        receive(event);
+        clearTimeout(timer);
+        timer = setTimeout(abort, Number(heartbeat.data) + SILENCE_MS);
       }
       throw new Error('the stream has ended');
     } catch (error) {
@@ -57,20 +71,36 @@ export function errorIn({ data }: ServerEvent): RemoteError {
   return errorOf(fromTypedJson(data) as Problem);
 }
 
-function eventOf(block: string): ServerEvent | undefined {
-  if (block.startsWith(': heartbeat ')) return { kind: 'heartbeat', id: '', data: block.slice(12) };
-  const [, kind = '', id = '', data] = /^(?:event: (\w+)\n)?(?:id: (.*)\n)?data: ([^]*)$/.exec(block) ?? [];
-  return data === undefined ? undefined : { kind, id, data };
+/** Splits a stream into its events, in linear time however it is cut. */
+export class EventParser {
+  private rest = '';
+  private endsLine = false;
+
+  /** @throws RangeError for an event that does not end */
+  take(text: string): ServerEvent[] {
+    if (text === '') return [];
+    const hasEnd = text.includes('\n\n') || (this.endsLine && text[0] === '\n');
+    this.endsLine = text.endsWith('\n');
+    this.rest += text;
+    if (this.rest.length > MAX_EVENT_CHARS) throw new RangeError('an event of the stream does not end');
+    if (!hasEnd) return [];
+    const blocks = this.rest.split('\n\n');
+    this.rest = blocks.pop()!;
+    return blocks.flatMap((block) => eventOf(block) ?? []);
+  }
 }
 
-async function* blocksOf({ body }: Response): AsyncGenerator<string, void> {
-  const reader = (body as ReadableStream<Uint8Array>).getReader();
+function eventOf(block: string): ServerEvent | undefined {
+  const [, milliseconds] = /^: heartbeat (\d{1,7})$/.exec(block) ?? [];
+  if (milliseconds !== undefined) return { kind: 'heartbeat', id: '', data: milliseconds };
+  const [, kind = '', id = '', data] = /^(?:event: (\w+)\n)?(?:id: (.*)\n)?data: ([^]*)$/.exec(block) ?? [];
+  return data === undefined || kind === 'heartbeat' ? undefined : { kind, id, data };
+}
+
+/** The body of a response, as it arrives. A `fetch` of the caller's may have no streams. */
+export async function* textsOf(response: Response): AsyncGenerator<string, void> {
+  const reader = (response.body as ReadableStream<Uint8Array> | null)?.getReader?.();
+  if (reader === undefined) return yield await response.text();
   const decoder = new TextDecoder();
-  for (let rest = ''; ;) {
-    const { done, value } = await reader.read();
-    if (done) return;
-    const blocks = (rest + decoder.decode(value, { stream: true })).split('\n\n');
-    rest = blocks.pop()!;
-    yield* blocks;
-  }
+  for (let step; !(step = await reader.read()).done;) yield decoder.decode(step.value, { stream: true });
 }

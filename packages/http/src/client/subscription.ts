@@ -12,7 +12,7 @@ export class Subscription {
   readonly single: { readonly path: string; readonly body: string | undefined } | undefined;
   /** True: a node has stopped answering before its first result. */
   isSuspect = false;
-  private wasAnswered = false;
+  wasAnswered = false;
 
   /** @throws RemoteError COTERIE_E_CALL_INVALID */
   constructor(

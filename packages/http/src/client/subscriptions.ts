@@ -1,11 +1,12 @@
-import { Attachment, Unroutable, isOfEarlierRelease } from './attachment.js';
-import type { Nodes } from './nodes.js';
+import { Attachment, Unroutable, endsSession, isOfEarlierRelease } from './attachment.js';
+import { backOff, type Nodes } from './nodes.js';
 import { onAbort, withController } from './portable.js';
-import { NEW_STREAM, STREAMS, UNAVAILABLE } from './protocol.js';
+import { NEW_STREAM, STREAMS, UNAVAILABLE, USER_CHANGED } from './protocol.js';
 import { RemoteError, isSuspect, isUnauthorised } from './remote-error.js';
 import { SILENCE_MS, readEvents, type ServerEvent } from './server-events.js';
 import type { Subscription } from './subscription.js';
 import { pageLocks, shareStream, type StreamReader } from './tabs.js';
+import { UserBinding } from './user-binding.js';
 
 /** The stream outlasts its last subscription by so long: a view that is rendered again subscribes anew at once. */
 const LINGER_MS = 100;
@@ -14,6 +15,7 @@ const LINGER_MS = 100;
 export class Subscriptions {
   private readonly all = new Set<Subscription>();
   private attachment: Attachment | undefined;
+  private binding = new UserBinding();
   /** Aborted when no stream is needed any more. */
   private running: AbortController | undefined;
   private linger: ReturnType<typeof setTimeout> | undefined;
@@ -22,6 +24,7 @@ export class Subscriptions {
     private readonly nodes: Nodes,
     closing: AbortSignal,
   ) {
+    nodes.userChanged = () => this.attachment?.gate.recheck();
     onAbort(closing, () => {
       for (const { inbox } of this.all) inbox.end();
       this.stop();
@@ -45,6 +48,7 @@ export class Subscriptions {
     clearTimeout(this.linger);
     this.running?.abort(null);
     this.running = this.attachment = undefined;
+    this.binding = new UserBinding();
   }
 
   private async run(signal: AbortSignal): Promise<void> {
@@ -57,13 +61,22 @@ export class Subscriptions {
       const reason: unknown = await withController(signal, (session) => this.attach(url, isAlone, session));
       isAlone = reason instanceof Unroutable;
       if (performance.now() - began > 2 * SILENCE_MS) failures = 0;
-      if (reason instanceof RemoteError) await nodes.failOver(url, ++failures, signal);
+      const code = reason instanceof RemoteError ? reason.code : undefined;
+      if (code === USER_CHANGED) this.endUser(reason);
+      if (code === UNAVAILABLE) await nodes.failOver(url, ++failures, signal);
+      else if (failures++ > 0) await backOff(failures - 1, signal);
     }
+  }
+
+  /** A subscription without a result so far may be the new user's, and has shown nothing of the former one. */
+  private endUser(reason: unknown): void {
+    this.binding = new UserBinding();
+    for (const { wasAnswered, inbox } of this.all) if (wasAnswered) inbox.end(reason);
   }
 
   /** Resolves with the reason when the stream is lost. @param isAlone true: it does not use the stream of another tab */
   private async attach(url: string, isAlone: boolean, session: AbortController): Promise<unknown> {
-    const attachment = (this.attachment = new Attachment(this.nodes, this.all, session));
+    const attachment = (this.attachment = new Attachment(this.nodes, this.all, this.binding, session));
     const lead = (others?: StreamReader): void => void this.read(url, attachment, others, session);
     const locks = isAlone ? undefined : pageLocks();
     if (locks === undefined) lead();
@@ -106,12 +119,12 @@ export class Subscriptions {
       attachment.receive(event);
       others?.receive(event);
     };
-    const request = { url, path: `${STREAMS}/${NEW_STREAM}`, body };
+    const request = { url, path: `${STREAMS}/${NEW_STREAM}`, body, binding: this.binding };
     const error = await readEvents(this.nodes, request, receive, session.signal).catch(
       (reason: RemoteError) => reason,
     );
     if (session.signal.aborted) return;
-    if (error.code === UNAVAILABLE) return session.abort(error);
+    if (endsSession(error)) return session.abort(error);
     if (!isOpen && isOfEarlierRelease(error)) return opened(undefined);
     // Only an open stream gets another try with a newer credential. Any other refusal is the same on every node.
     if (!(isOpen && isUnauthorised(error))) for (const { inbox } of added) inbox.end(error);

@@ -4,12 +4,20 @@ import { createSecureContext } from 'node:tls';
 import type { Authenticate, Credentials } from '../access/authenticator.js';
 import { jwt } from '../access/jwt.js';
 import { Tokens } from '../access/tokens.js';
+import { decodeText } from '../decode-text.js';
 import type { Section } from './settings.js';
 import { tokensIn } from './token-file.js';
 
 type FileSetting = Extract<keyof Section, `${string}_file`>;
 
-const FILES = ['token_file', 'read_token_file', 'jwt_key_file', 'tls_cert_file', 'tls_key_file'] as const;
+const FILES = [
+  'token_file',
+  'read_token_file',
+  'jwt_key_file',
+  'jwt_secret_file',
+  'tls_cert_file',
+  'tls_key_file',
+] as const;
 
 /** Secrets are in files, because every client of the daemon can read its settings. */
 export interface Files {
@@ -31,7 +39,7 @@ export async function readFiles(section: Section): Promise<Files> {
   for (const setting of FILES) {
     const file = section[setting];
     try {
-      if (file !== undefined) texts[setting] = decode(await readFile(file));
+      if (file !== undefined) texts[setting] = decodeText(await readFile(file));
     } catch (error) {
       faults.push(`${setting}: ${(error as Error).message}`);
     }
@@ -53,10 +61,16 @@ export function secretsOf(section: Section, { texts, faults: unread }: Files): S
   const [read, full] = (['read_token_file', 'token_file'] as const).map((setting) =>
     attempt(setting, (text) => tokensIn(text, seen, (fault) => faults.push(`${setting}: ${fault}`))),
   );
-  const { jwt_issuer: issuer = '', jwt_audience: audience = '' } = section;
-  const authenticate: Authenticate | undefined = attempt('jwt_key_file', (key) =>
-    jwt({ key, issuer, audience }),
-  );
+  const claims = {
+    issuer: section.jwt_issuer ?? '',
+    audience: section.jwt_audience ?? '',
+    audienceClaim: section.jwt_audience_claim,
+  };
+  const authenticate: Authenticate | undefined =
+    attempt('jwt_key_file', (key) => jwt({ key, ...claims })) ??
+    attempt('jwt_secret_file', (secret) => jwt({ secret: secret.trim(), ...claims }));
+  if (section.jwt_key_file !== undefined && section.jwt_secret_file !== undefined)
+    faults.unshift('set either jwt_key_file or jwt_secret_file');
   const tls = attempt('tls_cert_file', (cert) => checkedPair(cert, texts.tls_key_file ?? ''));
   if ((section.tls_cert_file === undefined) !== (section.tls_key_file === undefined))
     faults.unshift('set both tls_cert_file and tls_key_file');
@@ -72,10 +86,4 @@ function checkedPair(cert: string, key: string): Secrets['tls'] {
     throw new Error('tls_key_file does not have its private key');
   createSecureContext({ cert, key });
   return { cert, key };
-}
-
-/** Some editors on Windows save UTF-16. The decoder drops a byte order mark. */
-function decode(bytes: Buffer): string {
-  if (bytes[0] === 0xfe && bytes[1] === 0xff) bytes.swap16();
-  return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8').decode(bytes);
 }

@@ -71,11 +71,16 @@ export class HttpFrontEnd implements FrontEnd {
       engines: engines.map((engine) => (missing.includes(engine.name) ? { name: engine.name } : engine)),
       path: this.socket.path,
     };
-    const thread = (this.thread = new Worker(new URL('server.js', import.meta.url), { workerData }));
+    const thread = (this.thread = new Worker(new URL('server.js', import.meta.url), {
+      workerData,
+      resourceLimits: { maxYoungGenerationSizeMb: 24 },
+    }));
     thread.on('error', ({ message }: Error) => this.thread === thread && this.failed(message));
-    thread.on('message', (note: ServerNote) =>
-      note.kind === 'listening' ? this.listening(section) : this.log.warn(note.text),
-    );
+    thread.on('message', (note: ServerNote) => {
+      if (note.kind === 'listening') this.listening(section);
+      else if (note.kind === 'warning') this.log.warn(note.text);
+      else if (this.thread === thread) reportProblem(this.database, 'http', 'keys', note.problem);
+    });
   }
 
   private listening({ listen, engines, tls_cert_file: certificate }: Section): void {
@@ -102,6 +107,7 @@ export class HttpFrontEnd implements FrontEnd {
     const { thread } = this;
     this.retry.stop();
     this.thread = undefined;
+    reportProblem(this.database, 'http', 'keys', undefined);
     if (thread === undefined || thread.threadId === -1) return;
     const late = setTimeout(() => void thread.terminate(), STOP_TIMEOUT_MS);
     await new Promise((resolve) => thread.once('exit', resolve).postMessage('stop'));

@@ -28,7 +28,12 @@ let files = await readFiles(section);
 const secrets = secretsOf(section, files);
 if (secrets.faults.length > 0) throw new Error(secrets.faults[0]);
 const origins = section.origins?.match(/[^\s,]+/g) ?? [];
-const gateway = new Gateway({ engines, origins }, secrets, { path }, warn);
+const gateway = new Gateway(
+  { engines, origins },
+  secrets,
+  { path },
+  { warn, report: (problem) => tell({ kind: 'problem', problem }) },
+);
 const limits = {
   headersTimeout: HEADERS_TIMEOUT_MS,
   handshakeTimeout: HEADERS_TIMEOUT_MS,

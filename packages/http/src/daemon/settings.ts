@@ -1,3 +1,4 @@
+import type { Problem } from '@coterie/sdk';
 import type { EngineAddress } from '../served-engine.js';
 
 /** The section `http`, as its schema has checked it. */
@@ -7,8 +8,10 @@ export interface Section {
   readonly token_file?: string;
   readonly read_token_file?: string;
   readonly jwt_key_file?: string;
+  readonly jwt_secret_file?: string;
   readonly jwt_issuer?: string;
   readonly jwt_audience?: string;
+  readonly jwt_audience_claim?: string;
   readonly origins?: string;
   readonly tls_cert_file?: string;
   readonly tls_key_file?: string;
@@ -23,4 +26,7 @@ export interface ServerData {
 }
 
 /** From the server's thread. To it goes any message, which stops it. */
-export type ServerNote = { readonly kind: 'listening' } | { readonly kind: 'warning'; readonly text: string };
+export type ServerNote =
+  | { readonly kind: 'listening' }
+  | { readonly kind: 'warning'; readonly text: string }
+  | { readonly kind: 'problem'; readonly problem: Problem | undefined };

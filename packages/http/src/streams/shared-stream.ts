@@ -1,11 +1,12 @@
 import type { IncomingMessage } from 'node:http';
-import { changed, isSame, type Grants } from '../access/grants.js';
+import { changed, isSame } from '../access/grants.js';
 import { onBehalfOf, type Principal } from '../access/principal.js';
 import type { Addition, StreamChange } from '../client/protocol.js';
 import { encode, problemText } from '../output.js';
 import type { ServedEngine } from '../served-engine.js';
 import type { Usage } from '../usage.js';
 import type { EventStream } from './event-streams.js';
+import type { Holds } from './holds.js';
 import { topicOf } from './stream-change.js';
 import { subscribe } from './subscribe.js';
 
@@ -18,6 +19,8 @@ interface Subscriber {
   readonly subscriptions: Map<number, () => void>;
 }
 
+function nothing(): void {}
+
 /** Carries any number of live queries and listeners in one response. docs/protocol.md has the messages. */
 export class SharedStream {
   private readonly subscribers = new Map<string, Subscriber>();
@@ -26,7 +29,7 @@ export class SharedStream {
     private readonly stream: EventStream,
     private readonly engine: ServedEngine,
     private readonly usage: Usage,
-    private readonly grants: Grants,
+    private readonly holds: Holds,
   ) {}
 
   /** To repeat a change is harmless. The client's subscriptions now depend on the credential of this request. */
@@ -40,22 +43,28 @@ export class SharedStream {
     const subscriber = this.subscribers.get(client) ?? {
       client,
       principal,
-      releaseGrant: () => undefined,
+      releaseGrant: nothing,
       subscriptions: new Map(),
     };
     for (const addition of add)
       if (!subscriber.subscriptions.has(addition[0])) this.add(subscriber, addition);
     if (subscriber.subscriptions.size === 0) return;
     subscriber.releaseGrant();
-    subscriber.releaseGrant = this.grants.hold(request, principal, (reason) =>
-      this.failAll(subscriber, reason),
-    );
     this.subscribers.set(client, subscriber);
+    try {
+      subscriber.releaseGrant = this.hold(request, subscriber);
+    } catch (error) {
+      this.failAll(subscriber, error);
+    }
   }
 
   close(): void {
     for (const subscriber of this.subscribers.values())
       for (const number of subscriber.subscriptions.keys()) this.cancel(subscriber, number);
+  }
+
+  private hold(request: IncomingMessage, subscriber: Subscriber): () => void {
+    return this.holds.hold(request, subscriber.principal, (reason) => this.failAll(subscriber, reason));
   }
 
   private add(subscriber: Subscriber, [number, typed, isSuspect]: Addition): void {

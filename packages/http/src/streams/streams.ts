@@ -8,12 +8,14 @@ import { stopping } from '../problem.js';
 import type { ServedEngine } from '../served-engine.js';
 import type { Usage } from '../usage.js';
 import { EventStreams, type EventStream } from './event-streams.js';
+import { Holds } from './holds.js';
 import { SharedStream } from './shared-stream.js';
 import { subscribe } from './subscribe.js';
 
 /** Serves the requests for streams of one engine. Each method that opens one resolves when it has ended. */
 export class Streams {
   private readonly all: EventStreams;
+  private readonly holds: Holds;
   /** By their ids, which nobody can guess. */
   private readonly shared = new Map<string, SharedStream>();
   private isClosed = false;
@@ -22,8 +24,9 @@ export class Streams {
     private readonly engine: ServedEngine,
     output: Output,
     private readonly usage: Usage,
-    private readonly grants: Grants,
+    grants: Grants,
   ) {
+    this.holds = new Holds(engine, usage, grants);
     this.all = new EventStreams(engine, output);
   }
 
@@ -42,14 +45,15 @@ export class Streams {
     );
   }
 
-  openShared(response: ServerResponse, sender: Principal, first: StreamChange): Promise<void> {
+  /** @param takeFirst returns the first change, and frees it: a closure would keep it for as long as the stream is open */
+  openShared(response: ServerResponse, sender: Principal, takeFirst: () => StreamChange): Promise<void> {
     return this.serve(response, sender, (stream) => {
       const id = randomBytes(16).toString('base64url');
-      const shared = new SharedStream(stream, this.engine, this.usage, this.grants);
+      const shared = new SharedStream(stream, this.engine, this.usage, this.holds);
       const begin = (): void => {
         if (!this.shared.has(id)) return;
         stream.send(`event: open\ndata: "${id}"`);
-        shared.change(response.req, sender, first);
+        shared.change(response.req, sender, takeFirst());
       };
       this.shared.set(id, shared);
       this.engine.ping().then(begin).catch(stream.end);
@@ -78,13 +82,14 @@ export class Streams {
   ): Promise<void> {
     if (this.isClosed) throw stopping();
     const releaseStream = this.usage.take('streams', sender.auth?.id);
+    let releaseHold: (() => void) | undefined;
     try {
       await this.all.serve(response, sender.access !== 'user', (stream) => {
-        const stop = start(stream);
-        const releaseGrant = this.grants.hold(response.req, sender, stream.end);
-        return () => (releaseGrant(), stop());
+        releaseHold = this.holds.hold(response.req, sender, stream.end);
+        return start(stream);
       });
     } finally {
+      releaseHold?.();
       releaseStream();
     }
   }

@@ -11,8 +11,10 @@ import {
   type Job,
   type Lane,
 } from '../../handlers/query-job.js';
+import { FairQueue } from '../../handlers/fair-queue.js';
 import { QueryRunner } from '../../handlers/query-runner.js';
 
+type Numbered = readonly [job: Job, number: number];
 type Thrown = Parameters<HandlerEnvironment['threw']>;
 
 /**
@@ -21,7 +23,7 @@ type Thrown = Parameters<HandlerEnvironment['threw']>;
  */
 export class RingLane implements Lane {
   /** Each job has a number, by which the time limit recognises it when it runs again. */
-  private readonly queue: (readonly [job: Job, number: number])[] = [];
+  private readonly queue = new FairQueue<Numbered>();
   private jobs = 0;
   private readonly runner: QueryRunner;
   private readonly timeLimit: TimeLimit;
@@ -43,34 +45,38 @@ export class RingLane implements Lane {
   }
 
   run(jobs: readonly Job[]): void {
-    for (const job of jobs) this.queue.push([job, this.jobs++]);
+    for (const job of jobs) this.queue.add([job, this.jobs++], job.line);
     if (!this.pause.running) this.slice();
   }
 
   private slice(): void {
     const { queue } = this;
     const view = this.hold();
-    if (view === undefined) return queue.splice(0).forEach(([job]) => job.done(UNAVAILABLE));
+    if (view === undefined) return queue.takeAll().forEach(([job]) => job.done(UNAVAILABLE));
     const thrown: Thrown[] = (this.thrown = []);
     const results = this.evaluate(view, thrown);
     this.thrown = undefined;
     view.release();
-    const done = queue.splice(0, results.length);
-    if (queue.length > 0) this.pause.start(1);
+    for (const [numbered] of results) queue.remove(numbered);
+    if (!queue.isEmpty) this.pause.start(1);
     for (const error of thrown) this.environment.threw(...error);
-    done.forEach(([job], at) => (job.began?.(), job.done(results[at]!)));
+    for (const [[job], evaluation] of results) {
+      job.began?.();
+      job.done(evaluation);
+    }
   }
 
-  private evaluate(view: HeldView, thrown: Thrown[]): Evaluation[] {
+  private evaluate(view: HeldView, thrown: Thrown[]): (readonly [Numbered, Evaluation])[] {
     const { runner, timeLimit } = this;
     const { Clock } = this.ports;
-    const results: Evaluation[] = [];
+    const results: (readonly [Numbered, Evaluation])[] = [];
     runner.open(view);
     runner.runtime.limited(() => {
       results.length = thrown.length = 0;
       const until = Clock.now() + SLICE_MS;
-      for (const [{ line, mode }, number] of this.queue) {
-        results.push(runner.evaluate(line, mode, () => timeLimit.begin(`query ${number}`)));
+      for (const numbered of this.queue) {
+        const [{ line, mode }, number] = numbered;
+        results.push([numbered, runner.evaluate(line, mode, () => timeLimit.begin(`query ${number}`))]);
         if (Clock.now() >= until) return;
       }
     }, timeLimit);

@@ -3,20 +3,22 @@ import { authOf, failed, invalid, nameOf, resolve } from '../../handlers/invocat
 import { enforce, type Trials } from '../isolation/trials.js';
 import type { Peers } from '../peers.js';
 import { errorForCaller, isConcealedBug } from '../../handlers/user-errors.js';
-import { readValue } from '../../wire/values.js';
-import {
-  ANSWER_UNDER_KEY,
-  REPAIR,
-  decodeCommand,
-  hasIdentity,
-  isSuccess,
-  type Repair,
-} from '../../wire/index.js';
 import { operate } from '../work/operator-commands.js';
 import type { Batch } from './batch.js';
 import type { RunCall } from './call-queue.js';
 import { keyedCall, recall, remember, rememberError } from './idempotency.js';
 import type { Transaction } from '../../handlers/transaction.js';
+import {
+  ANSWER_UNDER_KEY,
+  decodeCommand,
+  END_STREAMS,
+  hasIdentity,
+  isSuccess,
+  REPAIR,
+  type Repair,
+  success,
+} from '../../wire/index.js';
+import { readValue, writeValue } from '../../wire/values.js';
 
 export interface ClientCall {
   readonly line: string;
@@ -54,6 +56,10 @@ export function runCall(batch: Batch, call: ClientCall, peers: Peers, trials: Tr
     }
     if (hasIdentity(line)) return invocation;
     const [builtIn, argument] = [attempt(() => readValue(line))].flat() as unknown[];
+    if (builtIn === END_STREAMS && typeof argument === 'string') {
+      transaction.events.push([END_STREAMS, writeValue([END_STREAMS, argument])]);
+      return success();
+    }
     if (builtIn !== REPAIR)
       return operate(transaction, builtIn, argument, (work) => peers.noneRuns(work)) ?? invocation;
     name = REPAIR;

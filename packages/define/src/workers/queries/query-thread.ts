@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import type { Timer, Timers } from '@coterie/contract';
+import { FairQueue } from '../../handlers/fair-queue.js';
 import { describe } from '../../handlers/invocation.js';
 import { LimitError } from '../../wire/limit-error.js';
 import type { Arena } from '../../storage/memory/arena.js';
@@ -20,6 +21,7 @@ import { NOT_BEGUN, RUNNING, type Order, type ThreadData, type ThreadNote } from
 import { ThreadWatchdog } from './thread-watchdog.js';
 
 const MAX_BATCH_JOBS = 256;
+const MAX_BATCH_CHARS = 1024 * 1024;
 const START_TIMEOUT_MS = 30_000;
 const EXIT_TIMEOUT_MS = 20_000;
 /**
@@ -58,7 +60,10 @@ interface Started {
 
 /** A lane with a thread of its own, which starts with the first query. A query that exceeds its limit ends that thread. */
 export class QueryThread implements Lane {
-  private queue: Job[] = [];
+  /** The jobs without a result, including those that are underway. */
+  private readonly queue = new FairQueue<Job>();
+  /** A slice of slow queries has only a few, and the others would be copied to the thread in vain. */
+  private batchJobs = MAX_BATCH_JOBS;
   private thread: Started | undefined;
   private underway: { readonly jobs: readonly Job[]; readonly view: HeldView } | undefined;
   private threads = 0;
@@ -89,7 +94,7 @@ export class QueryThread implements Lane {
   }
 
   run(jobs: readonly Job[]): void {
-    for (const job of jobs) this.queue.push(job);
+    for (const job of jobs) this.queue.add(job, job.line);
     this.proceed();
   }
 
@@ -97,17 +102,20 @@ export class QueryThread implements Lane {
   stop(): Job[] {
     this.retry.stop();
     this.terminate();
-    return this.queue.splice(0);
+    return this.queue.takeAll();
   }
 
   private proceed(): void {
     const { thread, queue } = this;
-    if (this.underway !== undefined || queue.length === 0) return;
+    if (this.underway !== undefined || queue.isEmpty) return;
     if (thread === undefined) return this.start();
     if (!thread.isReady) return;
     const view = this.owner.hold();
-    if (view === undefined) return void queue.splice(0).forEach((job) => job.done(UNAVAILABLE));
-    const jobs = queue.splice(0, MAX_BATCH_JOBS);
+    if (view === undefined) return void queue.takeAll().forEach((job) => job.done(UNAVAILABLE));
+    const jobs: Job[] = [];
+    let chars = 0;
+    for (const job of queue)
+      if (jobs.push(job) === this.batchJobs || (chars += job.line.length) > MAX_BATCH_CHARS) break;
     this.underway = { jobs, view };
     this.deadline.stop();
     Atomics.store(thread.progress, RUNNING, NOT_BEGUN);
@@ -156,7 +164,7 @@ export class QueryThread implements Lane {
       `${MAX_THREADS} threads are stuck in native code, so no query runs until one of them ends`,
     );
     this.owner.report({ kind: 'threw', where: 'a query', error, answered: false });
-    for (const job of this.queue.splice(0)) job.done(UNAVAILABLE);
+    for (const job of this.queue.takeAll()) job.done(UNAVAILABLE);
     if (this.failure !== undefined) this.retry.failed(this.failure);
   }
 
@@ -181,7 +189,10 @@ export class QueryThread implements Lane {
   }
 
   private finish(results: readonly (string | Evaluation)[]): void {
-    const jobs = this.takeBack(results.length);
+    const jobs = this.endBatch();
+    this.batchJobs =
+      results.length < jobs.length ? results.length + 1 : Math.min(MAX_BATCH_JOBS, 2 * this.batchJobs);
+    for (const job of jobs.slice(0, results.length)) this.queue.remove(job);
     this.blamelessEnds = 0;
     results.forEach((result, at) => jobs[at]!.done(typeof result === 'string' ? answered(result) : result));
   }
@@ -194,9 +205,10 @@ export class QueryThread implements Lane {
   private fail(running: number, errorOf: (job: Job) => Error, computing?: Worker): void {
     const isBlamed =
       this.underway !== undefined && (running > 0 || ++this.blamelessEnds >= MAX_BLAMELESS_ENDS);
+    const job = isBlamed ? this.underway!.jobs[Math.max(0, running - 1)] : undefined;
     this.terminate();
-    if (isBlamed) {
-      const job = this.queue.splice(Math.max(0, running - 1), 1)[0]!;
+    if (job !== undefined) {
+      this.queue.remove(job);
       const answer = (): void =>
         job.done(failedQuery(job.line, errorOf(job), (report) => this.owner.report(report)));
       if (computing === undefined) answer();
@@ -226,17 +238,16 @@ export class QueryThread implements Lane {
     void this.thread?.worker.terminate();
     this.thread = undefined;
     this.deadline.stop();
-    this.takeBack(0);
+    this.endBatch();
   }
 
-  /** Ends the batch, and returns its jobs. Those after the first `finished` return to the front of the queue. */
-  private takeBack(finished: number): readonly Job[] {
+  /** Returns the jobs of the batch, which are still in the queue. */
+  private endBatch(): readonly Job[] {
     if (this.underway === undefined) return [];
     const { jobs, view } = this.underway;
     this.underway = undefined;
     this.watchdog.stop();
     view.release();
-    if (finished < jobs.length) this.queue = jobs.slice(finished).concat(this.queue);
     return jobs;
   }
 }

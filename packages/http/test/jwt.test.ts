@@ -1,0 +1,197 @@
+import assert from 'node:assert/strict';
+import { generateKeyPairSync, randomBytes, randomUUID, type KeyObject } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { jwt, type JwtOptions } from '@coterie/http';
+import { checkIdentity } from '@coterie/sdk/define';
+import { SignJWT } from 'jose';
+
+const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
+const ec = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+const pemOf = (key: KeyObject): string => key.export({ type: 'spki', format: 'pem' }) as string;
+const PEM = pemOf(rsa.publicKey);
+const CLAIMS = { issuer: 'login', audience: 'notes' };
+const seconds = (): number => Math.floor((performance.timeOrigin + performance.now()) / 1000);
+
+function signed(key: KeyObject | string, claims: object = {}, header: object = {}): Promise<string> {
+  const alg = typeof key === 'string' ? 'HS256' : key === ec.privateKey ? 'ES256' : 'RS256';
+  return new SignJWT({ sub: 'ada', iss: 'login', aud: 'notes', exp: seconds() + 600, ...claims })
+    .setProtectedHeader({ alg, ...header })
+    .sign(typeof key === 'string' ? Buffer.from(key) : key);
+}
+
+/** Returns the user's id, or the status of the refusal. */
+async function verdict(options: Partial<JwtOptions>, token: Promise<string>): Promise<unknown> {
+  const authenticate = jwt({ ...CLAIMS, ...options });
+  try {
+    const user = await authenticate({
+      headers: { authorization: `Bearer ${await token}` },
+    } as IncomingMessage);
+    checkIdentity(user);
+    return user!.id;
+  } catch (error) {
+    return (error as { statusCode?: number }).statusCode ?? error;
+  }
+}
+
+describe('the key for JWTs', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'coterie-jwt-'));
+  const file = join(folder, 'the-public-key-of-the-login');
+  before(() => writeFileSync(file, PEM));
+  after(() => rmSync(folder, { recursive: true }));
+
+  it('is loaded from a file, and from PEM or JSON in the encodings of environment variables', async () => {
+    const json = JSON.stringify({ keys: [rsa.publicKey.export({ format: 'jwk' })] });
+    const base64 = (text: string): string => Buffer.from(text).toString('base64');
+    for (const key of [
+      ...[file, `"${file}"`, pathToFileURL(file), pathToFileURL(file).href],
+      ...[base64(PEM), JSON.stringify(PEM), encodeURIComponent(PEM), Buffer.from(PEM).toString('hex')],
+      ...[base64(json), `'${json}'`, JSON.stringify(json)],
+    ]) {
+      assert.equal(await verdict({ key }, signed(rsa.privateKey)), 'ada', String(key));
+      assert.equal(await verdict({ key }, signed(String(key).trim())), 401, String(key));
+    }
+  });
+
+  it('is refused if it is other public text', () => {
+    const bare = (type: 'spki' | 'pkcs1'): Buffer => rsa.publicKey.export({ type, format: 'der' });
+    for (const key of [
+      new URL('file:///srv/no-such-folder/login-public.pem'),
+      new URL('ftp://login.example/the/keys/of/this/issuer'),
+      '"http://login.example/.well-known/jwks.json"',
+      'login.example/realms/shop/protocol/openid-connect/certs',
+      'dev-abcdefghijklmnopqrst.us.auth0.com',
+      'keycloak:8080/realms/shop/protocol/openid-connect/certs',
+      '/run/secrets/the_public_key_of_the_login',
+      'config/keys/the-public-key-of-the-login.pem',
+      ...[
+        bare('pkcs1').toString('base64'),
+        bare('pkcs1').toString('base64url'),
+        bare('spki').toString('hex'),
+      ],
+      'pk_test_Y2xlcmsuZXhhbXBsZS5jb20kY2xlcmsuZXhhbXBsZQ',
+      'eyJhbGciOiJIUzI1NiJ9.eyJyb2xlIjoiYW5vbiJ9.c2lnbmF0dXJl',
+    ])
+      assert.throws(() => jwt({ key, ...CLAIMS }), /unusable/, String(key));
+    assert.throws(() => jwt({ secret: PEM, ...CLAIMS }), /no secret/);
+    assert.throws(() => jwt({ secret: 'short', ...CLAIMS }), /32 bytes/);
+  });
+
+  it('is a secret in the forms that tools generate', async () => {
+    const bytes = Buffer.from('fc'.repeat(2) + '0123456789abcdef'.repeat(4), 'hex');
+    const forms = (['base64', 'base64url', 'hex'] as const).map((encoding) => bytes.toString(encoding));
+    for (const key of [
+      ...forms,
+      `base64:${forms[0]}`,
+      `"${forms[2]}"`,
+      randomUUID(),
+      'super-secret-jwt-token-with-at-least-32-characters-long',
+    ])
+      assert.equal(await verdict({ key }, signed(key)), 'ada', key);
+    const secret = 'any text at all, as in https://example.org/a.pem';
+    assert.equal(await verdict({ secret }, signed(secret)), 'ada');
+    assert.doesNotThrow(() => jwt({ secret: randomBytes(32), ...CLAIMS }));
+  });
+
+  it('may be several keys in one PEM', async () => {
+    const key = PEM + pemOf(ec.publicKey);
+    for (const { privateKey } of [rsa, ec]) assert.equal(await verdict({ key }, signed(privateKey)), 'ada');
+  });
+});
+
+describe('a JWT', () => {
+  const key = JSON.stringify({
+    keys: [
+      { ...ec.publicKey.export({ format: 'jwk' }), kid: 'one', use: 'enc', alg: 'ECDH-ES' },
+      { ...rsa.publicKey.export({ format: 'jwk' }), kid: 'one', use: 'sig' },
+    ],
+  });
+  /** The claims that each issuer documents, beside `sub`, `exp` and `iss`, and the options that they need. */
+  const issuers: Record<string, readonly [claims: object, options?: Partial<JwtOptions>]> = {
+    Auth0: [
+      {
+        aud: ['notes', 'https://shop.auth0.com/userinfo'],
+        azp: 'app',
+        scope: 'openid profile',
+        permissions: [],
+      },
+    ],
+    Clerk: [
+      {
+        aud: undefined,
+        azp: 'https://shop.example',
+        nbf: seconds() - 10,
+        sid: 'sess_1',
+        fva: [7, -1],
+        v: 2,
+        o: { id: 'org_1' },
+      },
+      { audience: 'https://shop.example', audienceClaim: 'azp' },
+    ],
+    Cognito: [
+      {
+        aud: undefined,
+        client_id: 'notes',
+        token_use: 'access',
+        'cognito:groups': ['staff'],
+        origin_jti: randomUUID(),
+      },
+      { audienceClaim: 'client_id' },
+    ],
+    Entra: [
+      {
+        nbf: seconds() + 30,
+        tid: randomUUID(),
+        aio: 'x'.repeat(300),
+        rh: 'y'.repeat(300),
+        groups: Array.from({ length: 200 }, () => randomUUID()),
+      },
+    ],
+    Firebase: [
+      {
+        auth_time: seconds(),
+        user_id: 'ada',
+        firebase: { identities: { email: ['ada@example.org'] }, sign_in_provider: 'password' },
+      },
+    ],
+    Keycloak: [
+      {
+        aud: ['notes', 'account'],
+        typ: 'Bearer',
+        'allowed-origins': ['*'],
+        realm_access: { roles: ['user'] },
+      },
+    ],
+    Supabase: [
+      {
+        aud: 'authenticated',
+        role: 'authenticated',
+        amr: [{ method: 'password', timestamp: 1 }],
+        user_metadata: {},
+      },
+      { audience: 'authenticated' },
+    ],
+  };
+
+  for (const [issuer, [claims, options]] of Object.entries(issuers))
+    it(`is valid in the shape of ${issuer}`, async () =>
+      assert.equal(
+        await verdict({ key, ...options }, signed(rsa.privateKey, claims, { kid: 'one', typ: 'JWT' })),
+        'ada',
+      ));
+
+  it('is refused without its audience, long before its time, after it, or with a key for encryption', async () => {
+    for (const claims of [
+      { aud: undefined },
+      { aud: 'other', azp: 'notes' },
+      { nbf: seconds() + 300 },
+      { exp: seconds() - 1 },
+    ])
+      assert.equal(await verdict({ key }, signed(rsa.privateKey, claims)), 401, JSON.stringify(claims));
+    assert.equal(await verdict({ key, audienceClaim: 'azp' }, signed(rsa.privateKey)), 401);
+    assert.equal(await verdict({ key }, signed(ec.privateKey)), 401);
+  });
+});
