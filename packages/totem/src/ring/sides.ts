@@ -4,7 +4,7 @@ import type { Join } from '../wire/join.js';
 import type { RingContext } from './context.js';
 import type { NodeSet } from './node-set.js';
 import { union, without } from './node-set.js';
-import { Refusals } from './nodelists.js';
+import { Refusals, votesOf } from './nodelists.js';
 import { Preference } from './preference.js';
 
 /** A node to go on without, and one that stays although the two do not reach each other. */
@@ -97,8 +97,8 @@ export function isDoubtful(r: RingContext, id: NodeId, by: NodeId): boolean {
   const { disturbances, ports, membership } = r;
   if (id === by || membership.failed.includes(id)) return false;
   if (!disturbances.isHeard(id, ports.clock.now(), 3 * r.joinPace.longest)) return false;
-  const preference = new Preference(r);
-  return !preference.isCertain || membership.members.includes(id);
+  const outranks = votesOf(r.settings, id) > 0 && votesOf(r.settings, by) === 0;
+  return outranks || !new Preference(r).isCertain || membership.members.includes(id);
 }
 
 /** The next ring does not have these nodes, because they and members do not reach each other. */
