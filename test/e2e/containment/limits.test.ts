@@ -109,7 +109,7 @@ for (const host of HOSTS)
         host,
         sourceOf(),
         async (deployment) => {
-          assert.equal(await fill(deployment.client(1), 400, 1000, ''), 'COTERIE_E_CALL_MEMORY');
+          assert.equal(await fill(deployment.client(1), 100, 4000, ''), 'COTERIE_E_CALL_MEMORY');
           assert.match(
             await deployment.coterie(1, 'backup', join(deployment.folder, 'full.backup')),
             /^Wrote a backup/,
