@@ -1,4 +1,4 @@
-// Two things that Node.js has no interface for. The first is close-on-exec: see src/processes/descriptors.ts. The second is
+// What Node.js has no interface for: locked code (lock_code.cc), close-on-exec (src/processes/descriptors.ts), and
 // SCHED_RR for the thread of the event loop, for as long as that thread mostly sleeps: see src/processes/realtime.ts.
 // The guard is a native thread because it has to act while JavaScript spins, and a Worker would cost 10 MB.
 #include <fcntl.h>
@@ -15,6 +15,8 @@
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>
+
+#include "lock_code.h"
 
 #define QUOTE(text) #text
 #define QUOTE_VALUE(macro) QUOTE(macro)
@@ -192,13 +194,15 @@ napi_value CloseOnExec(napi_env env, napi_callback_info) {
 }  // namespace
 
 NAPI_MODULE_INIT() {
-  napi_value start, close_on_exec, visits, hash;
+  napi_value start, close_on_exec, lock_code, visits, hash;
   napi_create_external_arraybuffer(env, &idle_visits, sizeof idle_visits, nullptr, nullptr, &visits);
   napi_set_named_property(env, exports, "idleVisits", visits);
   napi_create_function(env, "start", NAPI_AUTO_LENGTH, Start, nullptr, &start);
   napi_set_named_property(env, exports, "start", start);
   napi_create_function(env, "closeOnExec", NAPI_AUTO_LENGTH, CloseOnExec, nullptr, &close_on_exec);
   napi_set_named_property(env, exports, "closeOnExec", close_on_exec);
+  napi_create_function(env, "lockCode", NAPI_AUTO_LENGTH, LockCode, nullptr, &lock_code);
+  napi_set_named_property(env, exports, "lockCode", lock_code);
   napi_create_string_utf8(env, QUOTE_VALUE(SOURCE_HASH), NAPI_AUTO_LENGTH, &hash);
   napi_set_named_property(env, exports, "sourceHash", hash);
   return exports;

@@ -7,6 +7,7 @@ export { TraceFile } from './logging/trace-file.js';
 export { processName } from './processes/accounts.js';
 export { closeOnExec } from './processes/descriptors.js';
 export { IdleVisits } from './processes/idle-visits.js';
+export { lockCode } from './processes/lock-code.js';
 export { takePriority } from './processes/priority.js';
 export { takeRealtime } from './processes/realtime.js';
 export { systemProcesses } from './processes/processes.js';

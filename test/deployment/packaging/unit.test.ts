@@ -17,6 +17,12 @@ describe('The unit of the packages', () => {
     const template = readFileSync(join(ROOT, 'templates/daemon/__name__.service'), 'utf8');
     assert.deepEqual(settings(unit), settings(template));
   });
+
+  it("lets the daemon lock its code, and outlive a child that is killed for memory, also in corosync's place", () => {
+    for (const text of [unit, readFileSync(join(ROOT, 'packaging/coterie-corosync/coterie.conf'), 'utf8')])
+      for (const setting of [/^LimitMEMLOCK=infinity$/m, /^OOMPolicy=continue$/m])
+        assert.match(text, setting);
+  });
 });
 
 describeWith([program('systemd-analyze')], 'systemd', function () {

@@ -104,6 +104,7 @@ export default class Doctor extends DaemonCommand {
     examine('socket buffers', checks.checkBuffers(thisMachine));
     examine('shared memory', checks.checkSharedMemory(thisMachine));
     examine('clock', checks.checkClock(thisMachine));
+    if (daemon.now !== undefined) examine('locked memory', checks.checkLockedCode(daemon.unlocked));
     if (configuration !== undefined && daemon.key !== undefined)
       examine('key', await checkKey(configuration, daemon.key));
     if (configuration !== undefined && daemon.now === undefined) {
@@ -136,12 +137,15 @@ export default class Doctor extends DaemonCommand {
 
 async function readDaemon(
   runDir: string,
-): Promise<{ now?: Snapshot; key?: string | undefined; found: Finding[] }> {
+): Promise<{ now?: Snapshot; key?: string | undefined; unlocked?: string | undefined; found: Finding[] }> {
   try {
     return await unlessHung(runDir, async () => {
       const keys = await readStatusKeys(runDir);
       const now = snapshot(keys, await ringStatus(runDir, keys));
-      return { now, key: keys.get('runtime.ring.key_fingerprint')?.value.toString(), found: findings(now) };
+      const [key, unlocked] = ['runtime.ring.key_fingerprint', 'runtime.memory.unlocked'].map((name) =>
+        keys.get(name)?.value.toString(),
+      );
+      return { now, key, unlocked, found: findings(now) };
     });
   } catch (thrown) {
     const error = withCause(thrown, runDir);

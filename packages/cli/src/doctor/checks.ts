@@ -90,6 +90,18 @@ export function checkSharedMemory(machine: Machine): Finding[] {
   ];
 }
 
+/** @param failure why the daemon could not lock its code */
+export function checkLockedCode(failure: string | undefined): Finding[] {
+  if (failure === undefined) return [];
+  return [
+    {
+      severity: 'warning',
+      what: `The daemon has not locked its code in memory (${failure}): when memory is short it waits for the disk, and may be evicted.`,
+      hint: 'Set LimitMEMLOCK=infinity in its unit, or give it CAP_IPC_LOCK (Docker: --cap-add IPC_LOCK), and restart it.',
+    },
+  ];
+}
+
 /** The ring does not need a common time, but a person who compares the logs of two nodes does. */
 export function checkClock(machine: Machine): Finding[] {
   if (machine.ask('timedatectl', 'show', '--property=NTPSynchronized', '--value') !== 'no') return [];

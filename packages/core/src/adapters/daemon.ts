@@ -2,13 +2,14 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { formatProblem, readConfiguration, type Configuration, type Problem } from '@coterie/config';
-import { CoterieError, type ErrorCode } from '@coterie/contract';
+import { CoterieError, value, type Database, type ErrorCode } from '@coterie/contract';
 import { SOCKET_NAME } from '@coterie/contract/client';
 import { defaultStateDir, LOOP } from '@coterie/contract/internal';
 import {
   closeOnExec,
   FileStorage,
   IdleVisits,
+  lockCode,
   Logging,
   processName,
   ReservedRingIds,
@@ -208,6 +209,7 @@ class Daemon {
     void executive.ready.then(async () => {
       letHeapGrow(true);
       if (configuration.section('system').sched_rr !== 'no') this.prioritize(() => takeRealtime(idleVisits));
+      void this.lockCode(executive.database);
       supervisor.ready();
       await tellParent({ ready: true });
     });
@@ -227,6 +229,17 @@ class Daemon {
       take();
     } catch (error) {
       this.log.debug(`this daemon cannot raise its priority: ${(error as Error).message}`);
+    }
+  }
+
+  /** Called when the engines have loaded their native parts. */
+  private async lockCode(database: Database): Promise<void> {
+    try {
+      await lockCode();
+    } catch (error) {
+      const { message } = error as Error;
+      database.set('runtime.memory.unlocked', value.string(message));
+      this.log.debug(`this daemon cannot lock its code in memory: ${message}`);
     }
   }
 
