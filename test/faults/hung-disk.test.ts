@@ -56,6 +56,10 @@ const restarts = (hung: number, corosyncOn: readonly number[] = []): Scenario =>
     assert.ok(resigned.at <= without!.at, 'the others went on before the node had given up quorum');
     for (const id of site.ids) if (!corosyncOn.includes(id)) await statusNamesDisk(site, id, hung);
     await site.logs(hung, /disk has not stored/);
+    if (corosyncOn.length === 0) {
+      const witness = site.node(healthy.find((id) => id !== 2)!);
+      assert.match((await witness.coterie('why')).output, /left\s+the\s+ring\s+until\s+its\s+disk\s+answers/);
+    }
 
     await recover(site, hung);
     await site.formed();

@@ -34,8 +34,8 @@ export interface TotemUpcalls {
   missed(): void;
   /** The ring has entered a state, for this reason. `gather` comes with a code. */
   stateChanged(state: RingState, reason: string, code?: GatherReason): void;
-  /** A join has come from another node; `goodbye`: it is a LEAVE; `crashed`: on behalf of a dead daemon. For the history. */
-  joinHeard?(from: NodeId, goodbye: boolean, crashed: boolean): void;
+  /** A join has come from another node; `goodbye`: it is a LEAVE; `crashed`: on behalf of a dead daemon; `disk`: its disk hangs. For the history. */
+  joinHeard?(from: NodeId, goodbye: boolean, crashed: boolean, disk?: boolean): void;
   /** Several times in a token timeout: a timer of `interval` milliseconds has run out, and a pause has delayed it by `paused`. */
   sampled?(interval: number, paused: number): void;
   /** The members have lengthened the token timeout to so many milliseconds. Undefined: the configured one applies again. */

@@ -3,6 +3,8 @@ import type { ScriptName } from './programs/cut-off.js';
 import { withPlanted } from './with-planted.js';
 
 const program = new URL('programs/cut-off.js', import.meta.url);
+const campaign = new URL('programs/resignations.js', import.meta.url);
+const SEEDS = 100;
 
 const trials: readonly (readonly [bug: string | undefined, script: ScriptName])[] = [
   [undefined, 'mute'],
@@ -20,4 +22,14 @@ describe('Property Q8', function () {
       assert.deepEqual(await withPlanted(bug, program, script), bug === undefined ? [] : ['Q8']);
     });
   }
+
+  it(`holds in ${SEEDS} seeds of resignations, merges and deaths`, async () => {
+    assert.equal(await withPlanted(undefined, campaign, SEEDS), null);
+  });
+
+  for (const bug of ['early-evictions-forgotten', 'adopted-evictions-forgotten'])
+    it(`finds ${bug} in these seeds`, async () => {
+      const found = await withPlanted<{ properties: string[] } | null>(bug, campaign, SEEDS);
+      assert.deepEqual(found?.properties, ['Q8']);
+    });
 });

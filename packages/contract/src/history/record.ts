@@ -76,8 +76,8 @@ interface Codes {
     readonly code?: GatherReason | undefined;
     readonly stall?: StallCause | undefined;
   };
-  /** `crashed`: the daemon of that node has died, and its companion has sent the leave message. */
-  readonly goodbye: { readonly crashed?: boolean | undefined };
+  /** `crashed`: the daemon of that node has died, and its companion has sent the leave message. `disk`: its disk hangs. */
+  readonly goodbye: { readonly crashed?: boolean | undefined; readonly disk?: boolean | undefined };
   readonly link: { readonly code?: LinkDownReason | undefined };
   readonly end: { readonly code?: ShutdownReason | undefined };
 }

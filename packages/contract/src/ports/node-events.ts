@@ -25,8 +25,17 @@ export type NodeEvent =
       readonly why: string;
       readonly code?: GatherReason | undefined;
     }
-  /** A join has come from another node. `goodbye`: that node leaves. `crashed`: its daemon has died, and did not leave cleanly. */
-  | { readonly kind: 'join'; readonly from: NodeId; readonly goodbye: boolean; readonly crashed?: boolean }
+  /**
+   * A join has come from another node. `goodbye`: that node leaves. `crashed`: its daemon has died, and did not leave cleanly.
+   * `disk`: it leaves until its disk answers.
+   */
+  | {
+      readonly kind: 'join';
+      readonly from: NodeId;
+      readonly goodbye: boolean;
+      readonly crashed?: boolean;
+      readonly disk?: boolean;
+    }
   /** The ring has installed a configuration. */
   | {
       readonly kind: 'transitional' | 'regular';

@@ -241,8 +241,14 @@ export class NodeParts {
           this.tokenSeen?.();
         },
         missed: () => this.catchUp(),
-        joinHeard: (from, goodbye, crashed) =>
-          observations.emit({ kind: 'join', from, goodbye, ...(crashed && { crashed }) }),
+        joinHeard: (from, goodbye, crashed, disk) =>
+          observations.emit({
+            kind: 'join',
+            from,
+            goodbye,
+            ...(crashed && { crashed }),
+            ...(disk && { disk }),
+          }),
         stateChanged: (state, why, code) => observations.emit({ kind: 'state', state, why, code }),
         sampled: (interval, paused) => {
           this.monitor.sampled(interval, paused);

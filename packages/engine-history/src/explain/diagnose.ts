@@ -138,7 +138,7 @@ const healedPartition: Rule = (witness) => {
   const healed = witness
     .all('ring')
     .some(({ at, joined }) => at > witness.incident.change.at && joined.length > 0);
-  return healed && found?.cause === 'cut' ? found : undefined;
+  return healed ? found : undefined;
 };
 
 function nodesOf(findings: readonly Finding[]): NodeId[] {

@@ -50,6 +50,13 @@ export const reportedDead: NodeRule = (witness, by) => {
 export const saidGoodbye: NodeRule = (witness, node) => {
   const found = witness.all('goodbye').find(({ from }) => from === node);
   if (found === undefined) return undefined;
+  if (found.disk === true)
+    return blame(
+      'disk',
+      { at: found.at, by: node },
+      `${witness.name(node)} left the ring until its disk answers, so that the others could go on.`,
+      `${found.who} received its leave message, and its notice of a hung disk`,
+    );
   const summary = `${witness.name(found.from)} left cleanly. Its own history shows why.`;
   return blame(
     'goodbye',

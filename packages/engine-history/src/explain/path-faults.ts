@@ -148,7 +148,9 @@ function deafness(witness: Witness, pair: Pair, { from, to, trail }: Path, pairs
     return [...overlapping(unanswered, silent), ...silent];
   };
   const short = spans(INTERRUPTED);
-  const found = relapses([without(pair, short)]) < LOSSY && !others.some(isLeaky) ? short : spans(LONG);
+  // A firewall interrupts all paths to a node, but without the relapses of packet loss.
+  const isClean = !others.some(isLeaky) || relapses([pair, ...others]) === 0;
+  const found = relapses([without(pair, short)]) < LOSSY && isClean ? short : spans(LONG);
   // Heavy loss at the receiver can silence one of its paths for long. Then it shows on the others at the same time.
   const missed = (path: Path): Span[] => {
     if (!witness.knows(to)) return path.trail.unanswered(1);

@@ -141,13 +141,13 @@ export class HistoryRecorder {
     if (rounds >= FIRST_SEARCH && isDue) this.note({ kind: 'search', rounds, ...this.joins() });
   }
 
-  private joinHeard({ from, goodbye, crashed }: Event<'join'>): void {
+  private joinHeard({ from, goodbye, crashed, disk }: Event<'join'>): void {
     // Others can forge any number of senders.
     if (this.heard.size < MAX_NODES || this.heard.has(from))
       this.heard.set(from, (this.heard.get(from) ?? 0) + 1);
     if (!goodbye || !this.members.includes(from) || this.farewells.has(from)) return;
     this.farewells.add(from);
-    this.note({ kind: 'goodbye', from, ...(crashed && { crashed }) });
+    this.note({ kind: 'goodbye', from, ...(crashed && { crashed }), ...(disk && { disk }) });
   }
 
   private installed({ ring, members, joined }: Event<'transitional' | 'regular'>): void {

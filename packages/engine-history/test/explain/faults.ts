@@ -94,6 +94,15 @@ export const faults = {
       world.disk(node).latency = 0;
     },
   },
+  'firewall for some seconds': {
+    cause: 'one-way',
+    options: { nodes: 3, transport: 'knet', config: { totem: { token: 3000, token_coefficient: 650 } } },
+    async strike(world, node, random) {
+      world.network.deafen(node);
+      await world.run(random.between(5, 8) * 1000);
+      world.network.heal();
+    },
+  },
   'wrong key': {
     cause: 'key',
     options: { transport: 'knet' },

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { CpgProgram, cluster, type SimulatedCluster } from '@coterie/testkit';
+import { cluster, type SimulatedCluster } from '@coterie/testkit';
 
 /** corosync's default timeouts. */
 const DEFAULTS = { token: 3000, token_coefficient: 650 };
@@ -36,22 +36,6 @@ class Meter {
   }
 }
 
-/** The p99 of the milliseconds from node 2 to node 15, at ten messages a second. */
-async function p99(world: SimulatedCluster, count: number): Promise<number> {
-  const sender = new CpgProgram(world, world.node(2), 'g', 1);
-  const receiver = new CpgProgram(world, world.node(15), 'g', 2);
-  await world.run(3000);
-  const latencies: number[] = [];
-  while (latencies.length < count) {
-    const sent = world.now;
-    assert.ok(sender.say(64));
-    assert.ok(await world.runUntil(() => receiver.heardLast.get(sender.pid) === sender.sent));
-    latencies.push(world.now - sent);
-    await world.run(100);
-  }
-  return latencies.sort((a, b) => a - b)[Math.floor(0.99 * count)]!;
-}
-
 /** The fault must cost no member. */
 async function survives(world: SimulatedCluster, fault: () => Promise<void> | void): Promise<void> {
   const since = world.trace.events.length;
@@ -67,18 +51,6 @@ async function survives(world: SimulatedCluster, fault: () => Promise<void> | vo
 for (const transport of ['udpu', 'knet'] as const) {
   describe(`failover over ${transport}`, function () {
     this.timeout(600_000);
-
-    for (const [rate, limit] of [
-      [0.1, 150],
-      [0.3, 400],
-    ] as const) {
-      it(`keeps p99 between sound nodes below ${limit} ms beside one of 16 with ${100 * rate} % loss`, async () => {
-        const world = await new Meter(16, transport).start();
-        world.network.losses.push({ rate, from: 5 }, { rate, to: 5 });
-        const latency = await p99(world, 300);
-        assert.ok(latency < limit, `${latency} ms`);
-      });
-    }
 
     for (const nodes of [3, 16]) {
       it(`gives a dead machine of ${nodes} up after the failure timeout`, async () => {

@@ -8,6 +8,7 @@ import { SORT_QUEUE_SIZE, SortQueue } from '../packets/sort-queue.js';
 import type { TotemSettings } from '../settings.js';
 import type { RingTimer, TotemPorts } from '../totem.js';
 import type { CommitToken } from '../wire/commit-token.js';
+import { checkHeader, PacketType } from '../wire/header.js';
 import { HoldCancel } from '../wire/hold-cancel.js';
 import { McastHeader } from '../wire/mcast.js';
 import { MergeDetect } from '../wire/merge-detect.js';
@@ -122,6 +123,8 @@ export class TokenState {
   held = false;
   /** This node has asked for the held token since its last visit. */
   wanted = false;
+  /** This node sent nothing at the last visit, so the members before it may since have found the ring idle. */
+  quiet = false;
   /** The layer above has asked for the token since the last visit began. */
   requested = false;
   /** The representative has marked the token as idle, and no member has asked for it since. */
@@ -323,7 +326,10 @@ export class RingContext {
 
   transmitToken(): void {
     const { sent, sentTo } = this.token;
-    if (sent.slab !== undefined) this.ports.transport.unicast(sentTo, sent.slab, sent.offset, sent.length);
+    if (sent.slab === undefined) return;
+    if (checkHeader(sent.slab.view, sent.offset, sent.length) === PacketType.orfToken)
+      this.counters.orf_token_tx++;
+    this.ports.transport.unicast(sentTo, sent.slab, sent.offset, sent.length);
   }
 
   /** Sends the packet in the arena to all nodes. */

@@ -141,9 +141,10 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
     const isLeased = (id: NodeId): boolean =>
       id !== from && ((restarted && r.lease.protects([id]) > 0) || r.lease.isExtended(id));
     const believed = failed.filter((id) => !isDoubtful(r, id, from) && !isLeased(id));
-    for (const id of without(believed, membership.failed))
-      if (id !== from) disturbances.givenUp(id, from, ports.clock.now(), settings.token);
+    const added = without(believed, union(membership.failed, [from]));
+    for (const id of added) disturbances.givenUp(id, from, ports.clock.now(), settings.token);
     membership.failed = union(membership.failed, believed);
+    r.lease.adopted(added);
   } else {
     // A node of another ring has said itself that its disk hangs. To wait for its join would cost two consensus timeouts.
     const hung = without(r.disk.hung, membership.members).filter((id) => failed.includes(id));

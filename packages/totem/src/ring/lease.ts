@@ -8,6 +8,14 @@ const MARGIN = 3;
 /** At least so many checks in a token timeout, so that the margin is a small part of it. */
 const CHECKS_PER_TOKEN = 30;
 
+/** Evicted members, and the time at which the last of their leases ends. */
+interface Leases {
+  readonly nodes: NodeSet;
+  readonly until: number;
+}
+
+const NO_LEASES: Leases = { nodes: [], until: -Infinity };
+
 /**
  * Makes a node that is cut off lose quorum before the others go on without it. Each visit of the token is a lease on membership for
  * the token and consensus timeouts. The others give up no member before its lease has ended. Shortly before that, a node that does not
@@ -31,8 +39,10 @@ export class Lease {
   private checkedAt = 0;
   /** This node forms no ring before then. */
   private heldUntil = -Infinity;
-  /** Members that this node gave up in order to resign, and the end of their leases, which outlast its next ring. */
-  private early: { readonly nodes: NodeSet; readonly until: number } = { nodes: [], until: -Infinity };
+  /** Members that were given up in order to resign. Their leases outlast this node's next ring. */
+  private early = NO_LEASES;
+  /** Members that this node has given up in this round on the word of another. */
+  private hearsay = NO_LEASES;
   /** The last check found that the next ring cannot be quorate. */
   private hopeless = false;
   private resigned = false;
@@ -96,11 +106,35 @@ export class Lease {
       this.heldUntil = r.ports.clock.now() + r.settings.join / 2;
   }
 
+  /** This node has taken over the failed list of a member, which adds these nodes to its own. */
+  adopted(nodes: NodeSet): void {
+    if (!this.applies) return;
+    this.hearsay = this.joined(this.hearsay, {
+      nodes,
+      until: this.r.ports.clock.now() + this.protects(nodes),
+    });
+    this.keepHearsay();
+  }
+
+  /** Without quorum, the member may have evicted them early. It awaits their leases itself, but it may die. */
+  private keepHearsay(): void {
+    if (this.hearsay.nodes.length > 0 && !this.possible(this.alive))
+      this.early = this.joined(this.early, this.hearsay);
+  }
+
+  /** Leaves out leases that have ended. */
+  private joined(...all: readonly Leases[]): Leases {
+    const now = this.r.ports.clock.now();
+    return all
+      .filter(({ until }) => now < until)
+      .reduce((a, b) => ({ nodes: union(a.nodes, b.nodes), until: Math.max(a.until, b.until) }), NO_LEASES);
+  }
+
   get holdsBack(): boolean {
     return this.r.ports.clock.now() < this.heldUntil || this.awaitsLeases;
   }
 
-  /** The next ring could be quorate without members that this node gave up early, and that may not have resigned yet. */
+  /** The next ring could be quorate without members that were given up early, and that may not have resigned yet. */
   get awaitsLeases(): boolean {
     const { nodes, until } = this.early;
     return this.r.ports.clock.now() < until && !isSubset(nodes, this.alive) && this.possible(this.alive);
@@ -125,6 +159,8 @@ export class Lease {
 
   /** A ring is installed, or this node leaves. */
   end(): void {
+    this.keepHearsay();
+    this.hearsay = NO_LEASES;
     this.timer.stop();
     this.hopeless = this.resigned = false;
     this.answer = undefined;
@@ -200,10 +236,7 @@ export class Lease {
     const patience = Math.max(r.settings.consensus - margin, r.settings.token + margin);
     const lost = this.silence.unreached(without(alive, [r.me]), now, patience);
     if (lost.length === 0 || this.possible(without(alive, lost))) return;
-    this.early = {
-      nodes: now < this.early.until ? union(this.early.nodes, lost) : lost,
-      until: Math.max(this.early.until, now + this.protects(lost)),
-    };
+    this.early = this.joined(this.early, { nodes: lost, until: now + this.protects(lost) });
     r.membership.failed = union(r.membership.failed, lost);
     this.hopeless = true;
     r.transitions.gather('cutOff');

@@ -32,7 +32,13 @@ export function receiveJoin(
   if (join.systemFrom === r.me) return;
   if (join.nodeId !== 0 && isUnlisted(r.settings, join.systemFrom)) return r.counters.drop('join_unlisted');
   if (isStaleGoodbye(r, join)) return r.counters.drop('join_stale_goodbye');
-  r.upcalls.joinHeard?.(join.systemFrom, join.nodeId === 0, join.crashed === true);
+  const isLeave = join.nodeId === 0;
+  r.upcalls.joinHeard?.(
+    join.systemFrom,
+    isLeave,
+    join.crashed === true,
+    isLeave && r.disk.hung.includes(join.systemFrom),
+  );
   const now = r.ports.clock.now();
   if (!r.sequences.believes(join.ringSequence, now, r.settings.token))
     return r.counters.drop('join_ring_seq');

@@ -131,7 +131,6 @@ export function originateToken(r: RingContext, recovery: Recovery): void {
   token.rtrCount = 0;
   r.arena.reserve(orfTokenSize(0));
   r.keepToken(nextMember(r), encodeOrfToken(token, r.arena.slab.view, r.arena.offset));
-  r.counters.orf_token_tx++;
   r.transmitToken();
   r.resend.quickly();
 }

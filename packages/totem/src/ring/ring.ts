@@ -20,7 +20,7 @@ import { PauseDetector } from './pause.js';
 import { broadcastLeave } from './send-join.js';
 import { enterRecovery } from './recovery.js';
 import { ignoresTokens, receiveToken } from './token.js';
-import { cancelHold, endHold, releaseHeldToken, resendToken } from './token-hold.js';
+import { cancelHold, endHold, mayBeHeld, releaseHeldToken, resendToken } from './token-hold.js';
 
 /** LEAVEs that can wait until this node has passed the token on. */
 const MAX_DEFERRED = 16;
@@ -160,9 +160,8 @@ export class Ring {
 
   /** The layer above has queued a message. */
   messageQueued(): void {
-    const { token } = this.context;
-    token.requested = true;
-    if (token.held) this.run(cancelHold);
+    this.context.token.requested = true;
+    if (mayBeHeld(this.context)) this.run(cancelHold);
   }
 
   reportStored(service: number, position: number): boolean {

@@ -55,9 +55,17 @@ function mayHoldEarly({ token, resend, settings }: RingContext): boolean {
   );
 }
 
+/**
+ * A token that is lost in the rotation that begins a hold splits the ring. The members that it has visited take it for held, and are slow to
+ * retransmit it. So the others must ask for an overdue token too.
+ */
+export function mayBeHeld({ token, resend }: RingContext): boolean {
+  return token.held || (token.quiet && !token.wanted && resend.overdue);
+}
+
 /** This node has a message to send: it asks the representative for the token. */
 export function cancelHold(r: RingContext): void {
-  if (!r.token.held || r.state !== 'operational') return;
+  if (!mayBeHeld(r) || r.state !== 'operational') return;
   r.token.held = false;
   r.token.wanted = true;
   broadcastHoldCancel(r);
@@ -107,7 +115,11 @@ export function endHold(r: RingContext): void {
 /** Retransmits the last token, and the hold cancel, which may be what got lost. In the gather state there is none. */
 export function resendToken(r: RingContext): void {
   if (r.state === 'gather' || r.left) return;
+  const { token } = r;
   r.transmitToken();
-  if (r.token.wanted && r.state === 'operational') broadcastHoldCancel(r);
+  if (r.state === 'operational') {
+    token.wanted ||= token.quiet && token.requested;
+    if (token.wanted) broadcastHoldCancel(r);
+  }
   r.resend.again();
 }

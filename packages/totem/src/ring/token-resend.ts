@@ -24,6 +24,11 @@ export class TokenResend {
     this.shortest = this.shortest === 0 ? milliseconds : Math.min(milliseconds, this.shortest * AGEING);
   }
 
+  /** The token has not come back within a rotation. */
+  get overdue(): boolean {
+    return this.attempts > 0;
+  }
+
   /** The token should be back within a rotation. */
   quickly(): void {
     this.attempts = 0;

@@ -44,6 +44,7 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
     r.token.held = false;
   const sent = sendMessages(r, token, withinSortQueue(r, token, allowed), tokenLast);
   accountSent(r, token, retransmitted + sent);
+  r.token.quiet = sent === 0;
   updateTokenAru(r, token);
   r.progress.visited(token, lastAru);
   if (failedToReceive(r, token, lastAru) || recoveryIsTooLarge(r, token)) return;

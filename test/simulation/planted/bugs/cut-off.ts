@@ -25,4 +25,18 @@ export const cutOffBugs: readonly PlantedBug[] = [
     find: 'r.lease.protects(silent)',
     replace: '0',
   },
+  {
+    name: 'early-evictions-forgotten',
+    what: 'a node that has resigned merges into a quorate ring before the leases of those that it evicted have ended',
+    file: lease,
+    find: '!isSubset(nodes, this.alive)',
+    replace: 'false',
+  },
+  {
+    name: 'adopted-evictions-forgotten',
+    what: 'only the node that began an early eviction awaits the lease, although it may die',
+    file: 'totem/dist/ring/gather.js',
+    find: 'r.lease.adopted(',
+    replace: 'void (',
+  },
 ];
