@@ -115,10 +115,24 @@ describeWith(needs, 'coteried and programs of corosync', function () {
     const client = join(folder, 'confdb');
     const lib = join(prefix, 'lib');
     const flags = ['-Wall', '-Wextra', '-Werror', '-I', join(prefix, 'include'), '-L', lib];
-    execFileSync('gcc', [...flags, '-o', client, source, `-Wl,-rpath,${lib}`, '-lconfdb']);
-    assert.deepEqual(await run(client), { code: 0, output: 'ok\n' });
+    for (const events of [[], ['-DCONFDB_EVENTS_1_4']]) {
+      execFileSync('gcc', [...flags, ...events, '-o', client, source, `-Wl,-rpath,${lib}`, '-lconfdb']);
+      assert.deepEqual(await run(client), { code: 0, output: 'ok\n' });
+    }
     const [file, ...args] = cluster.node(2).beside('corosync-cmapctl', '-g', 'cluster.colour');
     assert.match(execFileSync(file, args).toString(), /cluster\.colour \(str\) = green/);
+  });
+
+  it('says why it has refused a reload, in the key from which corosync-cfgtool 3.1.9 takes its exit code', async () => {
+    const message = async () => (await run('corosync-cmapctl', '-g', 'config.reload_error_message')).output;
+    const file = join(cluster.folder, '1', 'corosync.conf');
+    const sound = readFileSync(file, 'utf8');
+    writeFileSync(file, `${sound}\ntotem {\n`);
+    await run('corosync-cfgtool', '-R');
+    writeFileSync(file, sound);
+    assert.match(await message(), /\(str\) = on node 1 .*corosync\.conf/);
+    await run('corosync-cfgtool', '-R');
+    assert.match(await message(), /CS_ERR_NOT_EXIST/);
   });
 
   it('refuses a user without a uidgid rule', async () => {

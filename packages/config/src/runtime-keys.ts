@@ -8,7 +8,7 @@ import {
 } from '@coterie/contract';
 import type { TotemSettings } from '@coterie/totem';
 import { declaredSettings } from './capabilities.js';
-import { corosyncKeys, corosyncRuntimeKeys, withDeprecated } from './compatibility.js';
+import { corosyncKeys, corosyncRuntimeKeys, hasCorosyncKeys, withDeprecated } from './compatibility.js';
 import type { Configuration } from './configuration.js';
 import type { TotemSection } from './totem-section.js';
 import { shortestToken, checkTiming, deriveTiming, type TotemTiming } from './totem-timing.js';
@@ -32,6 +32,8 @@ export function runtimeKeys(
   const links = declared?.links.map(({ link }) => link) ?? [0];
   const settings = declaredSettings(corosyncKeys, section, links, shortestToken(timing));
   for (const [name, held] of corosyncRuntimeKeys(settings, read)) set(name, held);
+  if (declared !== undefined && hasCorosyncKeys(declared))
+    for (const { link, port } of declared.links) set(`interface.${link}.mcastport`, value.u16(port));
   return keys;
 }
 

@@ -51,6 +51,7 @@ describe('transport knet in corosync.conf', () => {
     assert.deepEqual(configuration.keys.get('totem.interface.1.bindnetaddr'), value.string('fd00::2'));
     const interval = configuration.keys.get('runtime.config.totem.interface.1.knet_ping_interval');
     assert.deepEqual(interval, value.u32(912));
+    assert.deepEqual(configuration.keys.get('runtime.config.totem.interface.1.mcastport'), value.u16(5406));
   });
 
   it('takes the settings of links, of which 0 means the default', () => {

@@ -126,6 +126,7 @@ export class Executive {
       plugins.transport.setMembers(members(configuration, this.node.state.view.members));
       this.node.adopt(configuration);
       plugins.reload(configuration);
+      database.delete('config.reload_error_message');
       database.set('config.reload_status', value.i32(CsError.OK));
       showInProgress(0);
     });

@@ -14,6 +14,7 @@ import {
   Timers,
   empty,
   inject,
+  value,
   raw,
   type Client,
   type Engine,
@@ -22,7 +23,7 @@ import {
 } from '@coterie/sdk';
 import * as lib from './client-wire.js';
 import { CfgRequest, CfgResponse, STATUS_VERSION, Shutdown } from './client-wire.js';
-import { Reload, type ClusterReload } from './cluster-reload.js';
+import { refusalOf, Reload, type ClusterReload } from './cluster-reload.js';
 import { KeyRollover, type RolloverRing } from './key-rollover.js';
 import { SeveralLinks, SingleLink, type LinkReport } from './link-report.js';
 import { addressesTail, linksTail, ringStatusTail } from './link-wire.js';
@@ -30,6 +31,7 @@ import { ShutdownPoll } from './shutdown-poll.js';
 
 /** Messages between members (corosync: exec/cfg.c). */
 const Message = { reenable: 0, kill: 1, shutdown: 2, reload: 3, crypto: 4 } as const;
+const RELOAD_ERROR = 'config.reload_error_message';
 /** The default of `cfg.shutdown_timeout` in milliseconds. */
 const SHUTDOWN_TIMEOUT = 5000;
 /** The default of `totem.netmtu` in bytes. */
@@ -185,7 +187,12 @@ export class CfgEngine implements Engine {
 
   @Request(CfgRequest.reload, empty, { flowControl: true })
   reload(_: undefined, client: Client): void {
-    this.clusterReload.begin((error) => client.respond(CfgResponse.reload, error));
+    this.clusterReload.begin((error, nodes) => {
+      // corosync-cfgtool 3.1.9 and later take their exit code from this key alone.
+      if (error === CsError.OK) this.database.delete(RELOAD_ERROR);
+      else this.database.set(RELOAD_ERROR, value.string(refusalOf(error, nodes)));
+      client.respond(CfgResponse.reload, error);
+    });
   }
 
   @Request(CfgRequest.reopenLogs, empty)

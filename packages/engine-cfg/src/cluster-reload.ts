@@ -164,6 +164,15 @@ export class ClusterReload {
 
 export const Reload = Symbol.for('@coterie/engine-cfg/ClusterReload@1') as Token<ClusterReload>;
 
+/** Why a reload has not taken effect, in one line. */
+export function refusalOf(error: CsError, nodes: readonly NodeReport[]): string {
+  const first = nodes.find(({ errors }) => errors.length > 0);
+  if (first !== undefined) return `on node ${first.node} ${first.errors[0]}`;
+  if (error === CsError.TRY_AGAIN) return 'another reload is in progress, or the ring is changing';
+  if (error === CsError.TIMEOUT) return 'a node has not checked its file in time';
+  return 'this node cannot apply its file';
+}
+
 function failed(why: string): ReloadReport {
   return { changed: [], warnings: [], errors: [why] };
 }

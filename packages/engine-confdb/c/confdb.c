@@ -329,9 +329,12 @@ cs_error_t confdb_track_changes(confdb_handle_t handle, hdb_handle_t object_hand
 	cs_error_t error = enter(handle, &confdb);
 	if (error != CS_OK)
 		return error;
-	struct request_track request = { .object = object_handle, .recursive = flags == CONFDB_TRACK_DEPTH_RECURSIVE };
-	if (flags > CONFDB_TRACK_DEPTH_RECURSIVE)
+	const unsigned int depth = flags & ~(unsigned int)CONFDB_TRACK_AS_1_4;
+	if (depth > 1)
 		return leave(handle, CS_ERR_INVALID_PARAM);
+	struct request_track request = { .object = object_handle, .recursive = (uint8_t)depth };
+	if (flags & CONFDB_TRACK_AS_1_4)
+		request.recursive |= TRACK_AS_1_4;
 	return leave(handle, ask(confdb, REQUEST_TRACK, &request, sizeof request, NULL, 0, 0));
 }
 

@@ -67,6 +67,9 @@ struct request_key_at {
 	uint64_t position SLOT;
 };
 
+/* A further bit of `recursive`. */
+enum { TRACK_AS_1_4 = 0x80 };
+
 struct request_track {
 	struct qb_ipc_request_header header SLOT;
 	uint64_t object SLOT;

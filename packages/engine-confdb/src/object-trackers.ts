@@ -21,12 +21,16 @@ interface Tracker {
   readonly client: Client;
   readonly object: TreeObject;
   readonly recursive: boolean;
+  /** corosync 1.4 reports no value of a deleted key, and nothing below a destroyed object. */
+  readonly asVersion14: boolean;
 }
 
 /** Tells clients about changes of the objects that they track, and of the keys of these objects. */
 export class ObjectTrackers {
   private readonly trackers = new Map<Client, Tracker[]>();
   private stop: (() => void) | undefined;
+  /** The objects whose keys a client of this node is deleting together. */
+  readonly destroying = new Set<TreeObject>();
 
   constructor(
     private readonly database: Database,
@@ -53,10 +57,8 @@ export class ObjectTrackers {
     this.stop = this.tree.counts = undefined;
   }
 
-  add(client: Client, object: TreeObject, recursive: boolean): void {
-    const own = this.trackers.get(client) ?? [];
-    own.push({ client, object, recursive });
-    this.trackers.set(client, own);
+  add(tracker: Tracker): void {
+    this.trackers.set(tracker.client, [...(this.trackers.get(tracker.client) ?? []), tracker]);
   }
 
   remove(client: Client): void {
@@ -73,7 +75,8 @@ export class ObjectTrackers {
   destroyed(object: TreeObject): void {
     const parent = this.tree.parent(object);
     const event = { parent: parent.handle, name: object.name };
-    for (const { client } of this.concerned(parent)) {
+    for (const { client, asVersion14 } of this.concerned(parent)) {
+      if (asVersion14 && this.isBeingDestroyed(parent)) continue;
       client.dispatch(ObjectsEvent.destroyed, DestroyedEvent, event);
     }
   }
@@ -96,7 +99,6 @@ export class ObjectTrackers {
   }
 
   private notify({ kind, key, value, old }: DatabaseChange, object: TreeObject, keyName: string): void {
-    const stored = value ?? old;
     const event = (shown: DatabaseValue | undefined) => ({
       change: KeyChange[kind],
       type: shown?.type ?? 0,
@@ -106,10 +108,16 @@ export class ObjectTrackers {
       keyName,
       value: valueToBytes(shown),
     });
-    for (const { client } of this.concerned(object)) {
+    for (const { client, asVersion14 } of this.concerned(object)) {
+      if (asVersion14 && kind === 'delete' && this.isBeingDestroyed(object)) continue;
+      const stored = asVersion14 ? value : (value ?? old);
       const shown = stored && this.readsText(client) ? asText(key, stored) : stored;
       client.dispatch(ObjectsEvent.key, KeyEvent, event(shown));
     }
+  }
+
+  private isBeingDestroyed(object: TreeObject): boolean {
+    return [...this.destroying].some(({ path }) => path === object.path || isBelow(path, object.path));
   }
 
   private reload({ value }: DatabaseChange): void {

@@ -4,6 +4,8 @@ import { ROOT } from './objects-wire.js';
 
 const NAME = /^[A-Za-z0-9_\-/:]+$/;
 const NUMBER = /^[0-9]+$/;
+/** Below these, a number such as a node id is the name of an object. */
+const NAMED_BY_NUMBERS = /^runtime\.(config|links|members|ring|services|state)(\.|$)/;
 /** The most objects that can exist without keys. */
 const MAX_CREATED = 4096;
 /** If there are more handles than this, those of deleted objects are forgotten. */
@@ -148,7 +150,7 @@ export class ObjectTree {
 /** The name and the parent of the object at a path. */
 function placeOf(path: string): { name: string; parent: string } {
   const parts = path.split('.');
-  if (parts.length > 1 && NUMBER.test(parts.at(-1)!)) parts.pop();
+  if (parts.length > 1 && NUMBER.test(parts.at(-1)!) && !NAMED_BY_NUMBERS.test(path)) parts.pop();
   const name = parts.pop()!;
   return { name, parent: parts.join('.') };
 }
@@ -167,6 +169,7 @@ export function isBelow(path: string, other: string): boolean {
 
 /** Whether `key` belongs to an object that has the name of the one at `path`, and a number. */
 function isNumbered(path: string, key: string): boolean {
+  if (NAMED_BY_NUMBERS.test(path)) return false;
   return /^[0-9]+\./.test(key.slice(path.length + 1)) && !NUMBER.test(path.slice(path.lastIndexOf('.') + 1));
 }
 
@@ -175,9 +178,8 @@ function addChild(paths: Set<string>, from: number, path: string): void {
   const [name, number] = path.slice(from).split('.');
   if (name === undefined || name === '') return;
   const end = from + name.length;
-  paths.add(
-    number !== undefined && NUMBER.test(number) ? path.slice(0, end + 1 + number.length) : path.slice(0, end),
-  );
+  const hasNumber = number !== undefined && NUMBER.test(number) && !NAMED_BY_NUMBERS.test(path);
+  paths.add(path.slice(0, hasNumber ? end + 1 + number.length : end));
 }
 
 /** Sorts `node.10` after `node.9`. */

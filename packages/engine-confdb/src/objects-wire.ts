@@ -51,6 +51,8 @@ export const Adjusted = message({ value: slot(u32) });
 /** The position among the keys of an object, from 0. */
 export const KeyAt = message({ object: u64, position: safeU64 });
 export const KeyFound = message({ name: KeyName, type: slot(u8), length: safeU64, value: bytes('length') });
+/** A further bit of `recursive`: the tracker wants exactly the events of corosync 1.4. */
+export const TRACK_AS_1_4 = 0x80;
 export const TrackObject = message({ object: u64, recursive: slot(u8) });
 /** The body of requests and responses without fields. */
 export const Nothing = empty;

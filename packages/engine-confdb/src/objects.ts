@@ -95,7 +95,9 @@ export class ObjectsEngine implements Engine {
     }
     let waiting = keys.length;
     let result: CsError = CsError.OK;
+    this.trackers.destroying.add(object);
     const finished = () => {
+      this.trackers.destroying.delete(object);
       if (result === CsError.OK && this.tree.forget(object)) this.trackers.destroyed(object);
       client.respond(ObjectsRequest.destroy, result);
     };
@@ -195,7 +197,12 @@ export class ObjectsEngine implements Engine {
     if (this.trackers.of(client) >= MAX_TRACKERS) {
       return client.respond(ObjectsRequest.track, CsError.NO_RESOURCES);
     }
-    this.trackers.add(client, object, recursive !== 0);
+    this.trackers.add({
+      client,
+      object,
+      recursive: (recursive & ~lib.TRACK_AS_1_4) !== 0,
+      asVersion14: (recursive & lib.TRACK_AS_1_4) !== 0,
+    });
     client.respond(ObjectsRequest.track, CsError.OK);
   }
 

@@ -35,6 +35,16 @@ describe('The tree of objects', () => {
     assert.deepEqual([uid!.path, tree.keys(uid!), tree.children(uid!)], ['uidgid.uid', ['1000'], []]);
   });
 
+  it("names the daemon's objects by their node ids", () => {
+    const { tree } = treeOf('runtime.members.10.status', 'runtime.members.9.status');
+    const [members] = tree.children(tree.children(tree.find(ROOT)!)[0]!);
+    assert.deepEqual([members!.path, tree.keys(members!)], ['runtime.members', []]);
+    assert.deepEqual(
+      tree.children(members!).map((node) => [node.name, tree.keys(node), tree.parent(node)]),
+      ['9', '10'].map((id) => [id, ['status'], members]),
+    );
+  });
+
   it('has an object while there are keys below it, and a created one until it is destroyed', () => {
     const { tree, database } = treeOf('app.key');
     const root = tree.find(ROOT)!;

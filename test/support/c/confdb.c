@@ -11,6 +11,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#ifdef CONFDB_EVENTS_1_4
+#define DELETED_TEXT "deleted text ;"
+#define AFTER_DESTROY "gone tracked ;"
+#else
+#define DELETED_TEXT "deleted text two;"
+#define AFTER_DESTROY "deleted deep \2;"
+#endif
+
 static int failures;
 static char events[4096];
 
@@ -240,8 +248,8 @@ static void track(confdb_handle_t handle)
 	IS(CS_OK, confdb_key_create_typed(handle, part, "deep", &one, 2, CONFDB_VALUETYPE_UINT16));
 	IS(CS_OK, confdb_object_destroy(handle, part));
 	IS(CS_OK, confdb_key_delete(handle, object, "text", 4, NULL, 0));
-	await(handle, "deleted text two;");
-	CHECK(strcmp(events, "created text one;replaced text two;object part ;gone part ;deleted text two;") == 0);
+	await(handle, DELETED_TEXT);
+	CHECK(strcmp(events, "created text one;replaced text two;object part ;gone part ;" DELETED_TEXT) == 0);
 	IS(CS_OK, confdb_stop_track_changes(handle));
 
 	events[0] = '\0';
@@ -251,7 +259,7 @@ static void track(confdb_handle_t handle)
 	IS(CS_OK, confdb_key_increment(handle, part, "deep", 4, &number));
 	IS(CS_OK, confdb_object_destroy(handle, object));
 	await(handle, "gone tracked ;");
-	CHECK(strstr(events, "object part ;created deep \1;replaced deep \2;deleted deep \2;") != NULL);
+	CHECK(strstr(events, "object part ;created deep \1;replaced deep \2;" AFTER_DESTROY) != NULL);
 
 	events[0] = '\0';
 	IS(CS_OK, confdb_reload(handle, 0, text, sizeof text));
@@ -350,8 +358,8 @@ int main(void)
 	confdb_callbacks_t callbacks = { on_create, on_delete, on_key, on_reload };
 	confdb_handle_t handle, other;
 	const void *context = NULL;
-	IS(CS_ERR_INVALID_PARAM, confdb_initialize(NULL, &callbacks));
-	IS(CS_OK, confdb_initialize(&other, NULL));
+	IS(CONFDB_ERR_INVALID_PARAM, confdb_initialize(NULL, &callbacks));
+	IS(CONFDB_OK, confdb_initialize(&other, NULL));
 	IS(CS_OK, confdb_initialize(&handle, &callbacks));
 	if (failures > 0)
 		return 1;

@@ -85,6 +85,10 @@ export class DaemonConfigurationFile implements ConfigurationFile {
     for (const error of report.errors) this.log.error(error);
     if (reload === undefined) {
       this.log.error(`${this.line.config} has errors, so the daemon keeps its old configuration`);
+      this.executive?.database.set(
+        'config.reload_error_message',
+        value.string(report.errors.join('; ').slice(0, 1000)),
+      );
       return report;
     }
     this.logging.open(reload.configuration.logging);

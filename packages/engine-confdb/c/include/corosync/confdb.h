@@ -35,6 +35,19 @@ typedef uint64_t confdb_handle_t;
 #define CONFDB_DISPATCH_ALL CS_DISPATCH_ALL
 #define CONFDB_DISPATCH_BLOCKING CS_DISPATCH_BLOCKING
 
+#define CONFDB_OK CS_OK
+#define CONFDB_ERR_ACCESS CS_ERR_ACCESS
+#define CONFDB_ERR_BAD_HANDLE CS_ERR_BAD_HANDLE
+#define CONFDB_ERR_EXIST CS_ERR_EXIST
+#define CONFDB_ERR_INVALID_PARAM CS_ERR_INVALID_PARAM
+#define CONFDB_ERR_LIBRARY CS_ERR_LIBRARY
+#define CONFDB_ERR_NOT_EXIST CS_ERR_NOT_EXIST
+#define CONFDB_ERR_NOT_SUPPORTED CS_ERR_NOT_SUPPORTED
+#define CONFDB_ERR_NO_MEMORY CS_ERR_NO_MEMORY
+#define CONFDB_ERR_SECURITY CS_ERR_SECURITY
+#define CONFDB_ERR_TIMEOUT CS_ERR_TIMEOUT
+#define CONFDB_ERR_TRY_AGAIN CS_ERR_TRY_AGAIN
+
 /* The length of a string includes its NUL. 8-bit integers of cmap have the type ANY. */
 typedef enum {
 	CONFDB_VALUETYPE_INT16,
@@ -49,8 +62,18 @@ typedef enum {
 	CONFDB_VALUETYPE_ANY,
 } confdb_value_types_t;
 
+/*
+ * With -DCONFDB_EVENTS_1_4, events are exactly those of corosync 1.4: a deleted key has a value of no bytes, and what was below a
+ * destroyed object has no events of its own.
+ */
+#define CONFDB_TRACK_AS_1_4 0x100
+
 typedef enum {
+#ifdef CONFDB_EVENTS_1_4
+	CONFDB_TRACK_DEPTH_ONE = CONFDB_TRACK_AS_1_4,
+#else
 	CONFDB_TRACK_DEPTH_ONE,
+#endif
 	CONFDB_TRACK_DEPTH_RECURSIVE
 } confdb_track_depth_t;
 
@@ -66,7 +89,7 @@ typedef enum {
 	CONFDB_RELOAD_NOTIFY_FAILED
 } confdb_reload_type_t;
 
-/* For a deleted key, this is the last value. */
+/* For a deleted key, this is the last value, except with CONFDB_TRACK_AS_1_4. */
 typedef void (*confdb_key_change_notify_fn_t)(confdb_handle_t handle, confdb_change_type_t change_type,
 	hdb_handle_t parent_object_handle, hdb_handle_t object_handle, const void *object_name, size_t object_name_len,
 	const void *key_name, size_t key_name_len, const void *key_value, size_t key_value_len);
@@ -97,7 +120,7 @@ cs_error_t confdb_write(confdb_handle_t handle, char *error_text, size_t errbuf_
 /* Reloads corosync.conf on this node. flush is ignored. Returns CS_ERR_ACCESS with the first error of the file. */
 cs_error_t confdb_reload(confdb_handle_t handle, int flush, char *error_text, size_t errbuf_len);
 
-/* flags is a confdb_track_depth_t. */
+/* flags is a confdb_track_depth_t, to which CONFDB_TRACK_AS_1_4 may be added. */
 cs_error_t confdb_track_changes(confdb_handle_t handle, hdb_handle_t object_handle, unsigned int flags);
 /* Ends all tracking of the handle. */
 cs_error_t confdb_stop_track_changes(confdb_handle_t handle);
