@@ -7,11 +7,12 @@ import { mainRuntime, ownRuntime } from '../run/main-runtime.mjs';
 import { compiledOf, plan, projectOf } from './plan.mjs';
 import { build, buildOnly, install, root } from '../build/ready.mjs';
 import { runProgram } from '../run/run-program.mjs';
+import { runSanitizers } from './sanitizers.mjs';
 import { PORTABLE } from './suites.mjs';
 import { Verdict } from './verdict.mjs';
 
 /**
- * @param {readonly string[]} targets `lint`, `infiniband`, and what scripts/test/plan.mjs takes
+ * @param {readonly string[]} targets `lint`, `sanitizers`, `infiniband`, and what scripts/test/plan.mjs takes
  * @param {string} [title] selects the tests whose titles contain it
  * @param {boolean} [resumes] keeps its progress, and continues that of an interrupted run
  * @returns {Promise<Verdict>}
@@ -27,16 +28,19 @@ export async function runTests(targets, title, resumes = false) {
 }
 
 async function runStages(targets, title, resumes, verdict) {
-  const jobs = plan(targets.filter((target) => target !== 'lint' && target !== 'infiniband'));
+  const jobs = plan(targets.filter((target) => !['lint', 'sanitizers', 'infiniband'].includes(target)));
   const of = (...suites) => jobs.filter(({ suite }) => suites.includes(suite));
-  const infiniband = targets.includes('infiniband');
-  const runtime = infiniband || of(...PORTABLE).length < jobs.length ? mainRuntime() : ownRuntime;
+  const [sanitizers, infiniband] = ['sanitizers', 'infiniband'].map((name) => targets.includes(name));
+  const runtime =
+    sanitizers || infiniband || of(...PORTABLE).length < jobs.length ? mainRuntime() : ownRuntime;
 
   if (!(await install({ tools: true }))) throw new Error('the installation');
   // Lint reads the sources of all packages, so it need not wait for the build.
   const linted = targets.includes('lint') ? lint(verdict) : Promise.resolve();
   const projects = new Set(jobs.flatMap(({ files }) => files.map(({ path }) => projectOf(path))));
-  if (!(await (infiniband || resumes || projects.has('test') ? build() : buildOnly(...projects)))) {
+  if (
+    !(await (sanitizers || infiniband || resumes || projects.has('test') ? build() : buildOnly(...projects)))
+  ) {
     await linted;
     throw new Error('the build');
   }
@@ -62,7 +66,8 @@ async function runStages(targets, title, resumes, verdict) {
   await inTurn(of('install'));
   await Promise.all([background, inTurn(simulations)]);
   await inTurn(of('kubernetes'));
-  // It is the last stage, so an interruption never finds it complete.
+  // These last stages run again after an interruption.
+  if (sanitizers) await runSanitizers(runtime, verdict);
   if (infiniband) await runInfiniband(runtime.env, verdict);
   progress?.finish();
   if (jobs.length > 0 && verdict.passes + verdict.failures + verdict.pending === 0)

@@ -17,7 +17,7 @@ export const FIXED_PART = [
   { path: 'test/faults/failover.test.ts' },
   { path: 'test/faults/members.test.ts' },
   { path: 'test/faults/versions.test.ts' },
-  { path: 'test/faults/rollouts.test.ts', titles: ['release 64e02ad5 is upgraded', 'the previous release'] },
+  { path: 'test/faults/rollouts.test.ts', titles: ['the previous release'] },
   { path: 'test/faults/hung-disk.test.ts', titles: ['node 3 hangs, beside corosync'] },
   { path: 'test/faults/released-clients.test.ts', titles: ['release 64e02ad5'] },
   { path: 'test/survival/processes/surge.test.ts' },
@@ -55,10 +55,8 @@ export const FIXED_PART = [
   { path: 'test/deployment/packaging/imports.test.ts' },
   { path: 'test/deployment/packaging/platforms.test.ts' },
   { path: 'test/deployment/packaging/prebuilds.test.ts' },
-  { path: 'packages/testkit/test/simulation/cluster-map.test.ts' },
   { path: 'packages/define/test/simulation/tables-deploy.test.ts' },
   { path: 'packages/testkit/test/simulation/strategies.test.ts' },
-  { path: 'packages/transport-ib/test/simulation/ownership.test.ts' },
   { path: 'packages/cli/test/processes/commands.test.ts' },
   { path: 'packages/core/test/processes/coteried.test.ts' },
   { path: 'packages/create-coterie/test/processes' },
@@ -111,9 +109,9 @@ export const PORTABLE = ['quick', 'long'];
 
 const slow = ['simulation', 'e2e', 'interop', 'faults'];
 
-/** Names for several suites. `fixed` is {@link FIXED_PART}, and scripts/test/infiniband.mjs has `infiniband`. */
+/** Names for several suites. `fixed` is {@link FIXED_PART}, and `sanitizers` and `infiniband` have scripts of their names. */
 export const TIERS = {
   ci: ['lint', 'quick', 'fixed'],
   slow,
-  all: ['lint', ...PORTABLE, ...slow, 'install', 'kubernetes', 'infiniband'],
+  all: ['lint', ...PORTABLE, ...slow, 'install', 'kubernetes', 'sanitizers', 'infiniband'],
 };

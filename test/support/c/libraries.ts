@@ -32,7 +32,9 @@ export class CLibraries {
   compileFile(source: string, name: string, ...libraries: string[]): string {
     const target = join(this.folder, name);
     const flags = ['-std=gnu11', '-O1', '-Wall', '-Wextra', '-Werror', '-pthread'];
-    execFileSync('gcc', [...flags, '-o', target, source, ...libraries], { env: this.env });
+    // make has compiled the libraries with this compiler, which may have the flags of a sanitizer.
+    const [compiler, ...own] = (process.env['CC'] ?? 'gcc').split(' ');
+    execFileSync(compiler!, [...own, ...flags, '-o', target, source, ...libraries], { env: this.env });
     return target;
   }
 
