@@ -74,7 +74,7 @@ async function beside(load: () => Promise<unknown>, measure: () => Promise<numbe
 /** Undefined: the column has no such figure. */
 type Row = (reader: Session, store: Store, column: string) => Promise<number> | undefined;
 /** All ways to read Coterie have the same writes. */
-const hasOwnWrites = (column: string): boolean => column !== 'inline' && column !== 'socket';
+const hasOwnWrites = (column: string): boolean => !column.startsWith('independent') && column !== 'socket';
 
 const ROWS: Readonly<Record<string, Row>> = {
   'read one row, µs': (reader) => latency(() => reader.read(anyName())),
@@ -90,7 +90,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   'transfers a second, 1 caller': (_, store, column) =>
     hasOwnWrites(column) ? store.writers(1).then(rate) : undefined,
   'transfers a second, 1 caller beside repeated sums': (reader, store, column) =>
-    reader.sum === undefined || column === 'inline'
+    reader.sum === undefined || column.endsWith('inline')
       ? undefined
       : beside(
           () => reader.sum!(),

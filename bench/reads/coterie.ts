@@ -1,5 +1,5 @@
 import { join } from '@coterie/member';
-import { use, type EngineClient } from '@coterie/sdk/define';
+import type { EngineClient } from '@coterie/sdk/define';
 import { freePorts } from '../locks/etcd.js';
 import { NODES } from '../locks/service.js';
 import { bank } from '../transactions/banks.js';
@@ -25,20 +25,18 @@ export async function startCoterie(parent: string, accounts: number): Promise<St
   const sockets = others.use(bank);
   const loads = Array.from({ length: Math.ceil(accounts / ROWS_PER_CALL) }, (_, at) => at * ROWS_PER_CALL);
   for (const from of loads) await own.open(from, Math.min(accounts, from + ROWS_PER_CALL));
-  const writer = use(bank, member);
   return {
     readers: {
-      inline: sessionOf(own.withOptions({ inline: true })),
       member: sessionOf(own),
+      independent: sessionOf(own.withOptions({ independent: true })),
+      'independent, inline': sessionOf(own.withOptions({ independent: true, inline: true })),
       socket: sessionOf(sockets[1]!),
     },
-    // A client's queries wait for its commands, so no writer shares one with a reader.
+    // The first writer shares its client with the readers, as the requests of a server do.
     writers: async (count) =>
-      Array.from({ length: count }, (_, at) =>
-        sessionOf(count === 1 ? sockets[2]! : [writer, sockets[1]!, sockets[2]!][at % 3]!),
-      ),
+      Array.from({ length: count }, (_, at) => sessionOf([own, sockets[1]!, sockets[2]!][at % 3]!)),
     async [Symbol.asyncDispose]() {
-      await Promise.all([writer.close(), member.close()]);
+      await member.close();
       await others[Symbol.asyncDispose]();
     },
   };

@@ -64,9 +64,12 @@ export class Caller {
   private readonly queries = new Calls(({ signal }, number) => {
     this.countSignal(signal, -1);
     this.asked.delete(number);
+    this.independent.delete(number);
   });
   /** The queries in flight on this link. */
   private readonly asked = new Set<number>();
+  /** The pending queries that may overtake those which wait for a command. */
+  private readonly independent = new Set<number>();
   private readonly signals = new Map<AbortSignal, number>();
   private readonly queryNames: ReadonlySet<string>;
   private readonly policy = ReconnectPolicy.unbounded();
@@ -106,7 +109,13 @@ export class Caller {
     const site = new Error();
     return new Promise((resolve, reject) => {
       const { commands, queries } = this;
-      const { timeout = this.timeout, signal, linearizable = false, inline = false } = options;
+      const {
+        timeout = this.timeout,
+        signal,
+        linearizable = false,
+        inline = false,
+        independent = false,
+      } = options;
       const line = this.admit(name, args, options);
       const deadline = this.host.now() + timeout;
       const call = {
@@ -118,12 +127,14 @@ export class Caller {
         deadline,
         signal,
         site,
-        after: commands.last,
+        after: independent ? 0 : commands.last,
         unresolvedSends: 0,
         resolve,
         reject,
       };
-      (this.queryNames.has(name) ? queries : commands).add(call);
+      const isQuery = this.queryNames.has(name);
+      (isQuery ? queries : commands).add(call);
+      if (isQuery && independent) this.independent.add(queries.last);
       this.countSignal(signal, 1);
       if (deadline < this.expiresAt) {
         this.expiresAt = deadline;
@@ -172,11 +183,11 @@ export class Caller {
   private resultOf(
     name: string,
     args: readonly unknown[],
-    { linearizable, signal, identity }: ClientOptions,
+    { linearizable, signal, identity, independent }: ClientOptions,
   ): unknown {
     const { reads } = this.host;
-    if (reads === undefined || this.commands.size > 0 || this.isClosed || !this.queryNames.has(name))
-      return NO_VALUE;
+    const mustWait = this.commands.size > 0 && independent !== true;
+    if (reads === undefined || mustWait || this.isClosed || !this.queryNames.has(name)) return NO_VALUE;
     const line =
       linearizable === true || signal?.aborted === true
         ? undefined
@@ -239,8 +250,15 @@ export class Caller {
       const query = queries.get(queries.unsent);
       if (query === undefined || this.asked.has(queries.unsent)) continue;
       // A query sees the commands that the program has made before it.
-      if (query.after >= commands.floor) return;
+      if (query.after >= commands.floor) return this.askIndependent(link);
       this.ask(link, queries.unsent, query);
+    }
+  }
+
+  private askIndependent(link: Link): void {
+    for (const number of this.independent) {
+      if (this.asked.size >= QUERY_WINDOW) return;
+      if (!this.asked.has(number)) this.ask(link, number, this.queries.get(number)!);
     }
   }
 

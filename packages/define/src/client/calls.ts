@@ -40,6 +40,11 @@ export interface CallOptions<U = Identity> {
    * Default false.
    */
   readonly inline?: boolean | undefined;
+  /**
+   * Whether a query runs without waiting for this client's unanswered commands, as the unrelated requests of a
+   * server need it. It still sees every command that has been answered. Default false.
+   */
+  readonly independent?: boolean | undefined;
 }
 
 /** The options of a client, with `auth` serialised once. */
@@ -58,7 +63,7 @@ export interface Call {
   readonly signal: AbortSignal | undefined;
   /** Captures the stack of the call site. */
   readonly site: Error;
-  /** The number of the last command that was made before this call. Only queries use it. */
+  /** The number of the last command that a query has to wait for. */
   readonly after: number;
   /** How often the call was sent and not refused. Above 0, a command may have taken effect. */
   unresolvedSends: number;

@@ -21,6 +21,7 @@ const CALL_OPTIONS = [
   'idempotencyExpires',
   'linearizable',
   'inline',
+  'independent',
 ];
 
 /** The options of `use`, which apply to all calls of the client. */
