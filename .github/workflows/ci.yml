@@ -22,7 +22,7 @@ jobs:
           # A change gets the short tier. Every night, and on request, all tests run, except those on
           # Kubernetes: they need cgroup v1, which these runners lack.
           - node: 24
-            suites: ${{ contains(fromJSON('["push", "pull_request"]'), github.event_name) && 'ci' || 'lint quick long slow install infiniband' }}
+            suites: ${{ contains(fromJSON('["push", "pull_request"]'), github.event_name) && 'ci' || 'lint quick long slow install sanitizers infiniband' }}
           - { node: 20, suites: quick long }
           - { node: 22, suites: quick long }
           - { node: 26, suites: quick long }

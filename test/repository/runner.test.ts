@@ -28,7 +28,7 @@ describe('The test runner', () => {
     };
     const built = ['{packages,examples}/*/dist-test/**/*.test.js', 'test/dist-test/**/*.test.js'];
     assert.deepEqual(
-      filesOf(...TIERS.all.filter((name) => name !== 'lint' && name !== 'infiniband'))
+      filesOf(...TIERS.all.filter((name) => !['lint', 'sanitizers', 'infiniband'].includes(name)))
         .map(compiledOf)
         .sort(),
       built.flatMap((pattern) => lookupFiles(pattern, ['js'])).sort(),

@@ -63,7 +63,7 @@ export class FakeNode {
       shutdown: (reason: string) => void this.shutdowns.push(reason),
     } as unknown as Cluster;
     const nodelist: Nodelist = { nodes: listed, local: listed[0]!, onReload: () => () => undefined };
-    const database = { get: () => undefined } as unknown as Database;
+    const database = { get: () => undefined, set: () => undefined } as unknown as Database;
     const log = { warn: () => undefined, info: () => undefined, error: () => undefined } as unknown as Logger;
     const timers: Timers = {
       timer: (expire) => {

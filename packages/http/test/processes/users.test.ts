@@ -164,13 +164,16 @@ describe('end users over HTTP', function () {
     });
     const url = await site.serve((request, response) => {
       api(request, response);
-      setTimeout(() => void api.reauthenticate(), 10);
+      const revoking = setInterval(() => void (response.headersSent && api.reauthenticate()), 10);
+      response.once('close', () => clearInterval(revoking));
     });
+    const began = performance.now();
     void connect({ urls: [url], token: 'ann-1' })
       .me.watch()
       .next();
-    await sleep(2000);
-    assert.ok(requests > 2 && requests < 30, `${requests} checks`);
+    // Each stream takes two checks.
+    await until(() => requests >= 12, 'six streams');
+    assert.ok(performance.now() - began > 700);
   });
 
   it('get a large result over a slow link, from a watch and from a call', async () => {
