@@ -1,7 +1,7 @@
 import { ValueType, value, type Database, type EngineIdentity } from '@coterie/contract';
 
 /** The longest reason that is written to the database: it may quote an error of an engine. */
-const LONGEST_REASON = 4096;
+const MAX_REASON_CHARS = 4096;
 
 /** Writes to the database that an engine runs here, as corosync does: `runtime.services.*`, `internal_configuration.*`. */
 export function describeService(database: Database, { name, service }: EngineIdentity): void {
@@ -19,5 +19,5 @@ export function describeBug(
 ): void {
   const key = `runtime.services.${name}.${kind}`;
   if (why === undefined) database.delete(key);
-  else database.set(key, value.string(why.replaceAll('\0', ' ').slice(0, LONGEST_REASON)));
+  else database.set(key, value.string(why.replaceAll('\0', ' ').slice(0, MAX_REASON_CHARS)));
 }

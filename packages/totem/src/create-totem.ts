@@ -152,11 +152,11 @@ class ComposedTotem implements Totem {
   }
 
   brokenConnections(): readonly BrokenConnection[] {
-    const { me, hearing, strangers, ports, settings } = this.protocol.context;
+    const { me, oneWayLinks, excluded, ports, settings } = this.protocol.context;
     const now = ports.clock.now();
     return [
-      ...hearing.unheard(now, settings.token).map((from) => ({ from, to: me })),
-      ...strangers.present(now, settings.token).flatMap(([from, to]) => (to === me ? [] : [{ from, to }])),
+      ...oneWayLinks.unheard(now, settings.token).map((from) => ({ from, to: me })),
+      ...excluded.present(now, settings.token).flatMap(([from, to]) => (to === me ? [] : [{ from, to }])),
     ];
   }
 

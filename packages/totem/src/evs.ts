@@ -44,7 +44,7 @@ export interface TotemUpcalls {
   timeoutsExcessive?(): void;
   /** What the quorum provider expects of the next ring; undefined if there is no provider. */
   quorum?(): QuorumForecast | undefined;
-  /** This node cannot go on: it could not store a ring sequence, or its state contradicts itself. The daemon has to stop. */
+  /** This node cannot continue: it could not store a ring sequence, or its state contradicts itself. The daemon has to stop. */
   fatal(error: Error): void;
 }
 

@@ -156,7 +156,7 @@ export interface Totem {
   tokenTrail(): TokenTrail;
   /**
    * Broken connections that this node has noticed: those to it from members that it hears only through others, and those between a
-   * member and a node which that member has given up, although it is heard here. Such a node is not in the ring.
+   * member and a node which that member has declared failed, although it is heard here. Such a node is not in the ring.
    */
   brokenConnections(): readonly BrokenConnection[];
   /** The nodes that cannot join a new ring because their disks do not store its id. This node may be one of them. */

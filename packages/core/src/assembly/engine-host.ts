@@ -35,7 +35,7 @@ import { ringPorts } from './ring-ports.js';
 /** The default of `handlerTimeout`: far beyond the token timeout, and within systemd's `WatchdogSec`. */
 const HANDLER_TIMEOUT = 10_000;
 /** After so many restarts within so many milliseconds an engine is disabled. */
-const MOST_RESTARTS = 3;
+const MAX_RESTARTS = 3;
 const RESTART_PERIOD = 60_000;
 const LOAD_RETRY_MS = 1000;
 const CAUSES: Readonly<Record<Failure, string>> = {
@@ -155,8 +155,8 @@ export class EngineHost {
     if (policy !== 'restart' || failure === 'violated') return this.disable(running, cause);
     const now = this.offer.clock.now();
     const lately = this.restarts.filter((at) => now - at < RESTART_PERIOD);
-    if (lately.length >= MOST_RESTARTS)
-      return this.disable(running, `${cause}, after ${MOST_RESTARTS} restarts within a minute`);
+    if (lately.length >= MAX_RESTARTS)
+      return this.disable(running, `${cause}, after ${MAX_RESTARTS} restarts within a minute`);
     this.restarts = [...lately, now];
     this.offer.counters.at(`stats.${identity.name}.restarts`).value++;
     this.restart(running, cause);

@@ -11,7 +11,7 @@ const FOUNDING_TIMEOUT = 10_000;
 const HANDOVER_TIMEOUT = 20_000;
 const HANDOVER_NOTICE_MS = 1000;
 /** Milliseconds between two looks at a hand-over, and between two steps of a copy. */
-const LOOK = 5;
+const HANDOVER_POLL_MS = 5;
 const COPIED_AT_ONCE = 1024 * 1024;
 
 /** The SDK's `Custody` for one instance of an engine. */
@@ -188,13 +188,13 @@ export class EngineCustody implements Custody, RingFollower {
             `stays until another node has its state, for at most ${limit} ms (quorum.handover_timeout)`,
           );
         }
-        if (clock.now() < deadline) return timer.start(LOOK);
+        if (clock.now() < deadline) return timer.start(HANDOVER_POLL_MS);
         guard.log.warn(`leaves before it has handed over its state: ${limit} ms have passed`, {
           code: 'COTERIE_W_STATE_HANDOVER',
         });
         resolve();
       });
-      timer.start(LOOK);
+      timer.start(HANDOVER_POLL_MS);
     });
   }
 
@@ -242,7 +242,7 @@ export class EngineCustody implements Custody, RingFollower {
       for (let bytes = 0, next = copy.next(); next.done !== true; next = copy.next()) {
         parts.push(next.value);
         bytes += next.value.length;
-        if (bytes >= COPIED_AT_ONCE) return timer.start(LOOK);
+        if (bytes >= COPIED_AT_ONCE) return timer.start(HANDOVER_POLL_MS);
       }
       storage
         .save(file, Buffer.concat(parts))

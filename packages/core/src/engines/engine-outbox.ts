@@ -2,7 +2,7 @@ import type { Cluster, Codec, Outbox } from '@coterie/contract';
 import type { Participation } from './participation.js';
 import type { RingFollower } from './ring-follower.js';
 
-const MOST_WAITING = 100_000;
+const MAX_WAITING = 100_000;
 
 /** The SDK's `Outbox` for one instance of an engine. */
 export class EngineOutbox implements Outbox, RingFollower {
@@ -22,7 +22,7 @@ export class EngineOutbox implements Outbox, RingFollower {
   send<T>(fn: number, codec: Codec<T>, value: T, tail?: Uint8Array): void {
     const attempt = () => this.cluster.multicast(fn, codec, value, tail);
     if (this.waiting.length === 0 && !this.paused && attempt()) return;
-    if (this.waiting.length >= MOST_WAITING) throw new RangeError(`${MOST_WAITING} messages wait already`);
+    if (this.waiting.length >= MAX_WAITING) throw new RangeError(`${MAX_WAITING} messages wait already`);
     this.waiting.push(this.participation.callers?.bind(attempt) ?? attempt);
     this.filled.add(this);
   }

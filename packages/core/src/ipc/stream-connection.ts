@@ -27,7 +27,7 @@ import type { BlockPool, ByteStream, ByteStreamEvents } from '@coterie/contract/
 import { Output } from './output.js';
 
 /** Characters of the reason for a refusal. */
-const LONGEST_REASON = 1000;
+const MAX_REASON_CHARS = 1000;
 
 /** Bytes of the largest message of an engine, and of the headers around it. */
 export const MAX_FRAME = 1024 * 1024 + 64 * 1024;
@@ -185,7 +185,7 @@ export class StreamConnection implements Connection, ByteStreamEvents {
 
   /** A node that has never synchronised accepts no program, so this is the only way to tell `coterie status` why. */
   private explain(reason: string): void {
-    this.sendHandshake('event', CsError.OK, raw, new TextEncoder().encode(reason.slice(0, LONGEST_REASON)));
+    this.sendHandshake('event', CsError.OK, raw, new TextEncoder().encode(reason.slice(0, MAX_REASON_CHARS)));
   }
 
   private sendHandshake<T>(kind: 'response' | 'event', error: number, codec: Codec<T>, body: T): void {

@@ -18,7 +18,7 @@ import { Pace } from './pace.js';
 /** Header of a response or event: i32 id at 0, i32 size at 8, i32 error at 16. */
 const HEADER = 24;
 /** No front-end takes a longer frame. */
-const LONGEST_FRAME = 1024 * 1024 + 64 * 1024;
+const MAX_FRAME_BYTES = 1024 * 1024 + 64 * 1024;
 const MIB = 1024 * 1024;
 
 /** One connection, as its engine uses it. */
@@ -265,7 +265,8 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     if (!this.open) return undefined;
     const room = this.connection.reserve(kind, size, backlog.limit);
     if (room !== undefined) return room;
-    if (size > LONGEST_FRAME) this.close(`its engine has a frame of ${size} bytes for it, which is too long`);
+    if (size > MAX_FRAME_BYTES)
+      this.close(`its engine has a frame of ${size} bytes for it, which is too long`);
     else this.end(`it does not read: ${this.waiting()} for it`, 'behind');
     return undefined;
   }

@@ -11,7 +11,7 @@ export interface Wish {
 }
 
 /** The most wishes that a lock remembers for {@link Lock.wanted}. */
-const MOST_WISHES = 100;
+const MAX_WAITERS = 100;
 
 /** What a lock needs of its connection. */
 export interface LockOwner {
@@ -66,7 +66,7 @@ export class Lock implements AsyncDisposable {
    */
   wanted(): AsyncIterableIterator<Wish, undefined> {
     const feed = new AsyncQueue<Wish>();
-    for (const wish of this.wishes) feed.push(wish, MOST_WISHES);
+    for (const wish of this.wishes) feed.push(wish, MAX_WAITERS);
     if (this.released !== undefined || this.signal.aborted) feed.end();
     else this.feeds.add(feed);
     return feed;
@@ -91,8 +91,8 @@ export class Lock implements AsyncDisposable {
   /** @internal Another program waits for the lock. */
   want(wish: Wish): void {
     this.wishes.push(wish);
-    if (this.wishes.length > MOST_WISHES) this.wishes.shift();
-    for (const feed of this.feeds) feed.push(wish, MOST_WISHES);
+    if (this.wishes.length > MAX_WAITERS) this.wishes.shift();
+    for (const feed of this.feeds) feed.push(wish, MAX_WAITERS);
   }
 
   /** @internal The program no longer has the lock. */

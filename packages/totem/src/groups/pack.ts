@@ -8,7 +8,7 @@ import { PacketRef, type PacketQueue } from '../packets/packet-queue.js';
  * The size in bytes of the shortest message of a service, with its length: prefix of a one-letter group, service header, u16.
  * A packet has room for as many parts as there can be of these. Shorter messages fill it by their number, not by their size.
  */
-const SHORTEST_PART = 5 + 16 + 2;
+const MIN_PART_BYTES = 5 + 16 + 2;
 
 /**
  * Packs messages into packets of the process-group layer and queues these. Several short messages share a packet, and a long
@@ -52,7 +52,7 @@ export class Packer {
     private readonly transQueue: PacketQueue,
   ) {
     this.capacity = netMtu - PG_HEADER_SIZE;
-    this.maxParts = Math.floor(this.capacity / SHORTEST_PART);
+    this.maxParts = Math.floor(this.capacity / MIN_PART_BYTES);
     this.front = MCAST_SIZE + PG_HEADER_SIZE + 2 * this.maxParts;
     this.lengths = new Uint16Array(this.maxParts);
     this.queue = normalQueue;

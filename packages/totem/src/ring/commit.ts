@@ -9,19 +9,19 @@ import { prepareGoodbye } from './goodbyes.js';
 import { nodeSet, sameSet, without } from './node-set.js';
 import { Preference } from './preference.js';
 import { RING_SEQUENCE_STEP } from './ring-sequences.js';
-import { goWithout } from './sides.js';
+import { exclude } from './exclusion-policy.js';
 
-/** All agree, and this node is the representative: it proposes the new ring, unless its tokens have no way. */
+/** All agree, and this node is the representative: it proposes the new ring, unless no token route exists. */
 export function proposeRing(r: RingContext): void {
   const { membership, ring } = r;
   const { proc, failed, consensus } = membership;
   // Who has taken a commit token has its ring sequence in the next join.
   const taken = (member: NodeId) => (consensus.get(member) ?? 0) >= ring.sequence;
-  const { way, apart } = r.ways.choose(without(proc, failed), taken);
-  if (way !== undefined) return r.transitions.commit(createCommitToken(r, way));
+  const { route, apart } = r.routes.choose(without(proc, failed), taken);
+  if (route !== undefined) return r.transitions.commit(createCommitToken(r, route));
   const preference = new Preference(r);
   const [out, stays] = [...apart].sort((a, b) => preference.compare(a, b)) as [NodeId, NodeId];
-  goWithout(r, [[out, stays]]);
+  exclude(r, [[out, stays]]);
 }
 
 /** The new ring as its representative proposes it (totemsrp memb_state_commit_token_create). */
@@ -62,7 +62,7 @@ export function enterCommit(r: RingContext, token: CommitToken): void {
   timers.consensus.stop();
   r.ring = { representative: token.representative, sequence: token.ringSequence };
   r.committedAt = r.ports.clock.now();
-  if (!r.isRepresentative) r.ways.interrupted();
+  if (!r.isRepresentative) r.routes.interrupted();
   r.sequences.highest = r.ring.sequence;
   r.flow = new FlowState();
   r.counters.commit_entered++;

@@ -6,7 +6,7 @@ const SLACK = 10;
 const PROBE = 1 / 4;
 
 /**
- * Limits the packets of a visit while they overflow the queue of a slow link. corosync goes on sending whole bursts: the link then
+ * Limits the packets of a visit while they overflow the queue of a slow link. corosync keeps sending whole bursts: the link then
  * carries fragments of frames that never complete, and the member behind it falls further and further back.
  *
  * Loss alone is no signal, because a smaller window would only waste a fast link. Neither is delay alone, because the token already

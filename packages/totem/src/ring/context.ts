@@ -19,17 +19,17 @@ import { RingCounters } from './counters.js';
 import { DirectAcks } from './direct-acks.js';
 import { DiskWait } from './disk-wait.js';
 import { Disturbances } from './disturbances.js';
-import { Hearing } from './hearing.js';
+import { OneWayLinkDetector } from './one-way-links.js';
 import { JoinPace } from './join-pace.js';
 import { LateToken } from './late-token.js';
 import { Lease } from './lease.js';
 import type { NodeSet } from './node-set.js';
 import { Progress } from './progress.js';
 import { RingSequences } from './ring-sequences.js';
-import { Sides } from './sides.js';
-import { Strangers } from './strangers.js';
+import { ExclusionPolicy } from './exclusion-policy.js';
+import { ExcludedNodes } from './excluded-nodes.js';
 import { TokenResend } from './token-resend.js';
-import { WayFinder } from './way.js';
+import { RouteFinder } from './token-route.js';
 import { Withdrawal } from './withdrawal.js';
 
 /** The changes of state. The ring sets them once, so that the files of the states need not import one another. */
@@ -46,7 +46,7 @@ export interface Transitions {
 export class MembershipState {
   /** Nodes heard of in the current round (my_proc_list). Joins and foreign packets add nodes; a new ring leaves its members. */
   proc: NodeSet = [];
-  /** Those of {@link proc} that this node has given up (my_failed_list). A new ring empties it. */
+  /** Those of {@link proc} that this node has declared failed (my_failed_list). A new ring empties it. */
   failed: NodeSet = [];
   /** Members of the ring installed last (my_memb_list); empty before the first ring. */
   members: NodeSet = [];
@@ -59,7 +59,7 @@ export class MembershipState {
    * each round begins with this node alone.
    */
   readonly consensus = new Map<NodeId, number>();
-  /** Messages do not reach this node, so it has given itself up (failed_to_recv). Reset when it forms a ring alone. */
+  /** Messages do not reach this node, so it has declared itself failed (failed_to_recv). Reset when it forms a ring alone. */
   failedToReceive = false;
 
   constructor(me: NodeId) {
@@ -202,7 +202,7 @@ export class Scratch {
   readonly mcast = new McastHeader();
   /** The header of an old message that a message of recovery carries. */
   readonly inner = new McastHeader();
-  /** The header of the message that this node sends; its `thisSeqno` goes on counting. */
+  /** The header of the message that this node sends; its `thisSeqno` keeps counting. */
   readonly outgoing = new McastHeader();
   readonly mergeDetect = new MergeDetect();
   readonly holdCancel = new HoldCancel();
@@ -215,7 +215,7 @@ export class RingContext {
   /** The message and token numbers of every ring begin behind this one (SEQNO_START_MSG, SEQNO_START_TOKEN). */
   readonly startSeq: number;
   state: RingState = 'operational';
-  /** This node has left, or cannot go on: it neither sends nor delivers anything any more. */
+  /** This node has left, or has failed: it neither sends nor delivers anything any more. */
   left = false;
   /** The ring that this node agreed to last, whether or not it has been installed since; at first one of its own. */
   ring: RingId;
@@ -232,10 +232,10 @@ export class RingContext {
   readonly joins = new JoinState();
   readonly sequences: RingSequences;
   readonly disturbances = new Disturbances();
-  readonly hearing = new Hearing();
-  readonly strangers = new Strangers();
-  readonly sides = new Sides();
-  readonly ways = new WayFinder();
+  readonly oneWayLinks = new OneWayLinkDetector();
+  readonly excluded = new ExcludedNodes();
+  readonly exclusions = new ExclusionPolicy();
+  readonly routes = new RouteFinder();
   /** The sender of the packet that is being delivered wants safe delivery. */
   deliversSafe = false;
   /** When this node agreed to {@link ring}, milliseconds of the clock. */

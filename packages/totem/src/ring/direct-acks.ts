@@ -6,7 +6,7 @@ import type { RingContext } from './context.js';
 
 /**
  * Finds out which messages are stable. The token takes two rotations to show that, and acknowledgements outside the order take one
- * round trip. They are never retransmitted, because the token tells the same later.
+ * round trip. They are never retransmitted, because the token carries the same information later.
  */
 export class DirectAcks {
   private readonly packet = new DirectAck();

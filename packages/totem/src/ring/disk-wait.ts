@@ -7,7 +7,7 @@ import { RING_SEQUENCE_STEP } from './ring-sequences.js';
 import { broadcastLeave } from './send-join.js';
 
 /** A busy disk may take this long for one write, however short the token timeout is. */
-const LEAST_PATIENCE_MS = 1000;
+const MIN_DISK_TIMEOUT_MS = 1000;
 /** Also the time that programs get to notice the loss of quorum before the LEAVE. */
 const CHECK_INTERVAL_MS = 250;
 /** A notice counts for this long, which covers the loss of several. */
@@ -15,7 +15,7 @@ const NOTICE_LIFETIME_MS = 8 * CHECK_INTERVAL_MS;
 
 /**
  * A node agrees to no ring whose sequence its disk lacks. If the disk hangs, the node must not keep the others from forming one. So
- * its present ring continues for as long as no member ends it. After that the node gives up quorum, leaves, and stays silent until
+ * its present ring continues for as long as no member ends it. After that the node resigns, leaves, and stays silent until
  * the disk has answered. Unlike a withdrawal it forms no ring alone, which would need the disk too.
  */
 export class DiskWait {
@@ -80,7 +80,7 @@ export class DiskWait {
     if (r.ports.ringIds.prepare(this.wanted)) return this.answered();
     this.timer.start(CHECK_INTERVAL_MS);
     const waited = r.ports.clock.now() - this.since;
-    if (waited < Math.max(LEAST_PATIENCE_MS, r.settings.token / 2)) return;
+    if (waited < Math.max(MIN_DISK_TIMEOUT_MS, r.settings.token / 2)) return;
     if (!this.overdue)
       r.ports.log.error(`the disk has not stored the next ring id for ${Math.round(waited)} ms`);
     this.overdue = true;

@@ -3,7 +3,7 @@ import { MAX_NODES } from '../wire/header.js';
 
 /** Token timeouts until a node that was left out is retried: at first, and at most. */
 const FIRST_WAIT = 4;
-const LONGEST_WAIT = 16;
+const MAX_WAIT = 16;
 
 /** A node that this one hears, although the ring had to leave it out. */
 interface Apart {
@@ -24,7 +24,7 @@ export class Disturbances {
   private disturber: NodeId | undefined;
   /** When the last join of each node came, milliseconds of the clock. */
   private readonly joined = new Map<NodeId, number>();
-  /** Nodes that were heard here while a member gave them up, in this round, and that member. */
+  /** Nodes that were heard here while a member declared them failed, in this round, and that member. */
   private readonly leftOut = new Map<NodeId, NodeId>();
   private apart = new Map<NodeId, Apart>();
 
@@ -52,7 +52,7 @@ export class Disturbances {
    * The member `by` says that this node has failed. It repeats its joins, so if it had crashed, none would have come for longer
    * than half a token timeout.
    */
-  givenUp(id: NodeId, by: NodeId, now: number, token: number): void {
+  declaredFailed(id: NodeId, by: NodeId, now: number, token: number): void {
     if (this.isHeard(id, now, token / 2)) this.leftOut.set(id, by);
   }
 
@@ -60,7 +60,7 @@ export class Disturbances {
    * There is a new ring. This node does not end it for those that are left out: the member that did not hear them begins as soon
    * as it does. Until then every attempt costs a token timeout, so there are fewer and fewer.
    * @param refused nodes that a nodelist keeps out, with the token timeouts that they wait
-   * @returns those that the ring before did not leave out, with the members that gave them up
+   * @returns those that the ring before did not leave out, with the members that declared them failed
    */
   ringFormed(
     members: readonly NodeId[],
@@ -78,7 +78,7 @@ export class Disturbances {
     this.leftOut.clear();
     for (const [id] of leftOut) {
       const rings = (before.get(id)?.rings ?? 0) + 1;
-      const wait = Math.min(FIRST_WAIT * 2 ** (rings - 1), LONGEST_WAIT);
+      const wait = Math.min(FIRST_WAIT * 2 ** (rings - 1), MAX_WAIT);
       this.apart.set(id, { rings, until: now + wait * token });
     }
     for (const [id, wait] of refused) this.apart.set(id, { rings: 0, until: now + wait * token });

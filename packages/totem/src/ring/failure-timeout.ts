@@ -72,7 +72,7 @@ export class FailureTimeout {
   }
 
   /**
-   * Those of the nodes without consensus that are given up after `waited` milliseconds. A node that is heard but disagrees has the
+   * Those of the nodes without consensus that are declared failed after `waited` milliseconds. A node that is heard but disagrees has the
    * configured consensus timeout.
    */
   overdue(nodes: NodeSet, waited: number): NodeSet {

@@ -9,10 +9,10 @@ import { isSubset, nodeSet, sameSet, union, without } from './node-set.js';
 import { isUnlisted } from './nodelists.js';
 import { abandonRecovery } from './recovery.js';
 import { sendJoin } from './send-join.js';
-import { chooseSide, isDoubtful } from './sides.js';
+import { resolveConflicts, isDoubtful } from './exclusion-policy.js';
 
 /**
- * GATHER: a membership round begins. The nodes tell each other which nodes they have heard of and which they have given up,
+ * GATHER: a membership round begins. The nodes exchange their processor lists and failed lists
  * until they agree (Totem §6.2; totemsrp memb_state_gather_enter).
  */
 export function enterGather(r: RingContext, reason: GatherReason): void {
@@ -21,7 +21,7 @@ export function enterGather(r: RingContext, reason: GatherReason): void {
   if (r.recovery !== undefined) abandonRecovery(r, r.recovery);
   // Another node can end the attempt long before its token counts as lost.
   if (r.state === 'commit' && r.ports.clock.now() - r.committedAt < r.settings.token / 2)
-    r.ways.interrupted();
+    r.routes.interrupted();
   r.token.discarded = true;
   r.contradicted = false;
   membership.proc = union(membership.proc, [r.me]);
@@ -59,7 +59,7 @@ export function scheduleJoin(r: RingContext, news: boolean): void {
 
 export function broadcastJoin(r: RingContext): void {
   const join = ownJoin(r);
-  r.sides.refusals.told(r.me, join.unlisted ?? []);
+  r.exclusions.refusals.told(r.me, join.unlisted ?? []);
   sendJoin(r, join);
   r.joinPace.sent();
   r.joins.ownDue = true;
@@ -88,15 +88,15 @@ export function processJoin(r: RingContext, join: Join): void {
   const from = join.systemFrom;
   const proc = nodeSet(join.proc);
   const failed = nodeSet(join.failed);
-  if (from !== r.me) r.sides.refusals.heard(from, join.unlisted);
-  if (r.state === 'gather' && join.nodeId !== 0 && from !== r.me) chooseSide(r, join);
+  if (from !== r.me) r.exclusions.refusals.heard(from, join.unlisted);
+  if (r.state === 'gather' && join.nodeId !== 0 && from !== r.me) resolveConflicts(r, join);
 
   if (sameSet(proc, membership.proc) && sameSet(failed, membership.failed)) {
     if (join.nodeId !== 0) membership.consensus.set(from, join.ringSequence);
     if (r.state === 'gather' && consensusAgreed(membership)) {
       r.lease.silence.allAgree();
       if (membership.failedToReceive) {
-        // Unlike in the paper, a node that cannot receive gives itself up and goes on alone.
+        // Unlike in the paper, a node that cannot receive declares itself failed and forms a singleton ring.
         membership.failedToReceive = false;
         membership.proc = [r.me];
         membership.failed = [];
@@ -119,7 +119,7 @@ export function processJoin(r: RingContext, join: Join): void {
 
 /**
  * Adds the nodes in a join that this node did not know of. False if there are none. A new round would then be of no use: two
- * strangers that disagree about the failed nodes would answer each other's joins without end. The consensus timeout
+ * foreign nodes that disagree about the failed nodes would answer each other's joins without end. The consensus timeout
  * parts them instead.
  */
 function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): boolean {
@@ -132,7 +132,7 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
   membership.proc = union(membership.proc, proc);
   if (failed.includes(me)) {
     membership.failed = union(membership.failed, [from]);
-    r.lease.givenUp(from, without(proc, failed));
+    r.lease.declaredFailed(from, without(proc, failed));
   }
   // Only members of this ring know which of its nodes have failed.
   else if (membership.members.includes(from)) {
@@ -142,7 +142,7 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
       id !== from && ((restarted && r.lease.protects([id]) > 0) || r.lease.isExtended(id));
     const believed = failed.filter((id) => !isDoubtful(r, id, from) && !isLeased(id));
     const added = without(believed, union(membership.failed, [from]));
-    for (const id of added) disturbances.givenUp(id, from, ports.clock.now(), settings.token);
+    for (const id of added) disturbances.declaredFailed(id, from, ports.clock.now(), settings.token);
     membership.failed = union(membership.failed, believed);
     r.lease.adopted(added);
   } else {
@@ -154,8 +154,8 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
 }
 
 /**
- * Do all nodes that count as alive believe what this node believes? A node that has given itself up goes on alone and needs
- * no other node, not even if it has given up all of them (corosync d4db2ea5).
+ * Do all nodes that count as alive believe what this node believes? A node that has declared itself failed forms a singleton ring and needs
+ * no other node, not even if it has declared all of them failed (corosync d4db2ea5).
  */
 export function consensusAgreed({ proc, failed, consensus, failedToReceive }: MembershipState): boolean {
   const alive = without(proc, failed);
@@ -180,6 +180,6 @@ export function consensusTimedOut(r: RingContext): void {
   const lease = r.lease.protects(silent);
   if (lease > 0) return r.timers.consensus.start(lease);
   membership.failed = union(membership.failed, silent);
-  r.lease.gaveUp(silent);
+  r.lease.evicted(silent);
   r.transitions.gather('consensusTimeout');
 }

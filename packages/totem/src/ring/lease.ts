@@ -17,9 +17,9 @@ interface Leases {
 const NO_LEASES: Leases = { nodes: [], until: -Infinity };
 
 /**
- * Makes a node that is cut off lose quorum before the others go on without it. Each visit of the token is a lease on membership for
- * the token and consensus timeouts. The others give up no member before its lease has ended. Shortly before that, a node that does not
- * reach enough of them for quorum gives them up itself, however many attempts to form a ring it has begun since.
+ * Makes a node that is cut off lose quorum before the others continue without it. Each visit of the token is a lease on membership for
+ * the token and consensus timeouts. The others evict no member before its lease has ended. Shortly before that, a node that does not
+ * reach enough of them for quorum evicts them itself, however many attempts to form a ring it has begun since.
  *
  * Without a quorum provider there is nothing to lose, and none of this applies.
  */
@@ -39,9 +39,9 @@ export class Lease {
   private checkedAt = 0;
   /** This node forms no ring before then. */
   private heldUntil = -Infinity;
-  /** Members that were given up in order to resign. Their leases outlast this node's next ring. */
+  /** Members that were evicted in order to resign. Their leases outlast this node's next ring. */
   private early = NO_LEASES;
-  /** Members that this node has given up in this round on the word of another. */
+  /** Members that this node has declared failed in this round, because another member did. */
   private hearsay = NO_LEASES;
   /** The last check found that the next ring cannot be quorate. */
   private hopeless = false;
@@ -73,7 +73,7 @@ export class Lease {
     return this.ring === this.r.ring && this.r.ports.clock.now() > this.tokenDueAt && this.applies;
   }
 
-  /** Milliseconds until this node may give up these nodes; 0 or less: now. */
+  /** Milliseconds until this node may evict these nodes. With 0 or less, it may do so now. */
   protects(nodes: NodeSet): number {
     const { membership, token, ports } = this.r;
     if (this.quorum === undefined || !nodes.some((id) => membership.members.includes(id))) return 0;
@@ -82,13 +82,14 @@ export class Lease {
   }
 
   /**
-   * A member that has exchanged joins with this node, and has given up nobody, keeps its quorum until this node has been silent for
-   * the consensus timeout. So that long it is not given up on the word of another member. Nor is any member just after the timeouts
+   * A member that has exchanged joins with this node, and has declared no node failed, keeps its quorum until this node has been silent for
+   * the consensus timeout. Until then, another member's failed list does not evict it. Nor is any member just after the timeouts
    * were shortened: the other one may be new, and know nothing of the longer lease.
    */
   isExtended(id: NodeId): boolean {
-    const { membership, sides, failureTimeout, ports } = this.r;
-    if (!this.timer.running || !membership.members.includes(id) || sides.hasGivenUpAny(id)) return false;
+    const { membership, exclusions, failureTimeout, ports } = this.r;
+    if (!this.timer.running || !membership.members.includes(id) || exclusions.hasDeclaredFailures(id))
+      return false;
     const now = ports.clock.now();
     return (
       now < failureTimeout.formerLeaseEnd ||
@@ -97,10 +98,10 @@ export class Lease {
   }
 
   /**
-   * This node has given these up. If it is quorate alone, as with a tie-breaker, it could act before its join has reached them.
+   * This node has evicted these nodes. If it is quorate alone, as with a tie-breaker, it could act before its join has reached them.
    * So it forms its ring only when it repeats the join.
    */
-  gaveUp(nodes: NodeSet): void {
+  evicted(nodes: NodeSet): void {
     const { alive, r } = this;
     if (this.timer.running && alive.length === 1 && this.possible(alive) && !this.possible(nodes))
       this.heldUntil = r.ports.clock.now() + r.settings.join / 2;
@@ -134,13 +135,13 @@ export class Lease {
     return this.r.ports.clock.now() < this.heldUntil || this.awaitsLeases;
   }
 
-  /** The next ring could be quorate without members that were given up early, and that may not have resigned yet. */
+  /** The next ring could be quorate without members that were evicted early, and that may not have resigned yet. */
   get awaitsLeases(): boolean {
     const { nodes, until } = this.early;
     return this.r.ports.clock.now() < until && !isSubset(nodes, this.alive) && this.possible(this.alive);
   }
 
-  /** This node has lost the token, or given it up. */
+  /** This node has lost the token, or has discarded it. */
   begin(): void {
     const { r } = this;
     if (!this.applies) return;
@@ -174,14 +175,14 @@ export class Lease {
     this.resign([this.r.me]);
   }
 
-  /** A join has given this node up: its sender is about to go on with `others`. */
-  givenUp(by: NodeId, others: NodeSet): void {
+  /** A join has declared this node failed: its sender is about to form a ring with `others`. */
+  declaredFailed(by: NodeId, others: NodeSet): void {
     if (!this.timer.running) return;
     if (this.r.membership.members.includes(by)) this.proposals.set(by, others);
     if (!this.possible(this.alive)) this.resign(this.alive);
   }
 
-  /** A packet of another ring has come. If members are quorate there, this node has missed the joins that gave it up. */
+  /** A packet of another ring has come. If members are quorate there, this node has missed the joins that declared it failed. */
   heardOn(from: NodeId, representative: NodeId, sequence: number): void {
     const { ring, membership, me } = this.r;
     // A representative that cannot send commits to rings with the same sequence as that of the others, and with higher ones.

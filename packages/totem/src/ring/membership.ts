@@ -48,10 +48,10 @@ export function receiveJoin(
   if (now < r.joins.ignoredUntil) return r.counters.drop('join_after_pause');
   r.lease.silence.joinComes(join.systemFrom, now);
   r.disturbances.heard(join.systemFrom, now, join.nodeId === 0);
-  if (r.state === 'operational') r.strangers.heard(join.systemFrom, now);
-  else r.strangers.joined(join);
+  if (r.state === 'operational') r.excluded.heard(join.systemFrom, now);
+  else r.excluded.joined(join);
   if (join.ringSequence > r.sequences.highest) r.sequences.highest = join.ringSequence;
-  // A node from a higher ring repeats its join. This ring goes on until the disk holds the next sequence.
+  // A node from a higher ring repeats its join. This ring continues until the disk holds the next sequence.
   if (!r.disk.holdsNext && r.state === 'operational') {
     if (r.membership.members.includes(join.systemFrom) && join.ringSequence >= r.ring.sequence)
       r.disk.ringEnded();
@@ -60,7 +60,7 @@ export function receiveJoin(
 
   switch (r.state) {
     case 'gather':
-      if (givesUpFormerLife(r, join)) return r.counters.drop('join_former_life');
+      if (failsFormerIncarnation(r, join)) return r.counters.drop('join_former_life');
       return processJoin(r, join);
     case 'operational':
       if (r.disturbances.waits(join.systemFrom, now)) return r.counters.drop('foreign_waits');
@@ -96,17 +96,17 @@ function refuseImpostor(r: RingContext, claimed: NodeId, sender: NodeId): void {
   );
 }
 
-/** A running ring ignores joins that give this node up, and old joins that a member sent before the ring (corosync cfbb021e). */
+/** A running ring ignores joins that declare this node failed, and old joins that a member sent before the ring (corosync cfbb021e). */
 function concernsRing({ me, membership, ring }: RingContext, join: Join): boolean {
   if (join.failed.includes(me)) return false;
   return !(membership.members.includes(join.systemFrom) && join.ringSequence < ring.sequence);
 }
 
 /**
- * Does the join give up this node as it was before it started again? Such a join was on its way meanwhile. If this node answered
- * in kind, the two would give each other up in turn.
+ * Returns whether the join declares an earlier incarnation of this node failed. Such a join was in flight during the restart. If this node answered
+ * in kind, the two would declare each other failed in turn.
  */
-function givesUpFormerLife({ me, firstSequence }: RingContext, { failed, ringSequence }: Join): boolean {
+function failsFormerIncarnation({ me, firstSequence }: RingContext, { failed, ringSequence }: Join): boolean {
   return failed.includes(me) && ringSequence < firstSequence;
 }
 
@@ -125,7 +125,7 @@ function outgrowsNewRing({ membership }: RingContext, { systemFrom, proc }: Join
 }
 
 /**
- * Has a member given this node up since the last ring? A node that receives but cannot send sees all agree, and commits to a ring
+ * Returns whether a member has declared this node failed since the last ring. A node that receives but cannot send sees all agree, and commits to a ring
  * that nobody else knows of. corosync waits here until the token timeout, and keeps its quorum meanwhile.
  */
 function leavesOut(

@@ -37,7 +37,7 @@ export function receiveMcast(
   }
   if (reason !== undefined) return dropMcast(r, reason, slab, offset, length);
   const { order, recovery } = r;
-  if (sender !== 0) r.hearing.came(header.nodeId, sender, r.ports.clock);
+  if (sender !== 0) r.oneWayLinks.came(header.nodeId, sender, r.ports.clock);
   slab.retain();
   order.queue.add(header.seq, slab, offset, length);
   if (recovery !== undefined) noteRecovered(r, recovery, slab.view, offset, length);
@@ -49,7 +49,7 @@ export function receiveMcast(
 function refusal(r: RingContext, { nodeId, seq, encapsulated }: McastHeader): string | undefined {
   const { membership, order } = r;
   const recovering = r.recovery !== undefined;
-  // The ring is still being formed, or was given up here: its numbers would be taken for those of the old ring.
+  // The ring is still being formed, or was abandoned here: its numbers would be taken for those of the old ring.
   if (!recovering && r.ring !== r.oldRing) return 'mcast_state';
   if (!(recovering ? membership.newMembers : membership.members).includes(nodeId)) return 'mcast_not_member';
   // A member that has installed the ring may already send on it. It will retransmit what this node then lacks.
@@ -82,7 +82,7 @@ function contradicts(r: RingContext, slab: Slab, offset: number, length: number)
 
 /**
  * Ends a ring in which two messages have claimed one place: members may wait for messages that will never come. The next
- * ring begins with a new order. corosync goes on.
+ * ring begins with a new order. corosync continues.
  */
 export function endContradiction(r: RingContext): void {
   if (r.contradicted && r.state === 'operational' && mayDisturb(r, r.me))
@@ -109,7 +109,7 @@ function hearForeignRing(
 ): void {
   const { membership } = r;
   if (isUnlisted(r.settings, from)) return r.counters.drop('foreign_unlisted');
-  r.strangers.heard(from, r.ports.clock.now());
+  r.excluded.heard(from, r.ports.clock.now());
   r.lease.heardOn(from, representative, sequence);
   if (r.state === 'operational') {
     // Ring sequences only grow, so a member's packet from a lower ring is an old one that was delayed.

@@ -56,9 +56,14 @@ export class Refusals {
 }
 
 /** A ring is installed: names the nodes that nodelists keep out. @returns the token timeouts for which each of them does not end the ring */
-export function settleRefusals({ sides, membership, ports, me }: RingContext): ReadonlyMap<NodeId, number> {
+export function settleRefusals({
+  exclusions,
+  membership,
+  ports,
+  me,
+}: RingContext): ReadonlyMap<NodeId, number> {
   const waits = new Map<NodeId, number>();
-  for (const [out, [id, by]] of sides.refusals.ringFormed(membership.newMembers, me)) {
+  for (const [out, [id, by]] of exclusions.refusals.ringFormed(membership.newMembers, me)) {
     ports.log.warn(
       `node ${id} is not in the nodelist of node ${by}: the ring continues without node ${out}. Give all nodes the same corosync.conf`,
     );

@@ -57,9 +57,9 @@ function startRing(r: RingContext, recovery: Recovery): void {
     r.ports.log.warn(
       `node ${id} is reachable from here, but node ${by} has declared it failed: the ring continues without it`,
     );
-  r.hearing.ringFormed(membership.newMembers);
-  r.strangers.ringFormed(membership.newMembers);
-  r.sides.clear();
+  r.oneWayLinks.ringFormed(membership.newMembers);
+  r.excluded.ringFormed(membership.newMembers);
+  r.exclusions.clear();
   r.lease.end();
   r.failureTimeout.installed();
   membership.proc = membership.newMembers;

@@ -3,7 +3,7 @@ import type { RingContext } from './context.js';
 
 const SAMPLES_PER_TOKEN = 5;
 /** A timer that is less late shows no pause. */
-const SHORTEST_PAUSE_MS = 10;
+const MIN_PAUSE_MS = 10;
 /**
  * After a pause so many samples follow at a short interval, which is no divisor of the usual periods of a CPU quota. At the normal
  * interval, most of a throttled process's pauses would end before the timer is due.
@@ -44,7 +44,7 @@ export class PauseDetector {
     const { r, interval } = this;
     const now = r.ports.clock.now();
     const elapsed = now - this.last;
-    const paused = elapsed - interval >= SHORTEST_PAUSE_MS ? elapsed - interval : 0;
+    const paused = elapsed - interval >= MIN_PAUSE_MS ? elapsed - interval : 0;
     const { token, join } = r.settings;
     // Each of the old joins in the sockets would begin a membership round (corosync e448603f).
     if (elapsed > token / 2 + interval) {

@@ -19,7 +19,7 @@ import { nodeSet, union, without } from './node-set.js';
 export function enterRecovery(r: RingContext, token: CommitToken): void {
   r.failureTimeout.agreed(token);
   keepCommitToken(r, token);
-  if (r.isRepresentative) r.ways.cameRound(token.members);
+  if (r.isRepresentative) r.routes.cameRound(token.members);
   const { members } = r.membership;
   const survivors = nodeSet(
     token.members.filter((id, i) => members.includes(id) && isFromOldRing(r, token.entries[i]!)),
@@ -172,12 +172,12 @@ export function recoveryIsTooLarge(r: RingContext, token: OrfToken): boolean {
   if (recovery === undefined || recovery.unsent.length === 0) return false;
   const full = (token.seq - order.queue.released) >>> 0 >= SORT_QUEUE_SIZE - 1;
   if (!full) return false;
-  const strangers = without(membership.newMembers, recovery.survivors);
-  if (strangers.length === 0) return false;
+  const newcomers = without(membership.newMembers, recovery.survivors);
+  if (newcomers.length === 0) return false;
   r.ports.log.warn(
     'the merging rings have too many messages to recover at once: the members of each old ring recover theirs first',
   );
-  membership.failed = union(membership.failed, strangers);
+  membership.failed = union(membership.failed, newcomers);
   r.transitions.gather('tooManyToRecover');
   return true;
 }

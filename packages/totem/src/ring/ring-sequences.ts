@@ -25,7 +25,7 @@ export class RingSequences {
   /**
    * Can another node have got to this sequence? A forger's number is not stored, and does not part the nodes for good
    * either: forged joins, each within the limit, may have taken some nodes further ahead than the others believe. The
-   * others catch up by one step in each `interval`, and every step is twice as long as the last one while the claims go on.
+   * others catch up by one step in each `interval`, and every step is twice as long as the last one while the claims continue.
    * @param interval milliseconds
    */
   believes(claimed: number, now: number, interval: number): boolean {

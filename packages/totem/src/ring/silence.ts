@@ -5,7 +5,7 @@ import type { NodeSet } from './node-set.js';
 /** A node that gathers has fallen silent when so many of its joins in a row are missing. */
 const MISSED_JOINS = 4;
 
-/** Tells which nodes this one has stopped reaching while a ring is being formed. All times are milliseconds of the clock. */
+/** Detects the nodes that this one no longer reaches while a ring is being formed. All times are milliseconds of the clock. */
 export class Silence {
   private gatheringSince = 0;
   /** When something last happened that can complete a consensus. Nodes that take the commit token then send no more joins. */
@@ -55,7 +55,7 @@ export class Silence {
 
   /**
    * Nobody is missing and still there is no ring, so this node may be the one that is not heard. Has the other one stopped its joins
-   * without a reason to commit? Then this node would miss the join that gives it up.
+   * without a reason to commit? Then this node would miss the join that declares it failed.
    */
   private brokeOff(id: NodeId, now: number): boolean {
     const { disturbances, membership, state, isRepresentative, committedAt } = this.r;

@@ -73,7 +73,7 @@ function refusal(r: RingContext, token: OrfToken): string | undefined {
     return 'token_ring';
   if (seqLte(token.tokenSeq, r.token.tokenSeq)) return 'token_duplicate';
   if (!newMembers.includes(token.nodeId)) return 'token_sender';
-  // Only the node that has lowered the aru raises it again: in a stranger's name it would stay low forever.
+  // Only the node that has lowered the aru raises it again: with the id of a foreign node it would stay low forever.
   if (token.aruAddr !== 0 && !newMembers.includes(token.aruAddr)) return 'token_aru_addr';
   if (seqLt(token.seq, r.token.lastSeq) || seqLt(token.seq, token.aru)) return 'token_seq';
   if ((token.seq - r.order.aru) >>> 0 >= SORT_QUEUE_SIZE) return 'token_seq';
@@ -175,11 +175,11 @@ function isListed(token: OrfToken, seq: number): boolean {
 }
 
 /** So few messages hardly delay the token. Behind it they would reach the next member too late for an answer at this visit. */
-const FEW = 3;
+const MAX_AHEAD_OF_TOKEN = 3;
 
 /** How many of the messages of this visit leave before the token? In recovery all, because it ends when nobody lacks anything. */
 function aheadOfToken({ recovery, settings }: RingContext, count: number): number {
-  if (recovery !== undefined || count <= FEW) return count;
+  if (recovery !== undefined || count <= MAX_AHEAD_OF_TOKEN) return count;
   return count - (settings.acceleratedWindow ?? 0);
 }
 
@@ -252,7 +252,7 @@ function updateTokenAru(r: RingContext, token: OrfToken): void {
   token.aruAddr = aru === token.seq ? 0 : r.me;
 }
 
-/** Deliberately unlike the paper: the node that holds the ring up gives itself up (totemsrp failed_to_recv). */
+/** Deliberately unlike the paper: the node that stalls the ring declares itself failed (totemsrp failed_to_recv). */
 function failedToReceive(r: RingContext, token: OrfToken, lastAru: number): boolean {
   const { membership, token: state } = r;
   state.aruCount = token.aru === lastAru && token.aruAddr !== 0 ? state.aruCount + 1 : 0;

@@ -6,7 +6,7 @@ import { broadcastLeave } from './send-join.js';
 
 /** Token timeouts that a node stays away: at first, and at most. Each return can stall the others again. */
 const FIRST_ABSENCE = 8;
-const LONGEST_ABSENCE = 64;
+const MAX_ABSENCE = 64;
 
 /** Do these nodes have more than half of the votes of all nodes that are listed or members? */
 export function areMajority({ settings, membership }: RingContext, nodes: NodeSet): boolean {
@@ -16,7 +16,7 @@ export function areMajority({ settings, membership }: RingContext, nodes: NodeSe
 
 /**
  * A member that holds the ring up leaves it, and neither hears nor answers the others for a while. It forms a ring alone before
- * it says goodbye, so it has lost quorum when they go on. An eviction by the others could not promise that order.
+ * it says goodbye, so it has lost quorum when they continue. An eviction by the others could not promise that order.
  */
 export class Withdrawal {
   /** Packets of other nodes are dropped, and none goes to them. */
@@ -46,8 +46,8 @@ export class Withdrawal {
     if (this.active || !areMajority(r, without(r.membership.newMembers, [r.me]))) return 0;
     const { token } = r.settings;
     const now = r.ports.clock.now();
-    const relapse = now - this.until < LONGEST_ABSENCE * token;
-    this.absence = relapse ? Math.min(2 * this.absence, LONGEST_ABSENCE * token) : FIRST_ABSENCE * token;
+    const relapse = now - this.until < MAX_ABSENCE * token;
+    this.absence = relapse ? Math.min(2 * this.absence, MAX_ABSENCE * token) : FIRST_ABSENCE * token;
     this.until = now + this.absence;
     this.active = true;
     this.goodbye.start(token / 4);

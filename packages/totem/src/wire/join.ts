@@ -18,7 +18,7 @@ export interface Join {
   readonly systemFrom: NodeId;
   /** The nodes that the sender has heard of. A LEAVE names the nodes that stay. */
   readonly proc: readonly NodeId[];
-  /** The nodes that the sender has given up. In a LEAVE the last one is the node that leaves. */
+  /** The nodes that the sender has declared failed. In a LEAVE the last one is the node that leaves. */
   readonly failed: readonly NodeId[];
   /** Sequence of the sender's current ring. */
   readonly ringSequence: number;

@@ -4,10 +4,10 @@ import type { Join } from '../wire/join.js';
 import type { NodeSet } from './node-set.js';
 
 /** A node that is silent for so many token timeouts is no longer there. */
-const SILENCE = 4;
+const MAX_SILENT_TIMEOUTS = 4;
 
 /** A node that the ring had to leave out. */
-interface Stranger {
+interface Excluded {
   /** The member with which it has no connection. */
   readonly by: NodeId;
   /** When this node heard it first and last since then, milliseconds of the clock. */
@@ -16,12 +16,12 @@ interface Stranger {
 }
 
 /** Notices nodes that this one hears, but that are not in its ring because another member does not reach them. */
-export class Strangers {
-  /** For nodes that were given up in this round, and for those that did so, the other one. */
+export class ExcludedNodes {
+  /** Maps each node that was declared failed in this round to the node that declared it so, and the reverse. */
   private readonly parted = new Map<NodeId, NodeId>();
-  private outside = new Map<NodeId, Stranger>();
+  private outside = new Map<NodeId, Excluded>();
 
-  /** A node says in a join whom it has given up. Who does so first knows it by itself, and the others repeat it. */
+  /** Records the failed list of a join. The first node that names a failure has detected it, and the others repeat it. */
   joined({ nodeId, systemFrom, failed }: Join): void {
     if (nodeId === 0 || this.parted.size >= MAX_NODES) return;
     for (const id of failed) {
@@ -50,17 +50,17 @@ export class Strangers {
 
   /** A packet of a node has come that is not in this ring. */
   heard(from: NodeId, now: number): void {
-    const stranger = this.outside.get(from);
-    if (stranger === undefined) return;
-    if (Number.isNaN(stranger.first)) stranger.first = now;
-    stranger.last = now;
+    const node = this.outside.get(from);
+    if (node === undefined) return;
+    if (Number.isNaN(node.first)) node.first = now;
+    node.last = now;
   }
 
   /** Those that have been heard for a token timeout or longer. For shorter times, they may just be about to join. */
   present(now: number, token: number): (readonly [id: NodeId, by: NodeId])[] {
     const present: (readonly [id: NodeId, by: NodeId])[] = [];
     for (const [id, { by, first, last }] of this.outside)
-      if (last - first >= token && now - last < SILENCE * token) present.push([id, by]);
+      if (last - first >= token && now - last < MAX_SILENT_TIMEOUTS * token) present.push([id, by]);
     return present;
   }
 }

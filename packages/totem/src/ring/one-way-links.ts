@@ -2,7 +2,7 @@ import type { Clock, NodeId } from '@coterie/contract';
 import type { NodeSet } from './node-set.js';
 
 /** So many messages in a row come over other members before a connection counts as broken: single packets get lost anywhere. */
-const ENOUGH = 3;
+const MIN_DETOURS = 3;
 
 /** Messages of a member that other members had to retransmit, because they did not reach this node. */
 interface Detour {
@@ -15,7 +15,7 @@ interface Detour {
  * Notices members whose messages reach this node only through others. The ring works all the same, so nothing else would tell that
  * a connection is broken.
  */
-export class Hearing {
+export class OneWayLinkDetector {
   /** Since the last message that came straight from the member. Mostly empty. */
   private readonly detours = new Map<NodeId, Detour>();
 
@@ -42,7 +42,7 @@ export class Hearing {
   /** The members that this node has not heard for a token timeout, although they have sent messages. */
   unheard(now: number, token: number): NodeId[] {
     return [...this.detours]
-      .filter(([, { since, messages }]) => messages >= ENOUGH && now - since >= token)
+      .filter(([, { since, messages }]) => messages >= MIN_DETOURS && now - since >= token)
       .map(([id]) => id);
   }
 }

@@ -13,7 +13,7 @@ type Accusations = Readonly<Record<NodeId, readonly NodeId[]>>;
  * Node 9 hears these nodes, whose joins the test sends.
  * @returns those whom node 9 gives up when it has heard them twice
  */
-function givenUp(said: Accusations, votes: Readonly<Record<NodeId, number>> = {}): readonly NodeId[] {
+function excluded(said: Accusations, votes: Readonly<Record<NodeId, number>> = {}): readonly NodeId[] {
   const ids = Object.keys(said).map(Number);
   const world = new World(1, [...ids, 9], {
     join: JOIN,
@@ -56,7 +56,7 @@ describe('a node that hears others which do not reach each other', () => {
     ],
   ];
   for (const [what, said, votes, out] of cases) {
-    it(what, () => assert.deepEqual(givenUp(said, votes), out));
+    it(what, () => assert.deepEqual(excluded(said, votes), out));
   }
 
   it('keeps the members of a ring that has the majority', () => {
