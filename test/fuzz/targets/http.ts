@@ -139,6 +139,8 @@ export const httpRequests: Target = {
   length: 5000,
   stateless: false,
   expected: ['200', '400', '401', '404'],
+  // A valid request also runs its command and the ring, in this thread.
+  timeFactor: 10,
   async play(source) {
     const settings = { quorum: { handover_timeout: 0 } };
     const [member] = await join.local(1, {
