@@ -79,8 +79,7 @@ export async function campaign(target: Target, options: CampaignOptions): Promis
     if (error === undefined) {
       const slow = await slowestOf(target, source, slowest);
       slowest = Math.max(slowest, slow.took);
-      if (slow.took > maxInputMs() * (target.timeFactor ?? 1))
-        find = { inputs: slow.inputs, error: tookTooLong(slow.took) };
+      if (slow.took > maxInputMs()) find = { inputs: slow.inputs, error: tookTooLong(slow.took) };
     } else {
       find = { inputs: await shrunk(target, source.taken, error), error };
     }

@@ -14,8 +14,6 @@ export interface Target {
   readonly stateless: boolean;
   /** Outcomes that even a short campaign must have. Otherwise its inputs fail at the first check. */
   readonly expected?: readonly string[];
-  /** How many times the CPU time of a decoder an input may take. Default 1. */
-  readonly timeFactor?: number;
   /** Takes the inputs of one run. @throws Error if an input causes a failure */
   play(source: Source): void | Promise<void>;
 }

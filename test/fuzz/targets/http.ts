@@ -139,13 +139,11 @@ export const httpRequests: Target = {
   length: 5000,
   stateless: false,
   expected: ['200', '400', '401', '404'],
-  // A valid request also runs its command and the ring, in this thread.
-  timeFactor: 10,
   async play(source) {
     const settings = { quorum: { handover_timeout: 0 } };
+    // The member has a thread of its own, so the CPU time of an input is that of the handler alone.
     const [member] = await join.local(1, {
       engines: [notes],
-      thread: 'program',
       settings,
       log: () => undefined,
     });
