@@ -162,18 +162,18 @@ describe('end users over HTTP', function () {
       engines: [notes],
       authenticate: () => ({ id: 'ann', count: requests++ }),
     });
+    const arrivals: number[] = [];
     const url = await site.serve((request, response) => {
+      arrivals.push(performance.now());
       api(request, response);
       const revoking = setInterval(() => void (response.headersSent && api.reauthenticate()), 10);
       response.once('close', () => clearInterval(revoking));
     });
-    const began = performance.now();
     void connect({ urls: [url], token: 'ann-1' })
       .me.watch()
       .next();
-    // Each stream takes two checks.
-    await until(() => requests >= 12, 'six streams');
-    assert.ok(performance.now() - began > 700);
+    await until(() => arrivals.length >= 6, 'six requests');
+    assert.ok(arrivals[5]! - arrivals[0]! > 700);
   });
 
   it('get a large result over a slow link, from a watch and from a call', async () => {
