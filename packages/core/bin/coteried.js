@@ -2,7 +2,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { useBundles } from '@coterie/platform/bundles';
 import { stopOptimizing } from '@coterie/platform/tiering';
-import { letHeapGrow } from '../dist/adapters/heap.js';
 import { otherThreadsWork } from '../dist/adapters/threads.js';
 
 /** Milliseconds in which what V8 optimises on other threads comes to its end: it may need this thread. */
@@ -11,7 +10,6 @@ const SETTLING = 50;
 const LONGEST = 2000;
 
 useBundles();
-letHeapGrow(false);
 const { main } = await import('../dist/adapters/daemon.js');
 const code = await main(process.argv.slice(2), process.argv[1]);
 // At once, Node.js could wait for those threads, and they for it, without end (nodejs/node#54918).

@@ -39,7 +39,6 @@ import { reportKeys, reportPlugins } from '../plugins/report.js';
 import { USAGE, parseCommandLine, type CommandLine } from './command-line.js';
 import { DaemonConfigurationFile } from './configuration-file.js';
 import { daemonPorts } from './daemon-ports.js';
-import { letHeapGrow } from './heap.js';
 import { runDetached, tellParent } from './detach.js';
 import { ExitCode, exitCodeAfter, exitCodeOf } from './exit-codes.js';
 import { publishVersion, readPlugins } from './installation.js';
@@ -207,7 +206,6 @@ class Daemon {
 
     const supervisor = systemdNotifier(process.env, this.log);
     void executive.ready.then(async () => {
-      letHeapGrow(true);
       if (configuration.section('system').sched_rr !== 'no') this.prioritize(() => takeRealtime(idleVisits));
       void this.lockCode(executive.database);
       supervisor.ready();
