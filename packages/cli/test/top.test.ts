@@ -52,8 +52,8 @@ describe('coterie top', () => {
       ],
     );
     assert.deepEqual(rates.engines, [
-      { name: 'cpg', sent: 5, received: 10_000.5, slow: 0.5, programs: 3 },
-      { name: 'sam', sent: 0, received: 0, slow: 0, programs: 0 },
+      { name: 'cpg', service: 2, sent: 5, received: 10_000.5, slow: 0.5, programs: 3 },
+      { name: 'sam', service: 72, sent: 0, received: 0, slow: 0, programs: 0 },
     ]);
     assert.equal(ratesBetween(after, after).token, undefined);
   });

@@ -69,7 +69,7 @@ function isOwner(uid: number): boolean {
   return uid === 0 || uid === process.getuid?.() || `${uid}` === process.env['SUDO_UID'];
 }
 
-/** The kernel does not tell the group of a TCP socket. Undefined: the user has no account. */
+/** The kernel does not tell the group of a TCP socket. Returns undefined if the user has no account. */
 async function primaryGroup(uid: number): Promise<number | undefined> {
   try {
     const { stdout } = await promisify(execFile)('getent', ['passwd', `${uid}`], { timeout: LOOKUP });

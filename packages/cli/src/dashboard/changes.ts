@@ -16,7 +16,9 @@ import type { Change, Changes } from '../../page/update.js';
 
 /** The number of incidents that are explained. */
 const INCIDENTS = 10;
-/** The histories are read so many changes back, and so many milliseconds at most: a page must not burden the ring. */
+/**
+ * The histories are read this many changes back, and this many milliseconds at most: a page must not burden the ring.
+ */
 const CHANGES = 20;
 const WEEK = 7 * 86_400_000;
 /** The further changes of an incident that are named. */
@@ -24,7 +26,7 @@ const FURTHER = 5;
 
 /** Explains the last changes of the ring from what all nodes have noted. */
 export class ChangeReader {
-  /** Undefined: the nodes have not answered yet, or keep no history. */
+  /** Undefined if the nodes have not answered yet, or keep no history. */
   explained: Changes | undefined;
   private reading = false;
 

@@ -4,9 +4,9 @@ import { showValue, typeName } from '@coterie/engine-confdb/internal';
 import type { Listing } from '../../page/update.js';
 
 /** Keys after which the list ends: each costs the daemon two requests. */
-const MOST = 10_000;
+const MAX_KEYS = 10_000;
 /** Characters of a value that the page shows. */
-const LONGEST = 500;
+const MAX_VALUE_CHARS = 500;
 /** Milliseconds in which everybody who asks gets the same answer. */
 const FRESH = 1000;
 
@@ -30,7 +30,7 @@ export class DatabaseReader {
     for (const map of ['icmap', 'stats'] as const) {
       await using database = await ConfdbClient.connect({ runDir: this.runDir, map, signal });
       for await (const { key, value } of database.iterate()) {
-        if (keys.length === MOST) return { at, keys, more: true };
+        if (keys.length === MAX_KEYS) return { at, keys, more: true };
         keys.push({ key, type: typeName(value.type), value: shorten(showValue(value)) });
       }
     }
@@ -39,5 +39,7 @@ export class DatabaseReader {
 }
 
 function shorten(text: string): string {
-  return text.length <= LONGEST ? text : `${text.slice(0, LONGEST)}… (${text.length} characters)`;
+  return text.length <= MAX_VALUE_CHARS
+    ? text
+    : `${text.slice(0, MAX_VALUE_CHARS)}… (${text.length} characters)`;
 }

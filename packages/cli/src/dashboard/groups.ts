@@ -2,7 +2,7 @@ import type { CpgClient } from '@coterie/engine-cpg/client';
 import type { Group } from '../../page/update.js';
 
 /** Processes after which the list ends: each costs the daemon a request. */
-const MOST = 500;
+const MAX_ENTRIES = 500;
 
 /** Reads the process groups of a ring. */
 export async function readGroups(client: CpgClient): Promise<Group[]> {
@@ -13,7 +13,7 @@ export async function readGroups(client: CpgClient): Promise<Group[]> {
     const members = groups.get(group);
     if (members === undefined) groups.set(group, [member]);
     else members.push(member);
-    if (++count === MOST) break;
+    if (++count === MAX_ENTRIES) break;
   }
   return Array.from(groups, ([name, members]) => ({ name, members })).sort((a, b) =>
     a.name.localeCompare(b.name),

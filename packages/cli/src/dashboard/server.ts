@@ -27,7 +27,7 @@ export interface DashboardPlace {
   readonly host: string;
   /** 0: any that is free. */
   readonly port: number;
-  /** Milliseconds for a request to arrive, and for a browser to go on reading. */
+  /** Milliseconds for a request to arrive, and for a browser to continue reading. */
   readonly patience?: number;
   /** Resolves to the reason why the peer of this connection may not look, or to undefined. */
   readonly refusal?: ((socket: Socket) => Promise<string | undefined>) | undefined;
@@ -123,7 +123,9 @@ export class DashboardServer implements AsyncDisposable {
     else this.refuse(response, 404, 'Page not found.');
   }
 
-  /** A page from elsewhere can give its own name the address of this machine. An address in numbers is nobody's name. */
+  /**
+   * A page from elsewhere can give its own name the address of this machine. An address in numbers is nobody's name.
+   */
   private isOwn(host = ''): boolean {
     const name = host
       .toLowerCase()
@@ -185,7 +187,9 @@ function isForeign(request: IncomingMessage): boolean {
   return (site !== 'same-origin' && site !== 'none') || hasForeignOrigin(request);
 }
 
-/** Links from elsewhere may lead to the page. Its own modules come with an Origin, which behind a proxy is the proxy's. */
+/**
+ * Links from elsewhere may lead to the page. Its own modules come with an Origin, which behind a proxy is the proxy's.
+ */
 function isForeignScript(request: IncomingMessage): boolean {
   return hasForeignOrigin(request) && request.headers['sec-fetch-site'] !== 'same-origin';
 }

@@ -8,18 +8,21 @@ const TABLES = ['/proc/net/tcp', '/proc/net/tcp6'] as const;
 /** A table that changes while it is read can lack a row. */
 const ATTEMPTS = 3;
 
-/** False: this system does not tell who owns a TCP socket. */
+/** Returns whether this system reports who owns a TCP socket. */
 export function tellsOwners(): boolean {
   return existsSync(TABLES[0]);
 }
 
 type Ends = Pick<Socket, 'localAddress' | 'localPort' | 'remoteAddress' | 'remotePort'>;
 
-/** Finds the uid at the other end of a connection. `remote`: that is on another machine. `unknown`: it is on this one. */
+/**
+ * Finds the uid at the other end of a connection. `remote`: that is on another machine. `unknown`: it is on this one.
+ */
 export async function ownerOfPeer(socket: Ends): Promise<number | 'remote' | 'unknown'> {
   const { localAddress, localPort, remoteAddress, remotePort } = socket;
   if (localAddress === undefined || remoteAddress === undefined) return 'unknown';
-  const [here, there] = [addresses(localAddress), addresses(remoteAddress)];
+  const here = addresses(localAddress);
+  const there = addresses(remoteAddress);
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     for (const table of TABLES) {
       for (const row of (await readFile(table, 'latin1').catch(() => '')).split('\n').slice(1)) {

@@ -1,12 +1,14 @@
 import { duration } from '../live/duration.js';
 import { findings } from '../status/findings.js';
 import type { Snapshot } from '../status/snapshot.js';
-import { ratesBetween, type Sample } from '../top/rates.js';
+import { ratesBetween, type EngineRates, type Sample } from '../top/rates.js';
 import type { Changes, Group, Part, Point, Program, RingNode, State } from '../../page/update.js';
 import { changeText } from './changes.js';
 
 /** Entries of a long list that the page gets. */
-const MOST = 200;
+const MAX_ENTRIES = 200;
+/** Lower service numbers belong to corosync and to Coterie's own engines. */
+const FIRST_FREE_SERVICE = 1024;
 
 export interface Seen {
   /** Milliseconds since the Unix epoch. */
@@ -15,7 +17,7 @@ export interface Seen {
   readonly after: Sample;
   readonly programs: readonly Program[];
   readonly groups: readonly Group[] | undefined;
-  /** Undefined: only this node tells what has changed. */
+  /** Undefined if only this node's history is available. */
   readonly changes: Changes | undefined;
 }
 
@@ -48,10 +50,13 @@ export function stateOf({ at, before, after, programs, groups, changes }: Seen):
       })),
       note: `As ${node === undefined ? 'this node' : `node ${node}`} has seen them.`,
     },
-    engines: rates.engines.map(({ name, programs: connected, ...traffic }) => ({
-      ...{ name, programs: connected },
-      ...(measured ? traffic : {}),
-    })),
+    engines: rates.engines
+      .toSorted(usersFirst)
+      .map(({ name, programs: connected, sent, received, slow }) => ({
+        name,
+        programs: connected,
+        ...(measured && { sent, received, slow }),
+      })),
     programs: partOf(programs),
     groups: groups && partOf(groups),
   };
@@ -70,5 +75,9 @@ function linksTo({ links }: Snapshot, node: number): RingNode['links'] {
 }
 
 function partOf<T>(all: readonly T[]): Part<T> {
-  return { first: all.slice(0, MOST), count: all.length };
+  return { first: all.slice(0, MAX_ENTRIES), count: all.length };
+}
+
+function usersFirst(a: EngineRates, b: EngineRates): number {
+  return Number(a.service < FIRST_FREE_SERVICE) - Number(b.service < FIRST_FREE_SERVICE);
 }

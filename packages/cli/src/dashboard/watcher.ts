@@ -13,13 +13,16 @@ import { pointOf, stateOf } from './state.js';
 
 /** Milliseconds that the daemon needs at most from one refresh of its statistics to the next. */
 const REFRESH = 1500;
-/** Process groups are read with every so many-th refresh, because each member costs a request. */
+/** Process groups are read with every this many-th refresh, because each member costs a request. */
 const GROUPS_EVERY = 5;
 /** Refreshes after a change of the ring with which the nodes are asked for the cause. They note some of it later. */
 const ASKED_AFTER: readonly number[] = [1, 10];
 /** Milliseconds that the charts cover. */
 const SPAN = 600_000;
-/** Milliseconds after which the connection to the daemon ends when nobody looks any more: a page that is loaded again needs it. */
+/**
+ * Milliseconds after which the connection to the daemon ends when nobody looks any more: a page that is loaded again
+ * needs it.
+ */
 const LINGER = 3000;
 
 /** Watches a node while somebody looks, with one connection for all who do. */

@@ -23,6 +23,7 @@ export interface NodeRates {
 
 export interface EngineRates {
   readonly name: string;
+  readonly service: number;
   /** Messages in a second that the engine of this node sends to the ring, and that it gets from there. */
   readonly sent: number;
   readonly received: number;
@@ -94,6 +95,7 @@ function engines({ counters, programs }: Sample, rate: (key: string) => number):
     return [
       {
         name,
+        service,
         sent: traffic('tx'),
         received: traffic('rx'),
         slow: rate(`stats.${name}.slow_handlers`),

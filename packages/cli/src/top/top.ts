@@ -33,7 +33,7 @@ export class Top {
     private readonly options: TopOptions,
   ) {}
 
-  /** True: the view takes the whole terminal, and the user has keys. */
+  /** Whether the view takes the whole terminal, and the user has keys. */
   private get terminal(): boolean {
     return process.stdout.isTTY && !this.options.once && !this.options.json;
   }
@@ -67,8 +67,8 @@ export class Top {
   }
 
   /**
-   * The first sample at or after this time. It is taken just after the daemon has refreshed its statistics: otherwise one
-   * interval would have two refreshes, and another one none.
+   * The first sample at or after this time. It is taken just after the daemon has refreshed its statistics: otherwise
+   * one interval would have two refreshes, and another one none.
    */
   private async next(node: LiveNode, due: number): Promise<Sample> {
     do await node.counted.next(1000 + LATE);

@@ -62,6 +62,15 @@ describe('The state that the dashboard shows', () => {
     assert.equal(state.findings[0]?.severity, 'error');
   });
 
+  it("has the user's engines first", () => {
+    const counters = new Map([...seen.after.counters, ['runtime.services.shop.service_id', 4711]]);
+    const { engines } = stateOf({ ...seen, before: undefined, after: { ...seen.after, counters } });
+    assert.deepEqual(
+      engines.map(({ name }) => name),
+      ['shop', 'cpg'],
+    );
+  });
+
   it('has no rates before a second has been counted', () => {
     const { nodes, engines } = stateOf({ ...seen, before: undefined });
     assert.deepEqual([nodes[0]?.messages, engines[0]?.received], [undefined, undefined]);
