@@ -7,14 +7,18 @@ import type { TotemSettings } from './settings.js';
 import type { BrokenConnection, Obstacle, Totem, TotemPorts } from './totem.js';
 import { MCAST_SIZE } from './wire/mcast.js';
 
-/** Bytes of the blocks of memory that packets are built in. */
+/** The size of the slabs in which packets are built. */
 const SLAB_SIZE = 256 * 1024;
-/** Enough for a full send queue and two windows of the largest frames. With fewer, each burst allocates, which causes major GCs. */
+/**
+ * Enough for a full send queue and two windows of the largest frames. With fewer, each burst allocates, which causes
+ * major GCs.
+ */
 const FREE_SLABS = 64;
 
-/** The ring with its process-group layer on top. */
+/** Creates the ring with its process-group layer on top. */
 export function createTotem(settings: TotemSettings, ports: TotemPorts, upcalls: TotemUpcalls): Totem {
-  // A packet needs room for its own header and, in recovery, for that of the packet around it (totemsrp: two headers off netmtu).
+  // A packet needs room for its own header and, in recovery, for that of the encapsulating packet. totemsrp also
+  // subtracts two headers from netmtu.
   const netMtu = settings.netmtu - 2 * MCAST_SIZE;
   const pool = new SlabPool(SLAB_SIZE, FREE_SLABS);
   const groups = new ProcessGroups(settings.nodeId, netMtu, pool);
@@ -155,7 +159,7 @@ class ComposedTotem implements Totem {
     const { me, oneWayLinks, excluded, ports, settings } = this.protocol.context;
     const now = ports.clock.now();
     return [
-      ...oneWayLinks.unheard(now, settings.token).map((from) => ({ from, to: me })),
+      ...oneWayLinks.unreachable(now, settings.token).map((from) => ({ from, to: me })),
       ...excluded.present(now, settings.token).flatMap(([from, to]) => (to === me ? [] : [{ from, to }])),
     ];
   }

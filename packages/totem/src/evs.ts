@@ -1,10 +1,10 @@
 import type { GatherReason, NodeId, QuorumForecast, RingId } from '@coterie/contract';
 
-/** A configuration of the ring, as the layer above gets it. Node ids are in ascending order (unsigned). */
+/** A configuration of the ring, as it is delivered to the layer above. Node ids are unsigned and in ascending order. */
 export interface Configuration {
   /**
-   * A transitional configuration has the members that come from this node's old ring. Its ring id is that of the *new* ring,
-   * as in corosync.
+   * A transitional configuration has the members that come from this node's old ring. Its ring id is that of the *new*
+   * ring, as in corosync.
    */
   readonly kind: 'transitional' | 'regular';
   readonly ring: RingId;
@@ -21,37 +21,47 @@ export interface TotemUpcalls {
   /** Another member of the installed ring has called {@link Totem.reportStored}. */
   stored?(from: NodeId, service: number, position: number): void;
   /**
-   * The token has arrived, and this node is about to send. True: the next member needs the messages of this visit before it acts
-   * on the token, so none of them leaves behind it.
+   * Called when the token has arrived, before this node sends. Returns true if the next member must receive this
+   * visit's messages before the token, so that none may be sent after it.
    */
   tokenArrived?(): boolean;
-  /** The ring has passed the token on. Synchronisation takes its next step now. */
+  /** Called when the token has been forwarded. Synchronisation takes its next step now. */
   tokenForwarded(): void;
   /**
-   * This node has missed the beginning of a message that the members which were there before it deliver: see
-   * {@link Totem.synchronised}.
+   * Called when this node cannot deliver a message that older members deliver, because it joined after the first
+   * fragment. See {@link Totem.synchronised}.
    */
   missed(): void;
-  /** The ring has entered a state, for this reason. `gather` comes with a code. */
+  /** Called when the ring has entered a state. Only `gather` has a `code`. */
   stateChanged(state: RingState, reason: string, code?: GatherReason): void;
-  /** A join has come from another node; `goodbye`: it is a LEAVE; `crashed`: on behalf of a dead daemon; `disk`: its disk hangs. For the history. */
+  /**
+   * Reports another node's join to the history. `goodbye` marks a LEAVE, `crashed` one that was sent for a dead daemon,
+   * and `disk` one that was sent because of a hung disk.
+   */
   joinHeard?(from: NodeId, goodbye: boolean, crashed: boolean, disk?: boolean): void;
-  /** Several times in a token timeout: a timer of `interval` milliseconds has run out, and a pause has delayed it by `paused`. */
+  /**
+   * Called several times per token timeout. A timer of `interval` milliseconds has fired `paused` milliseconds late.
+   */
   sampled?(interval: number, paused: number): void;
-  /** The members have lengthened the token timeout to so many milliseconds. Undefined: the configured one applies again. */
+  /**
+   * Called when the members have lengthened the token timeout, in milliseconds, and with undefined when the configured
+   * one applies again.
+   */
   timeoutsAdapted?(token: number | undefined): void;
-  /** This node no longer needs the timeouts that were lengthened for it. It takes a new ring to shorten them. */
+  /**
+   * Called when this node no longer needs the timeouts that were lengthened for it. Only a new ring can shorten them.
+   */
   timeoutsExcessive?(): void;
-  /** What the quorum provider expects of the next ring; undefined if there is no provider. */
+  /** Returns the quorum provider's forecast for the next ring, or undefined if there is no provider. */
   quorum?(): QuorumForecast | undefined;
-  /** This node cannot continue: it could not store a ring sequence, or its state contradicts itself. The daemon has to stop. */
+  /** Called when this node cannot store a ring sequence, or has violated an invariant. The daemon must stop. */
   fatal(error: Error): void;
 }
 
 export type RingState = 'operational' | 'gather' | 'commit' | 'recovery';
 
 /**
- * Takes a whole message of a process group that `from` has sent: `length` bytes at `offset`, behind the group prefix.
- * The memory is valid during the call only.
+ * Receives a complete message of a process group: `length` bytes at `offset`, after the group prefix. The memory is
+ * valid only during the call.
  */
 export type Deliver = (from: NodeId, bytes: DataView, offset: number, length: number) => void;

@@ -1,19 +1,28 @@
 import type { NodeId } from '@coterie/contract';
 
-/** The settings of the protocol (corosync.conf(5), section totem), with their defaults filled in. All times are in milliseconds. */
+/**
+ * The settings of the protocol (corosync.conf(5), section totem), with their defaults filled in. All times are in
+ * milliseconds.
+ */
 export interface TotemSettings {
   readonly nodeId: NodeId;
   readonly token: number;
-  /** The log has a warning if the token takes longer; 0 for no warning. */
+  /** A warning is logged if a rotation takes longer. 0 disables the warning. */
   readonly tokenWarning: number;
   readonly tokenRetransmit: number;
   readonly hold: number;
   readonly join: number;
   readonly sendJoin: number;
   readonly consensus: number;
-  /** If all members have it, a dead one costs about so long at any size of the ring. 0 or absent: `token` plus `consensus`. */
+  /**
+   * If all members set it, a dead one is evicted after about this time, whatever the ring's size. With 0 or without it,
+   * that takes `token` plus `consensus`.
+   */
   readonly failureTimeout?: number;
-  /** If all members have it, repeated pauses lengthen `token` up to this, and `consensus` in proportion. At most 65,535. */
+  /**
+   * If all members set it, repeated pauses lengthen `token` up to this value, and `consensus` in proportion. The
+   * maximum is 65,535.
+   */
   readonly tokenMax?: number;
   readonly merge: number;
   readonly failRecvConst: number;
@@ -22,16 +31,16 @@ export interface TotemSettings {
   readonly maxNetworkDelay: number;
   readonly windowSize: number;
   readonly maxMessages: number;
-  /** The same while no other node has messages to send; {@link maxMessages} unless told. */
+  /** The same limit while no other node has messages to send. The default is {@link maxMessages}. */
   readonly maxMessagesAlone?: number;
   readonly missCountConst: number;
-  /** Of the messages that this node sends at a visit, so many at most leave behind the token; 0 unless told. */
+  /** The maximum number of messages that this node sends after the token at a visit. The default is 0. */
   readonly acceleratedWindow?: number;
   readonly cancelTokenHoldOnRetransmit: boolean;
-  /** The votes of the nodes in the nodelist, where a node has one unless told. They decide who stays if not all can. */
+  /** The votes of the nodes in the nodelist, one each by default. They decide who stays if not all nodes can. */
   readonly votes?: ReadonlyMap<NodeId, number>;
-  /** True: nodes outside the nodelist may join, because the transport learns their addresses. */
+  /** Whether nodes outside the nodelist may join, because the transport learns their addresses. */
   readonly admitsUnlisted?: boolean;
-  /** The most bytes of a datagram in recovery. Otherwise datagrams are 45 bytes shorter. */
+  /** The maximum size of a datagram in recovery. Other datagrams are 45 bytes shorter. */
   readonly netmtu: number;
 }

@@ -63,7 +63,7 @@ describe('the accelerated window', () => {
     assert.deepEqual([heard.recovered, heard.behind], [[1, 2, 3, 4, 5].map((i) => seq + i), 0]);
   });
 
-  it('sends its messages also when the node then gives itself up', () => {
+  it('sends its messages also when the node then declares itself failed', () => {
     const ring = installed({ acceleratedWindow: 17, failRecvConst: 3 });
     const { seq } = ring;
     for (let visit = 0; visit < 3; visit++) assert.ok(ring.visit({ seq: seq + 1 }).token);

@@ -4,7 +4,7 @@ import { joinOf, PlayedRing } from './played-ring.js';
 import { World } from './simulation.js';
 
 describe('a node that cannot receive', () => {
-  it('goes on alone as soon as the others have agreed to go on without it', () => {
+  it('continues alone as soon as the others have agreed to continue without it', () => {
     const ring = new PlayedRing({ failRecvConst: 10 }).install();
     const { seq, ringSequence } = ring;
     while (ring.visit({ seq: seq + 1 }).token !== undefined);

@@ -79,7 +79,7 @@ describe('the ring with its process groups', () => {
     assert.equal(since(), before + 70);
   });
 
-  it('counts messages and packets that it cannot read, and goes on', () => {
+  it('counts messages and packets that it cannot read, and continues', () => {
     const { world, nodes } = started([1, 2]);
     const counted = () =>
       [...totemOf(nodes[1]!).counters()].filter(([name]) => name.includes('rx_dropped.pg'));

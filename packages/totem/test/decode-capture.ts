@@ -42,7 +42,7 @@ export function decodeCapture(file: string | URL): CaptureReport {
   return { datagrams: datagrams.length, messages, kinds, types, problems: [...problems, ...replay.problems] };
 }
 
-/** A well-formed fragment of udp or udpu (docs/protocol.md), which heavy loss can cause. The whole packet is sent as well. */
+/** A well-formed fragment of udp or udpu (docs/internals/protocol.md), which heavy loss can cause. The whole packet is sent as well. */
 function isFragment(packet: Uint8Array): boolean {
   const HEADER = 31;
   if (packet.length <= HEADER || packet[3] !== PacketType.holdCancel) return false;

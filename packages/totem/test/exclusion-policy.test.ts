@@ -37,7 +37,7 @@ function failedOf({ totem }: SimulatedNode): readonly NodeId[] {
   return (totem as unknown as { dump(): { failed: readonly NodeId[] } }).dump().failed;
 }
 
-describe('a node that hears others which do not reach each other', () => {
+describe('a node that reaches others which cannot reach each other', () => {
   const cases: [what: string, said: Accusations, votes: Record<NodeId, number>, out: NodeId[]][] = [
     ['gives up the one with the higher id', { 1: [2], 2: [1], 3: [] }, {}, [2]],
     ['gives up the one with fewer votes', { 1: [2], 2: [1], 3: [] }, { 2: 2 }, [1]],

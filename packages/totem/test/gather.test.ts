@@ -89,7 +89,7 @@ describe('a node in the gather state', () => {
     });
   }
 
-  it('does not listen to a join that gives up what it was before it started again', () => {
+  it('ignores a join that declares its previous incarnation failed', () => {
     for (const [ringSequence, proc] of [
       [100, [1, 3]],
       [101, [1, 2, 3]],
@@ -111,7 +111,7 @@ describe('a node in the gather state', () => {
     assert.ok(world.schedule.runUntil(() => world.stable(), 20_000));
   });
 
-  it('adds the nodes whose rings it hears of, as many as a join can name', () => {
+  it('adds the nodes whose rings it detects, as many as a join can name', () => {
     const { world, node, said } = gathering();
     const before = counter(node, 'gather_entered');
     node.receive(mergeDetectOf(1, 8));
@@ -123,7 +123,7 @@ describe('a node in the gather state', () => {
     assert.ok(world.schedule.runUntil(() => said().proc.length === MAX_NODES, MAX_NODES / 8));
   });
 
-  it('gives up waiting for the commit token of a representative that has agreed and crashed', () => {
+  it('stops waiting for the commit token of a representative that has agreed and crashed', () => {
     const { world, node } = gathering();
     assert.ok(
       world.schedule.runUntil(() => world.stable(), 10_000),
@@ -166,7 +166,7 @@ describe('a node in the gather state', () => {
 });
 
 describe('a node in the operational state', () => {
-  it('leaves its ring for a node that it hears of, but for the same node once in a token timeout only', () => {
+  it('leaves its ring for a node that it detects, but for the same node once in a token timeout only', () => {
     const [token, consensus] = [5000, 300];
     const { world, node, said } = alone(token, consensus);
     const back = () => world.schedule.runUntil(() => node.totem.state === 'operational', 2 * consensus);
@@ -207,7 +207,7 @@ describe('a node in the commit state', () => {
     assert.equal(counter(node, 'gather_entered'), before + 1);
   });
 
-  it('leaves the new ring when a member has heard of a node that the ring does not have', () => {
+  it('leaves the new ring when a member has learnt of a node that the ring does not have', () => {
     const { node, said } = committing();
     node.receive(joinOf(2, { proc: [1, 2, 3], failed: [], ringSequence: 8 }));
     assert.equal(node.totem.state, 'commit', 'node 2 is no member');

@@ -53,7 +53,7 @@ describe('a ring with a disk that hangs', function () {
     [3, [1]],
     [5, [1, 4]],
   ] as const) {
-    it(`of ${size} nodes goes on without ${hung.join(' and ')} within a token timeout of each restart, and takes it back`, () => {
+    it(`of ${size} nodes continues without ${hung.join(' and ')} within a token timeout of each restart, and takes it back`, () => {
       for (let seed = 1; seed <= 5; seed++) {
         const ids = Array.from({ length: size }, (_, i) => i + 1);
         const healthy = ids.filter((id) => !hung.some((each) => each === id));
@@ -75,7 +75,7 @@ describe('a ring with a disk that hangs', function () {
     });
   }
 
-  it('goes on without a node whose reserve is used up', () => {
+  it('continues without a node whose reserve is used up', () => {
     const world = started(1, [1, 2, 3]);
     world.disks.set(3, totemOf(world, 3).ring.sequence);
     world.hungDisks.set(3, []);

@@ -19,12 +19,12 @@ function installed(): PlayedRing {
 }
 
 describe('a join', () => {
-  it('ends a ring if a member or a stranger sends it', () => {
+  it('ends a ring if a member or a foreign node sends it', () => {
     assert.equal(hear(installed(), 1), 'gather');
     assert.equal(hear(installed(), 2, { proc: [2], ringSequence: 4 }), 'gather');
   });
 
-  it('does not end a ring if it is older than the ring, gives this node up, or names this node as its sender', () => {
+  it('does not end a ring if it is older than the ring, declares this node failed, or names this node as its sender', () => {
     const ring = installed();
     const { sequence } = ring.context.ring;
     const received = ring.context.counters.memb_join_rx;

@@ -50,7 +50,7 @@ describe('messages', () => {
     assert.deepEqual([say(1), say(1), say(2)], [undefined, undefined, 1]);
   });
 
-  it('are dropped if they are from the old ring or a stranger, or too far ahead', () => {
+  it('are dropped if they are from the old ring or a foreign node, or too far ahead', () => {
     const ring = new PlayedRing().install();
     const { seq } = ring;
     ring.say(seq + 1, 2);

@@ -27,7 +27,7 @@ describe('the observer of packets', () => {
     );
   });
 
-  it('hears that packets are stable when every member has them, three rotations later at most', () => {
+  it('reports that packets are stable when every member has them, three rotations later at most', () => {
     const world = new World(1, [1, 2, 3]);
     world.packets = true;
     const delivered = new Map<number, number>();

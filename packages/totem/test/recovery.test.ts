@@ -57,7 +57,7 @@ describe('a commit token', () => {
     );
   });
 
-  it('shows that this node lacks a message that it has heard of', () => {
+  it('shows that this node lacks a message that it knows to exist', () => {
     const ring = new PlayedRing().install();
     const { seq, ringSequence: old } = ring;
     ring.say(seq + 1);
@@ -208,7 +208,7 @@ describe('recovery', () => {
     assert.deepEqual(told(ring, old), [...messages, 'transitional', 'regular']);
   });
 
-  it('delivers a recovered message that it had not heard of, but none with an impossible number', () => {
+  it('delivers a recovered message that it did not know of, but none with an impossible number', () => {
     const ring = new PlayedRing().install();
     const { seq, ringSequence: old } = ring;
     ring.say(seq + 1);

@@ -10,15 +10,15 @@ function propose(finder: RouteFinder, members: readonly NodeId[], broken: Broken
   const routes: string[] = [];
   let taken: (member: NodeId) => boolean = () => true;
   while (routes.length < attempts) {
-    const { route, apart } = finder.choose(members, taken);
-    if (route === undefined) return [...routes, `not ${apart.join('-')}`];
+    const { route, brokenHop } = finder.choose(members, taken);
+    if (route === undefined) return [...routes, `not ${brokenHop.join('-')}`];
     routes.push(route.join(' '));
     const lost = route.findIndex((from, i) => {
       const to = route[(i + 1) % route.length];
       return broken.some((hop) => hop[0] === from && hop[1] === to);
     });
     if (lost < 0) {
-      finder.cameRound(route);
+      finder.completed(route);
       return routes;
     }
     taken = (member) => route.indexOf(member) <= lost;

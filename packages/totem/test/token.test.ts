@@ -108,7 +108,7 @@ describe('a message that a member lacks', () => {
     assert.deepEqual(aru({}), [3, 0]);
   });
 
-  it('makes the member give itself up after fail_recv_const visits', () => {
+  it('makes the member declare itself failed after fail_recv_const visits', () => {
     const ring = new PlayedRing({ failRecvConst: 10 }).install();
     for (let idle = 0; idle < 20; idle++) ring.visit();
     const { seq } = ring;

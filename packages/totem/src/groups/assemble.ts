@@ -3,20 +3,20 @@ import type { DropReason } from '../wire/drop-reason.js';
 import { MAX_ASSEMBLY_SIZE, PG_HEADER_SIZE } from './layout.js';
 
 /**
- * Gets each whole message, group prefix included. `cut`: the message began on an earlier ring, so that members which have joined
- * since then cannot read it.
+ * Receives each complete message, including its group prefix. `cut` is true if the message began on an earlier ring, so
+ * that members which have joined since cannot read it.
  */
 export type Assembled = (from: NodeId, bytes: DataView, offset: number, length: number, cut: boolean) => void;
 
 /** The unfinished message of one sender. */
 class Assembly {
-  /** The id that the sender's next packet must continue; 0 if there is no unfinished message. */
+  /** The fragment id that the sender's next packet must continue, or 0 if no message is unfinished. */
   fragment = 0;
-  /** The beginning of the message is missing, so the rest of it is ignored. */
+  /** Whether the first fragment is missing, so that the rest is ignored. */
   broken = false;
-  /** The ring has changed since the message began. */
+  /** Whether the ring has changed since the message began. */
   cut = false;
-  /** The bytes of the message so far. */
+  /** The bytes received so far. */
   length = 0;
   private bytes = new Uint8Array(0);
   view = new DataView(this.bytes.buffer);
@@ -29,7 +29,7 @@ class Assembly {
     this.length = end;
   }
 
-  /** Forgets the message. @param more the rest of it is still to come, and has to be ignored */
+  /** Discards the message. @param more whether further fragments will arrive, and must be ignored */
   abandon(more: boolean): void {
     this.length = 0;
     this.cut = false;
@@ -45,12 +45,12 @@ class Assembly {
 }
 
 /**
- * Takes the packets of the process-group layer, in the order of the ring, and delivers the messages in them.
+ * Reassembles and delivers the messages in the packets of the process-group layer, in agreed order.
  *
  * A node may join a ring while a member sends a message of several packets. The new node misses the beginning of that
- * message and cannot deliver it. It does deliver the messages that are packed behind its end: the older members deliver them
- * too, and later messages may depend on them. corosync (totempg.c, totempg_deliver_fn) ignores everything from that sender
- * up to and including the next packet that ends with a whole message.
+ * message and cannot deliver it. It does deliver the messages that are packed after its end: the older members deliver
+ * them too, and later messages may depend on them. corosync (totempg.c, totempg_deliver_fn) ignores everything from
+ * that sender up to and including the next packet that ends with a whole message.
  */
 export class Assembler {
   private readonly normal = new Map<NodeId, Assembly>();
@@ -60,8 +60,8 @@ export class Assembler {
   constructor(private readonly deliver: Assembled) {}
 
   /**
-   * Takes a packet that `from` has sent: `length` bytes at `offset`. If it ignores the packet, or the unfinished message that
-   * the packet continues, it returns the reason.
+   * Processes a packet of `length` bytes at `offset`. Returns a drop reason if it ignores the packet, or the unfinished
+   * message that the packet continues.
    */
   receive(from: NodeId, view: DataView, offset: number, length: number): DropReason | undefined {
     if (length < PG_HEADER_SIZE) return 'pg_short';
@@ -81,17 +81,19 @@ export class Assembler {
     return reason;
   }
 
-  /** From the transitional configuration until the end of synchronisation: keeps messages apart from the unfinished ones. */
+  /** Switches to separate reassembly buffers from the transitional configuration until the end of synchronisation. */
   useTransSet(trans: boolean): void {
     this.active = trans ? this.trans : this.normal;
   }
 
-  /** The ring has changed: notes for all unfinished messages that it has cut them. */
+  /** Marks all unfinished messages as cut by a configuration change. */
   cutUnfinished(): void {
     for (const assembly of this.normal.values()) assembly.cut = assembly.length > 0;
   }
 
-  /** The bytes that have come of the unfinished message of `from`, if it has one. They are valid until its next packet. */
+  /**
+   * Returns the received part of the unfinished message of `from`, if any. It is valid until that node's next packet.
+   */
   beginning(from: NodeId): Uint8Array | undefined {
     const assembly = this.normal.get(from);
     if (assembly === undefined || assembly.length === 0) return undefined;
@@ -115,7 +117,10 @@ export class Assembler {
     return assembly;
   }
 
-  /** Of `count` parts the first `whole` complete a message each. If there is one more, it begins or continues a message. */
+  /**
+   * Processes `count` parts, of which the first `whole` each complete a message. A further part begins or continues
+   * one.
+   */
   private takeParts(
     from: NodeId,
     assembly: Assembly,
@@ -150,7 +155,7 @@ function sumOfLengths(view: DataView, offset: number, count: number): number {
   return sum;
 }
 
-/** The reason to ignore the unfinished message. @param first the size in bytes of the first part */
+/** Returns the reason to discard the unfinished message, if any. @param first the size of the first part in bytes */
 function faultOf(
   assembly: Assembly,
   continuation: number,

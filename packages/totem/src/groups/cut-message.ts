@@ -5,20 +5,20 @@ import { MCAST_SIZE, setSafe } from '../wire/mcast.js';
 import { PG_HEADER_SIZE } from './layout.js';
 
 /**
- * The message of this node that a change of the ring has cut: some of its packets were sent before, and the others wait. Members
- * that have joined cannot read it. So the whole message is queued again, behind its old end and ahead of all later messages, and
- * everybody drops the first copy. The old end is sent nevertheless, because corosync nodes ignore a sender's messages while a
- * fragment is missing.
+ * This node's message that a configuration change has cut: some fragments were sent on the old ring, and the rest are
+ * still queued. New members cannot read it. So the whole message is queued again, after the remaining fragments and
+ * before all later messages, and all members drop the first copy. The remaining fragments are still sent, because
+ * corosync nodes ignore a sender's messages while a fragment is missing.
  */
 export class CutMessage {
-  /** The packets of the second copy, as long as the old end waits in front of them. */
+  /** The number of packets in the second copy, while the remaining fragments are queued before them. */
   private copy = 0;
   private arena: PacketArena | undefined;
   private readonly packet = new PacketRef();
 
   /**
    * @param netMtu as for the packer
-   * @param beginning returns the bytes of the message that this node has sent, and received like everybody
+   * @param beginning returns the part of the message that this node has already sent and delivered to itself
    */
   constructor(
     private readonly netMtu: number,
@@ -27,12 +27,12 @@ export class CutMessage {
     private readonly beginning: () => Uint8Array | undefined,
   ) {}
 
-  /** The old end has been sent: the second copy is a message like any other now. */
+  /** Called when the remaining fragments have been sent. The second copy is now an ordinary message. */
   ended(): void {
     this.copy = 0;
   }
 
-  /** A new ring has synchronised. @param again is the message to be sent again there? */
+  /** Called when a new ring has synchronised. @param again returns whether the message must be sent again on it */
   ringChanged(again: (message: Uint8Array) => boolean): void {
     const beginning = this.beginning();
     if (beginning === undefined) return;
@@ -46,13 +46,16 @@ export class CutMessage {
     }
   }
 
-  /** The whole message, and the number of packets with the rest of it, which are the first of the queue. */
+  /**
+   * Returns the whole message, and the number of packets at the head of the queue that contain its remaining fragments.
+   */
   private joined(beginning: Uint8Array): { message: Uint8Array; packets: number } {
     const parts = [beginning];
     for (let i = 0; this.queue.peek(i, this.packet); i++) {
       const { slab, offset } = this.packet;
       const header = offset + MCAST_SIZE;
-      const [fragmented, continuation] = [slab!.view.getUint8(header + 4), slab!.view.getUint8(header + 5)];
+      const fragmented = slab!.view.getUint8(header + 4);
+      const continuation = slab!.view.getUint8(header + 5);
       if (continuation === 0) break;
       const start = header + PG_HEADER_SIZE + 2 * slab!.view.getUint16(header + 6, true);
       parts.push(slab!.bytes.subarray(start, start + slab!.view.getUint16(header + PG_HEADER_SIZE, true)));
@@ -61,7 +64,7 @@ export class CutMessage {
     return { message: beginning, packets: 0 };
   }
 
-  /** Queues the message behind `index` packets. Returns the number of its packets. */
+  /** Queues the message after `index` packets. Returns its number of packets. */
   private add(message: Uint8Array, index: number): number {
     const arena = (this.arena ??= new PacketArena(this.pool));
     const capacity = this.netMtu - PG_HEADER_SIZE - 2;
@@ -97,7 +100,7 @@ function packetOf(arena: PacketArena, part: Uint8Array, continuation: number, fr
   return packet;
 }
 
-/** The id of the `n`th fragment of a message; 0 for the beginning. */
+/** Returns the id of the `n`th fragment of a message, or 0 for the first. */
 function idOf(n: number): number {
   return n === 0 ? 0 : ((n - 1) % 255) + 1;
 }

@@ -3,7 +3,10 @@ import type { NodeId } from '@coterie/contract';
 import type { Deliver } from '../evs.js';
 import type { DropReason } from '../wire/drop-reason.js';
 
-/** The prefix of a message to one group. It has the number of groups (u16), the length of each name (u16), and the names. */
+/**
+ * Encodes the prefix of a message to one group: the number of groups (u16), the length of each name (u16), and the
+ * names.
+ */
 export function encodeGroupPrefix(group: string): Uint8Array {
   const name = new TextEncoder().encode(group);
   const prefix = new Uint8Array(4 + name.length);
@@ -27,7 +30,7 @@ export class Groups {
 
   /**
    * @param group 1 to 65535 bytes in UTF-8
-   * @param complete messages that the ring has cut are for all members or for none: see {@link CutMessage}
+   * @param complete whether a cut message is delivered to all members or to none: see {@link CutMessage}
    * @throws CoterieError COTERIE_E_GROUP_JOINED if the node has joined it before
    */
   join(group: string, deliver: Deliver, complete = false): void {
@@ -38,7 +41,7 @@ export class Groups {
     this.joined.push({ name, deliver, complete });
   }
 
-  /** The prefix of messages to this group, made once. This node need not have joined the group. */
+  /** Returns the cached prefix for this group. This node need not have joined the group. */
   prefix(group: string): Uint8Array {
     let prefix = this.prefixes.get(group);
     if (prefix === undefined) {
@@ -49,9 +52,9 @@ export class Groups {
   }
 
   /**
-   * Delivers a whole message, without its prefix, to the joined groups that it names. Returns 'pg_group' if the prefix cannot be
-   * read.
-   * @param again its sender sends this message once more, so `complete` groups do not get it now
+   * Delivers a message, without its prefix, to the joined groups that it names. Returns 'pg_group' if the prefix is
+   * malformed.
+   * @param again whether the sender will resend the message, so that `complete` groups skip this copy
    */
   dispatch(
     from: NodeId,
@@ -71,7 +74,7 @@ export class Groups {
     return undefined;
   }
 
-  /** Is the message for a group that gets messages complete or not at all? */
+  /** Returns whether the message is for a `complete` group. */
   isForComplete(message: Uint8Array): boolean {
     const view = new DataView(message.buffer, message.byteOffset, message.length);
     if (prefixSize(view, 0, message.length) === undefined) return false;
@@ -80,7 +83,7 @@ export class Groups {
   }
 }
 
-/** The size in bytes of a message's prefix; undefined if the message is shorter. */
+/** Returns the size of a message's prefix in bytes, or undefined if the message is truncated. */
 function prefixSize(view: DataView, offset: number, length: number): number | undefined {
   if (length < 2) return undefined;
   const count = view.getUint16(offset, true);
@@ -90,7 +93,7 @@ function prefixSize(view: DataView, offset: number, length: number): number | un
   return size > length ? undefined : size;
 }
 
-/** Is `name` among the `count` groups of the prefix at `offset`? */
+/** Returns whether `name` is among the `count` groups of the prefix at `offset`. */
 function names(view: DataView, offset: number, count: number, name: Uint8Array): boolean {
   let at = offset + 2 + 2 * count;
   for (let i = 0; i < count; i++) {

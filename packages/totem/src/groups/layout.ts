@@ -11,8 +11,8 @@
 /** The size in bytes of the fields in front of the lengths. */
 export const PG_HEADER_SIZE = 8;
 
-/** The size in bytes of the longest message that this node sends, group prefix and service header included. */
+/** The maximum size of a message that this node sends, including the group prefix and the service header. */
 export const MAX_MESSAGE_SIZE = 0x10_0000 + 4096;
 
-/** The most bytes of an unfinished message that are kept for a sender. A corosync node aborts if there are more. */
+/** The maximum size of a sender's reassembly buffer. A corosync node aborts if it is exceeded. */
 export const MAX_ASSEMBLY_SIZE = 0x10_0000 + 0x1_0000;

@@ -5,23 +5,24 @@ import { MAX_MESSAGE_SIZE, PG_HEADER_SIZE } from './layout.js';
 import { PacketRef, type PacketQueue } from '../packets/packet-queue.js';
 
 /**
- * The size in bytes of the shortest message of a service, with its length: prefix of a one-letter group, service header, u16.
- * A packet has room for as many parts as there can be of these. Shorter messages fill it by their number, not by their size.
+ * The size of the smallest service message: the prefix of a one-letter group, the service header, and the u16 length.
+ * It determines the maximum number of parts in a packet, which limits packets of even smaller messages.
  */
 const MIN_PART_BYTES = 5 + 16 + 2;
 
 /**
- * Packs messages into packets of the process-group layer and queues these. Several short messages share a packet, and a long
- * one continues from packet to packet. A packet is built in a slab and stays there until it has been sent. It has room in
- * front for the mcast header, which it gets when the token comes.
+ * Packs messages into packets of the process-group layer, and queues them. Short messages share a packet, and a long
+ * one is fragmented. A packet is built in a slab and stays there until it is sent. It reserves room for the mcast
+ * header, which is written when the token arrives.
  *
- * Only messages with a tail are cut where a packet is full. corosync cuts all messages there (totempg.c, mcast_msg).
+ * Only messages with a tail are fragmented at the end of a full packet. corosync fragments all messages there
+ * (totempg.c, mcast_msg).
  */
 export class Packer {
-  /** The bytes of a packet behind its header, for part lengths and parts. */
+  /** The bytes that a packet has for lengths and parts, after its header. */
   private readonly capacity: number;
   private readonly maxParts: number;
-  /** The bytes that stay free in front of the parts until their number is known. */
+  /** The bytes reserved for the lengths until the number of parts is known. */
   private readonly front: number;
   private queue: PacketQueue;
 
@@ -34,16 +35,16 @@ export class Packer {
   private count = 0;
   private partStart = 0;
   private continuation = 0;
-  /** The messages of the packet are for safe delivery. */
+  /** Whether the packet's messages request safe delivery. */
   private safe = false;
-  /** Of the message being added: the id of its last fragment, and the bytes that are not packed yet. */
+  /** The id of the current message's last fragment, and its bytes that are not packed yet. */
   private fragment = 0;
   private remaining = 0;
   private readonly packet = new PacketRef();
 
   /**
-   * @param netMtu the size in bytes of a packet without the mcast header: `netmtu` less two such headers; 100 or more
-   * @param pool has slabs that can hold several packets
+   * @param netMtu the packet size without the mcast header: `netmtu` minus two such headers, and at least 100
+   * @param pool supplies slabs that can hold several packets
    */
   constructor(
     netMtu: number,
@@ -60,7 +61,7 @@ export class Packer {
     this.open(0);
   }
 
-  /** Does the queue in use have room for a message of this size, group prefix included? */
+  /** Returns whether the current queue has room for a message of this size, including the group prefix. */
   room(bytes: number): boolean {
     // The first packet may hold other messages, too. The others hold only this one.
     const packets = 1 + Math.ceil(bytes / (this.capacity - 2));
@@ -68,10 +69,11 @@ export class Packer {
   }
 
   /**
-   * Adds a copy of a message: group prefix, header, tail. False if there is no {@link room}; then nothing is added. A message
-   * without a tail that fits into a packet is never cut. If the ring changed between its two packets, the new members could
-   * not read its end, and they need to hear of the processes that join and leave.
-   * @param safe the message is for safe delivery. It shares no packet with others, because the header speaks for all of them
+   * Adds a copy of a message: group prefix, header and tail. Returns false and adds nothing if there is no
+   * {@link room}. A message without a tail that fits into one packet is never fragmented: if the ring changed between
+   * its fragments, new members could not read it, and would miss processes that join or leave.
+   * @param safe whether the message requests safe delivery. It shares no packet with others, because the flag is in the
+   * packet's header
    * @throws CoterieError COTERIE_E_MESSAGE_SIZE if the message is longer than MAX_MESSAGE_SIZE
    */
   add(groupPrefix: Uint8Array, header: Uint8Array, tail: Uint8Array | undefined, safe = false): boolean {
@@ -97,15 +99,15 @@ export class Packer {
     return true;
   }
 
-  /** Queues the packet being filled, if it holds anything, so that the token can take it along. */
+  /** Queues the current packet unless it is empty, so that it can be sent at this token visit. */
   flush(): void {
     if (this.count > 0 && this.queue.length < this.queue.capacity) this.seal(0);
   }
 
   /**
-   * From now on packets go to the transitional queue, or to the normal one again. The packet being filled still goes to the
-   * queue that its messages were meant for. An ordinary message must not overtake synchronisation (corosync 40263892), and
-   * receivers assemble the two kinds apart. The queue has room, because `room` always counts the packet being filled.
+   * Switches between the transitional queue and the normal one. The current packet still goes to the previous queue,
+   * because an ordinary message must not overtake synchronisation (corosync 40263892), and receivers reassemble the two
+   * kinds separately. That queue has room, because `room` always counts the current packet.
    */
   useTransQueue(trans: boolean): void {
     const queue = trans ? this.transQueue : this.normalQueue;
@@ -115,9 +117,9 @@ export class Packer {
   }
 
   /**
-   * Gives the end of a message that is being sent a packet of its own, because the ring changes. A new member has missed the
-   * beginning of the message. If it runs corosync, it ignores the packet with the end, and with it all other messages there,
-   * such as joins and leaves of processes, which the older members read. corosync does not do this, and reads such packets.
+   * Moves the last fragment of a partly sent message into a packet of its own when the ring changes. A new member has
+   * missed the first fragment. If it runs corosync, it drops the whole packet with the last one, including joins and
+   * leaves of processes that the older members deliver. corosync does not split such packets, but reads the result.
    */
   isolateEnd(): void {
     const queue = this.normalQueue;
@@ -133,7 +135,7 @@ export class Packer {
     }
   }
 
-  /** Splits the queued packet that {@link packet} refers to. It is behind `index` others and has `count` parts. */
+  /** Splits the queued packet that {@link packet} refers to. It is at position `index`, and has `count` parts. */
   private splitFirstPart(index: number, count: number): void {
     const { offset, slab } = this.packet;
     const { bytes, view } = slab!;
@@ -157,7 +159,7 @@ export class Packer {
       first.slab.release();
       return;
     }
-    // The header and the other lengths move up to the other parts, over the part that is gone.
+    // Moves the header and the other lengths over the removed part, next to the remaining parts.
     bytes.copyWithin(rest + MCAST_SIZE + PG_HEADER_SIZE, header + PG_HEADER_SIZE + 2, parts);
     setSafe(view, rest, safe);
     view.setUint32(rest + MCAST_SIZE, 0, true);
@@ -182,7 +184,7 @@ export class Packer {
     }
   }
 
-  /** The offset at which the parts must end if the packet gets one more. */
+  /** Returns the offset at which the parts must end if one more is added. */
   private limit(): number {
     return this.start + this.capacity - 2 * (this.count + 1);
   }

@@ -7,18 +7,18 @@ import { CutMessage } from './cut-message.js';
 import { Groups } from './groups.js';
 import { Packer } from './pack.js';
 
-/** Bytes of packets that a queue takes: enough for four of the longest messages (corosync: MESSAGE_QUEUE_MAX). */
+/** The capacity of a send queue: four messages of the maximum size (corosync: MESSAGE_QUEUE_MAX). */
 const QUEUED_BYTES = 4 * 1024 * 1024;
 
-/** The process-group layer (totempg): packs messages into the packets of the ring, and takes them out again. */
+/** The process-group layer (totempg), which packs messages into the ring's packets and unpacks them. */
 export class ProcessGroups implements GroupLayer {
   /** Ordinary messages. */
   readonly normal: PacketQueue;
-  /** Messages of synchronisation, which go first while a new ring synchronises. */
+  /** Synchronisation messages, which are sent first on a new ring. */
   readonly trans: PacketQueue;
   /** Called for each packet or message that is dropped. */
   onDrop: (reason: string) => void = () => undefined;
-  /** Called when a member sends the end of a message that began before this node came, and does not send it again. */
+  /** Called for the last fragment of a message that began before this node joined, unless the sender will resend it. */
   onMissed: () => void = () => undefined;
   synchronising = true;
   private readonly groups = new Groups();
@@ -26,12 +26,12 @@ export class ProcessGroups implements GroupLayer {
   private readonly assembler: Assembler;
   private readonly packet = new PacketRef();
   private readonly cutMessage: CutMessage;
-  /** All members drop the cut messages of `complete` groups, and their senders send them again. */
+  /** Whether all members drop the cut messages of `complete` groups, which their senders then resend. */
   private again = false;
 
   constructor(me: NodeId, netMtu: number, pool: SlabPool) {
     const packets = Math.floor(QUEUED_BYTES / netMtu);
-    // The ring often changes while this queue is full, and then what synchronisation leaves over is added to it.
+    // The ring often changes while this queue is full, and unsent synchronisation messages are then appended to it.
     this.normal = new PacketQueue(packets, packets);
     this.trans = new PacketQueue(packets);
     this.packer = new Packer(netMtu, pool, this.normal, this.trans);
@@ -48,7 +48,7 @@ export class ProcessGroups implements GroupLayer {
     this.groups.join(group, deliver, complete);
   }
 
-  /** False if the queue is full (backpressure); then nothing is queued. */
+  /** Returns false and queues nothing if the queue is full (backpressure). */
   multicast(group: string, header: Uint8Array, tail: Uint8Array | undefined, safe = false): boolean {
     return this.packer.add(this.groups.prefix(group), header, tail, safe);
   }
@@ -91,9 +91,9 @@ export class ProcessGroups implements GroupLayer {
   }
 
   /**
-   * Synchronisation is over. If no member has a service to synchronise, there was no barrier, and messages may be left in the
-   * transitional queue: they go behind the ordinary ones.
-   * @param again all members know {@link CutMessage}
+   * Called when synchronisation has finished. If no member had a service to synchronise, there was no barrier, and
+   * messages may remain in the transitional queue. They are appended to the ordinary ones.
+   * @param again whether all members support {@link CutMessage}
    */
   synchronised(again: boolean): void {
     this.synchronising = false;

@@ -1,8 +1,10 @@
 import type { Slab, SlabPool } from '@coterie/contract';
 
-/** Memory for the packets that the ring itself builds (tokens, joins, recovery). They lie one behind the other in slabs of a pool. */
+/**
+ * A bump allocator on pooled slabs, for the packets that the ring builds itself: tokens, joins and recovery messages.
+ */
 export class PacketArena {
-  /** The room that {@link reserve} made last begins at {@link offset} of this slab. */
+  /** The slab of the last reservation, which begins at {@link offset}. */
   slab: Slab;
   offset = 0;
   private end = 0;

@@ -1,46 +1,48 @@
 import type { Slab } from '@coterie/contract';
 
-/** A packet: `length` bytes at `offset` of a slab. One object is made once and filled again and again. */
+/** A reusable reference to a packet: `length` bytes at `offset` of a slab. */
 export class PacketRef {
   slab: Slab | undefined;
   offset = 0;
   length = 0;
 }
 
-/** The places that a queue has at first, unless its capacity is smaller. */
-const FIRST_PLACES = 256;
+/** The initial number of slots, unless the capacity is smaller. */
+const INITIAL_SLOTS = 256;
 
 /** Packets that wait to be sent, first in, first out. Each holds one reference to its slab. */
 export class PacketQueue {
-  /** The most packets that the queue takes, and the number for which it has places now. */
-  private readonly most: number;
-  private places: number;
+  /** The maximum number of packets, and the number of allocated slots. */
+  private readonly maxSlots: number;
+  private slots: number;
   private slabs: (Slab | undefined)[];
   private offsets: Uint32Array;
   private lengths: Uint32Array;
   private head = 0;
   private count = 0;
 
-  /** @param spare packets that the queue takes beyond its capacity, because they cannot wait */
+  /** @param spare the number of packets that are accepted beyond the capacity, because they cannot wait */
   constructor(
     readonly capacity: number,
     spare = 0,
   ) {
-    this.most = capacity + spare;
-    this.places = Math.min(this.most, FIRST_PLACES);
-    this.slabs = new Array<Slab | undefined>(this.places).fill(undefined);
-    this.offsets = new Uint32Array(this.places);
-    this.lengths = new Uint32Array(this.places);
+    this.maxSlots = capacity + spare;
+    this.slots = Math.min(this.maxSlots, INITIAL_SLOTS);
+    this.slabs = new Array<Slab | undefined>(this.slots).fill(undefined);
+    this.offsets = new Uint32Array(this.slots);
+    this.lengths = new Uint32Array(this.slots);
   }
 
   get length(): number {
     return this.count;
   }
 
-  /** Takes over one reference to the slab. False if the queue is full; then the caller keeps the reference. */
+  /**
+   * Takes over one reference to the slab. Returns false if the queue is full, and the caller then keeps the reference.
+   */
   push(slab: Slab, offset: number, length: number): boolean {
-    if (this.count === this.places && !this.grow()) return false;
-    const tail = (this.head + this.count) % this.places;
+    if (this.count === this.slots && !this.grow()) return false;
+    const tail = (this.head + this.count) % this.slots;
     this.slabs[tail] = slab;
     this.offsets[tail] = offset;
     this.lengths[tail] = length;
@@ -48,22 +50,22 @@ export class PacketQueue {
     return true;
   }
 
-  /** Moves the oldest packet, and the reference to its slab, into `into`. False if the queue is empty. */
+  /** Moves the oldest packet and its slab reference into `into`. Returns false if the queue is empty. */
   shift(into: PacketRef): boolean {
     if (this.count === 0) return false;
     into.slab = this.slabs[this.head];
     into.offset = this.offsets[this.head]!;
     into.length = this.lengths[this.head]!;
     this.slabs[this.head] = undefined;
-    this.head = (this.head + 1) % this.places;
+    this.head = (this.head + 1) % this.slots;
     this.count--;
     return true;
   }
 
-  /** Reads the packet behind `index` others. The queue keeps the packet and its reference. False if there is none. */
+  /** Reads the packet at `index` without removing it. Returns false if there is none. */
   peek(index: number, into: PacketRef): boolean {
     if (index >= this.count) return false;
-    const at = (this.head + index) % this.places;
+    const at = (this.head + index) % this.slots;
     into.slab = this.slabs[at];
     into.offset = this.offsets[at]!;
     into.length = this.lengths[at]!;
@@ -71,28 +73,25 @@ export class PacketQueue {
   }
 
   /**
-   * Cuts the first bytes off the packet behind `index` others, so that it begins at `offset` of its slab, and puts the packet
-   * `first` in front of it. The queue takes over the reference of `first`. False if the queue is full; then nothing changes.
+   * Replaces the head of the packet at `index` by the separate packet `first`, so that the rest begins at `offset` of
+   * its slab. The queue takes over the reference of `first`. Returns false and changes nothing if the queue is full.
    */
   split(index: number, first: PacketRef, offset: number): boolean {
     if (!this.insert(index, [first])) return false;
-    const rest = (this.head + index + 1) % this.places;
+    const rest = (this.head + index + 1) % this.slots;
     this.lengths[rest] = this.offsets[rest]! + this.lengths[rest]! - offset;
     this.offsets[rest] = offset;
     return true;
   }
 
-  /**
-   * Puts packets behind the first `index` ones. The queue takes over their references. False if it has no room for all of them;
-   * then nothing changes.
-   */
+  /** Inserts packets at `index`, and takes over their references. Returns false and changes nothing unless all fit. */
   insert(index: number, packets: readonly PacketRef[]): boolean {
-    while (this.count + packets.length > this.places) if (!this.grow()) return false;
-    this.head = (this.head + this.places - packets.length) % this.places;
+    while (this.count + packets.length > this.slots) if (!this.grow()) return false;
+    this.head = (this.head + this.slots - packets.length) % this.slots;
     this.count += packets.length;
     for (let i = 0; i < index; i++) this.move(i + packets.length, i);
     packets.forEach(({ slab, offset, length }, i) => {
-      const at = (this.head + index + i) % this.places;
+      const at = (this.head + index + i) % this.slots;
       this.slabs[at] = slab;
       this.offsets[at] = offset;
       this.lengths[at] = length;
@@ -100,25 +99,25 @@ export class PacketQueue {
     return true;
   }
 
-  /** Drops `count` packets behind the first `index` ones. */
+  /** Removes `count` packets at `index`. */
   remove(index: number, count: number): void {
-    for (let i = 0; i < count; i++) this.slabs[(this.head + index + i) % this.places]!.release();
+    for (let i = 0; i < count; i++) this.slabs[(this.head + index + i) % this.slots]!.release();
     for (let i = index - 1; i >= 0; i--) this.move(i, i + count);
-    for (let i = 0; i < count; i++) this.slabs[(this.head + i) % this.places] = undefined;
-    this.head = (this.head + count) % this.places;
+    for (let i = 0; i < count; i++) this.slabs[(this.head + i) % this.slots] = undefined;
+    this.head = (this.head + count) % this.slots;
     this.count -= count;
   }
 
-  /** Adds places. False if the queue has all that it may have. */
+  /** Allocates more slots. Returns false if the queue has reached its maximum. */
   private grow(): boolean {
-    if (this.places === this.most) return false;
-    const { slabs, offsets, lengths, places, head } = this;
-    this.places = Math.min(this.most, 2 * places);
-    this.slabs = new Array<Slab | undefined>(this.places).fill(undefined);
-    this.offsets = new Uint32Array(this.places);
-    this.lengths = new Uint32Array(this.places);
+    if (this.slots === this.maxSlots) return false;
+    const { slabs, offsets, lengths, slots, head } = this;
+    this.slots = Math.min(this.maxSlots, 2 * slots);
+    this.slabs = new Array<Slab | undefined>(this.slots).fill(undefined);
+    this.offsets = new Uint32Array(this.slots);
+    this.lengths = new Uint32Array(this.slots);
     for (let i = 0; i < this.count; i++) {
-      const from = (head + i) % places;
+      const from = (head + i) % slots;
       this.slabs[i] = slabs[from];
       this.offsets[i] = offsets[from]!;
       this.lengths[i] = lengths[from]!;
@@ -128,7 +127,8 @@ export class PacketQueue {
   }
 
   private move(from: number, to: number): void {
-    const [source, target] = [(this.head + from) % this.places, (this.head + to) % this.places];
+    const source = (this.head + from) % this.slots;
+    const target = (this.head + to) % this.slots;
     this.slabs[target] = this.slabs[source];
     this.offsets[target] = this.offsets[source]!;
     this.lengths[target] = this.lengths[source]!;
@@ -139,7 +139,7 @@ export class PacketQueue {
     while (this.count > 0) {
       this.slabs[this.head]!.release();
       this.slabs[this.head] = undefined;
-      this.head = (this.head + 1) % this.places;
+      this.head = (this.head + 1) % this.slots;
       this.count--;
     }
   }

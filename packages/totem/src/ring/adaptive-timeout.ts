@@ -3,18 +3,22 @@ import type { TotemSettings } from '../settings.js';
 import type { CommitToken } from '../wire/commit-token.js';
 import { LocalHealth, PAUSE_WINDOW_MS } from './local-health.js';
 
-/** The vote of a node that follows the others, and needs no longer timeout itself. */
+/** The vote of a node that accepts a longer timeout, but does not need one itself. */
 const NO_NEED = 1;
 
 /**
- * Agrees on a longer token timeout while members are paused repeatedly, if all have `token_max`. The timeout changes only with the
- * ring, in the commit token, because leases depend on it. Pauses that are too long for the timeout end the ring anyway.
+ * Agrees on a longer token timeout while members are paused repeatedly, if all have `token_max`. The timeout changes
+ * only with the ring, in the commit token, because leases depend on it. Pauses that are too long for the timeout end
+ * the ring anyway.
  */
 export class AdaptiveTimeout {
-  /** The agreed timeouts of the installed ring and of all attempts to recover since. Below the configured one they have no effect. */
+  /**
+   * The range of timeouts agreed for the installed ring and all recovery attempts since. Values below the configured
+   * one have no effect.
+   */
   shortest = 0;
   longest = 0;
-  /** This node's value in the last attempt, and the agreed one. */
+  /** This node's vote in the last attempt, and the agreed value. */
   private voted = 0;
   private latest = 0;
   private installedAt = 0;
@@ -49,7 +53,7 @@ export class AdaptiveTimeout {
     this.installedAt = this.clock.now();
   }
 
-  /** The ring has its timeout for the sake of this node, which no longer needs it. */
+  /** Whether the timeout was lengthened for this node, which no longer needs it. */
   get isExcessive(): boolean {
     if (this.voted <= NO_NEED || this.voted !== this.latest) return false;
     return this.clock.now() - this.installedAt >= PAUSE_WINDOW_MS && this.needed() < this.voted;
@@ -63,7 +67,9 @@ export class AdaptiveTimeout {
   }
 }
 
-/** Retransmissions and joins keep their pace, so that a ring uses the moments in which its members run. */
+/**
+ * The intervals of retransmissions and joins stay the same, so that the ring uses the moments in which its members run.
+ */
 export function lengthened(settings: TotemSettings, token: number): TotemSettings {
   if (token <= settings.token) return settings;
   const factor = token / settings.token;

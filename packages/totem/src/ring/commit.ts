@@ -11,20 +11,20 @@ import { Preference } from './preference.js';
 import { RING_SEQUENCE_STEP } from './ring-sequences.js';
 import { exclude } from './exclusion-policy.js';
 
-/** All agree, and this node is the representative: it proposes the new ring, unless no token route exists. */
+/** The representative proposes the new ring after consensus, unless no token route exists. */
 export function proposeRing(r: RingContext): void {
   const { membership, ring } = r;
   const { proc, failed, consensus } = membership;
-  // Who has taken a commit token has its ring sequence in the next join.
+  // A node that has received a commit token puts that ring sequence into its next join.
   const taken = (member: NodeId) => (consensus.get(member) ?? 0) >= ring.sequence;
-  const { route, apart } = r.routes.choose(without(proc, failed), taken);
+  const { route, brokenHop } = r.routes.choose(without(proc, failed), taken);
   if (route !== undefined) return r.transitions.commit(createCommitToken(r, route));
   const preference = new Preference(r);
-  const [out, stays] = [...apart].sort((a, b) => preference.compare(a, b)) as [NodeId, NodeId];
+  const [out, stays] = [...brokenHop].sort((a, b) => preference.compare(a, b)) as [NodeId, NodeId];
   exclude(r, [[out, stays]]);
 }
 
-/** The new ring as its representative proposes it (totemsrp memb_state_commit_token_create). */
+/** Creates the commit token with which the representative proposes a ring (totemsrp memb_state_commit_token_create). */
 export function createCommitToken(r: RingContext, members: readonly NodeId[]): CommitToken {
   return {
     nodeId: r.me,
@@ -45,13 +45,13 @@ export function createCommitToken(r: RingContext, members: readonly NodeId[]): C
 }
 
 /**
- * COMMIT: the commit token has come for the first time. This node enters what it has of its old ring (totemsrp
- * memb_state_commit_enter).
+ * Enters the commit state at the commit token's first rotation, and records which messages of the old ring this node
+ * has (totemsrp memb_state_commit_enter).
  */
 export function enterCommit(r: RingContext, token: CommitToken): void {
   const { timers } = r;
   r.membership.newMembers = nodeSet(token.members);
-  r.membership.way = token.members;
+  r.membership.route = token.members;
   r.failureTimeout.vote(token);
   fillEntry(r, token);
   keepCommitToken(r, token);
@@ -70,12 +70,14 @@ export function enterCommit(r: RingContext, token: CommitToken): void {
   timers.tokenLoss.start(r.settings.token);
   const { ring } = r;
   r.disk.holds(ring.sequence);
-  r.ports.ringIds.reserve(ring.sequence, (error) => r.transitions.resume(() => passOn(r, ring, error)));
+  r.ports.ringIds.reserve(ring.sequence, (error) =>
+    r.transitions.resume(() => forwardCommitToken(r, ring, error)),
+  );
 }
 
-/** Sends the commit token once the disk holds the ring id. Otherwise a node that starts again could use the id again. */
-function passOn(r: RingContext, ring: RingId, error: Error | undefined): void {
-  // The disk may take longer than the other nodes wait. Then they form another ring by now.
+/** Forwards the commit token once the ring id is on stable storage. Otherwise a restarted node could reuse the id. */
+function forwardCommitToken(r: RingContext, ring: RingId, error: Error | undefined): void {
+  // If the disk was slower than the other nodes' timeout, they are forming another ring by now.
   if (r.state !== 'commit' || r.ring !== ring) return;
   if (error !== undefined) return r.fail(error);
   prepareGoodbye(r);
@@ -102,7 +104,7 @@ function fillEntry({ oldRing, order }: RingContext, token: CommitToken): void {
   token.membIndex = index + 1;
 }
 
-/** Makes this commit token the one that goes to the next member, at once or later and again. */
+/** Stores this commit token for transmission and retransmission to the next member. */
 export function keepCommitToken(r: RingContext, token: CommitToken): void {
   token.nodeId = r.me;
   token.tokenSeq = (token.tokenSeq + 1) >>> 0;
@@ -112,12 +114,12 @@ export function keepCommitToken(r: RingContext, token: CommitToken): void {
   r.counters.memb_commit_token_tx++;
 }
 
-/** May this node in the gather state agree to the ring of this commit token? */
+/** Returns whether this node, in the gather state, may commit to the ring of this token. */
 export function commitTokenFits({ me, membership, ring }: RingContext, token: CommitToken): boolean {
   return (
     sameSet(nodeSet(token.members), without(membership.proc, membership.failed)) &&
     token.ringSequence > ring.sequence &&
-    // The members fill the token in their order: it is this node's turn if the first empty entry is its own.
+    // The members fill the token in order, so it is this node's turn if the first empty entry is its own.
     token.members[token.membIndex] === me
   );
 }

@@ -32,63 +32,72 @@ import { TokenResend } from './token-resend.js';
 import { RouteFinder } from './token-route.js';
 import { Withdrawal } from './withdrawal.js';
 
-/** The changes of state. The ring sets them once, so that the files of the states need not import one another. */
+/** The state transitions. The ring injects them, so that the modules of the states need not import each other. */
 export interface Transitions {
   gather(reason: GatherReason): void;
   commit(token: CommitToken): void;
   recovery(token: CommitToken): void;
   operational(recovery: Recovery): void;
-  /** Runs a step that had to wait, as if it were a call from outside. */
+  /** Runs a deferred step as if it were an external call. */
   resume(step: () => void): void;
 }
 
-/** Which nodes this node has heard of, and which of them form the ring. The names in brackets are totemsrp's. */
+/** The sets of the membership protocol. The names in parentheses are those of totemsrp. */
 export class MembershipState {
-  /** Nodes heard of in the current round (my_proc_list). Joins and foreign packets add nodes; a new ring leaves its members. */
+  /**
+   * The nodes known in the current round (my_proc_list). Joins and foreign packets add nodes, and a new ring resets it
+   * to its members.
+   */
   proc: NodeSet = [];
   /** Those of {@link proc} that this node has declared failed (my_failed_list). A new ring empties it. */
   failed: NodeSet = [];
   /** Members of the ring installed last (my_memb_list); empty before the first ring. */
   members: NodeSet = [];
-  /** Members that the last commit token named (my_new_memb_list). They become {@link members} when their ring is installed. */
-  newMembers: NodeSet;
-  /** The same members in the order of the commit token, in which all tokens of the ring travel. */
-  way: readonly NodeId[];
   /**
-   * Nodes whose lists {@link proc} and {@link failed} equal this node's, with the ring sequences of their joins. Joins add nodes;
-   * each round begins with this node alone.
+   * Members that the last commit token named (my_new_memb_list). They become {@link members} when their ring is
+   * installed.
+   */
+  newMembers: NodeSet;
+  /** The same members in the order of the commit token, which is the route of all tokens of the ring. */
+  route: readonly NodeId[];
+  /**
+   * Nodes whose lists {@link proc} and {@link failed} equal this node's, with the ring sequences of their joins. Joins
+   * add nodes; each round begins with this node alone.
    */
   readonly consensus = new Map<NodeId, number>();
-  /** Messages do not reach this node, so it has declared itself failed (failed_to_recv). Reset when it forms a ring alone. */
+  /**
+   * Whether this node has declared itself failed, because it does not receive messages (failed_to_recv). A singleton
+   * ring resets it.
+   */
   failedToReceive = false;
 
   constructor(me: NodeId) {
-    this.newMembers = this.way = [me];
+    this.newMembers = this.route = [me];
   }
 }
 
-/** Which joins have an effect. */
+/** The state that decides which joins are processed. */
 export class JoinState {
-  /** This node has sent a join and has not counted it yet. The end of each call from outside does so. */
+  /** Whether this node has sent a join that it has yet to process itself, at the end of the external call. */
   ownDue = false;
-  /** Joins have no effect before this time, in milliseconds of the clock. The pause detector sets it. */
+  /** Joins are ignored before this time. The pause detector sets it. */
   ignoredUntil = -Infinity;
-  /** When this process last noticed that it had been paused, and when the present round began, in milliseconds of the clock. */
+  /** When this process last detected a pause, and when the current round began. */
   pausedAt = -Infinity;
   roundBegan = 0;
-  /** When the log last named a node that uses the id of another, in milliseconds of the clock. */
+  /** When a node that uses another's id was last logged. */
   impostorLoggedAt = -Infinity;
 }
 
-/** The messages of one ring, and how far this node has got with them. All numbers are sequence numbers of messages. */
+/** The messages of one ring, and this node's progress in them. All numbers are message sequence numbers. */
 export class MessageOrder {
   /** The packets from the first one that some member may still lack. */
   readonly queue: SortQueue;
   /** This node has every message up to here (my_aru, "all received up to"). It rises when a gap closes. */
   aru: number;
-  /** The highest number that this node knows to be taken (my_high_seq_received). Messages and tokens raise it. */
+  /** The highest sequence number known to be assigned (my_high_seq_received). Messages and tokens raise it. */
   highSeqReceived: number;
-  /** Messages up to here are delivered, or were passed over when their ring ended (my_high_delivered). */
+  /** Messages up to here have been delivered, or were skipped when their ring ended (my_high_delivered). */
   highDelivered: number;
 
   /** @param startSeq the number before the first message */
@@ -100,48 +109,53 @@ export class MessageOrder {
 
 /** The token, as this node remembers it from one visit to the next. */
 export class TokenState {
-  /** Tokens have no effect (orf_token_discard): from the beginning of a membership round until recovery. */
+  /**
+   * Whether tokens are discarded (orf_token_discard), as they are from the start of a membership round until recovery.
+   */
   discarded = true;
-  /** The number of the last token taken (my_token_seq). A token that is not higher has come twice. */
+  /** The sequence number of the last accepted token (my_token_seq). A token that is not higher is a duplicate. */
   tokenSeq = 0xffffffff;
-  /** The last messages that got their numbers at this visit, as long as they have not left. */
+  /** The number of messages that were sequenced at this visit, but not transmitted yet. */
   unsent = 0;
   /** The highest message number of the ring at the last visit (my_last_seq). */
   lastSeq = 0;
   /** The aru of the token at the last visit (my_last_aru). */
   lastAru = 0;
-  /** All visits of tokens so far, one more than there were. It may wrap around. */
+  /** The number of token visits so far, plus one. It may wrap around. */
   visits = 1;
-  /** Visits in a row at which no message was new (my_seq_unchanged). */
+  /** Consecutive visits without a new message (my_seq_unchanged). */
   seqUnchanged = 0;
   /** The time of the last visit with a new message, and the milliseconds from the one before it. */
   messageAt = -Infinity;
   messageGap = Infinity;
-  /** Visits in a row at which the aru of the token stalled while a member lacked messages (my_aru_count). */
+  /** Consecutive visits at which the token's aru stalled while a member lacked messages (my_aru_count). */
   aruCount = 0;
-  /** The ring is idle, so its representative holds the token (my_token_held). Each visit decides anew. */
+  /** Whether the representative holds the token because the ring is idle (my_token_held). Each visit updates it. */
   held = false;
-  /** This node has asked for the held token since its last visit. */
+  /** Whether this node has asked for the held token since its last visit. */
   wanted = false;
-  /** This node sent nothing at the last visit, so the members before it may since have found the ring idle. */
+  /** Whether this node sent nothing at the last visit, so that its predecessors may since have found the ring idle. */
   quiet = false;
-  /** The layer above has asked for the token since the last visit began. */
+  /** Whether the layer above has requested the token since the last visit began. */
   requested = false;
-  /** The representative has marked the token as idle, and no member has asked for it since. */
+  /** Whether the representative has marked the token as idle, and no member has asked for it since. */
   offered = false;
-  /** A hold cancel still has an effect. Each visit sets it and the first hold cancel resets it, so a flood does nothing. */
+  /**
+   * Whether a hold cancel is still accepted. Each visit sets it and the first hold cancel resets it, so a flood has no
+   * effect.
+   */
   holdCancelDue = false;
   /** The token sent last (ORF or commit), for retransmission, and the member that it went to. */
   readonly sent = new PacketRef();
   sentTo: NodeId = 0;
-  /** How often this node has sent a token again because the next one did not come within `token_retransmit`. */
+  /** How often this node has retransmitted a token, because the next one did not arrive within `token_retransmit`. */
   resent = 0;
-  /** When the token came last, in milliseconds of the clock; -1 before the first one. */
+  /** When the token last arrived, or -1 before the first one. */
   lastAt = -1;
   /** The smoothed time between two visits, in milliseconds. */
   meanRotation = 0;
 
-  /** A new ring has a new token. */
+  /** Resets the state for the token of a new ring. */
   beginRing(startSeq: number): void {
     this.discarded = false;
     this.tokenSeq = seqAdd(startSeq, -1);
@@ -162,29 +176,35 @@ export class FlowState {
 }
 
 /**
- * The members of a new ring give each other the messages that some of them lack of their old rings. This exists in the
- * recovery state only. Meanwhile {@link RingContext.order} is the new ring's, whose messages carry the old ones.
+ * The state of recovery, in which the members of a new ring retransmit the messages of their old rings that some of
+ * them lack. Meanwhile {@link RingContext.order} belongs to the new ring, whose messages encapsulate the old ones.
  */
 export class Recovery {
-  /** Old messages that this node still has to send, each wrapped into a message of the new ring. */
+  /** Old messages that this node still has to send, each encapsulated in a message of the new ring. */
   readonly unsent = new PacketQueue(SORT_QUEUE_SIZE);
-  /** So many at the end of {@link unsent} are from other survivors, which send them too. */
+  /** The number of messages at the end of {@link unsent} that originate from other survivors, which send them too. */
   redundant = 0;
-  /** 1 for each message of {@link old} that has come on the new ring, by its number modulo the size. No member needs to retransmit it. */
+  /**
+   * 1 for each message of {@link old} that has arrived on the new ring and needs no retransmission, indexed by sequence
+   * number modulo the size.
+   */
   readonly recovered = new Uint8Array(SORT_QUEUE_SIZE);
-  /** The representative has sent the first token of the new ring (originated_orf_token). */
+  /** Whether the representative has sent the first token of the new ring (originated_orf_token). */
   tokenOriginated = false;
-  /** This node has set the token's flag "a member still has old messages to send" (my_set_retrans_flg). */
+  /**
+   * Whether this node has set the token's retransmission flag, because it still has old messages to send
+   * (my_set_retrans_flg).
+   */
   setRetransFlag = false;
-  /** Visits in a row at which that flag was not set (my_retrans_flg_count). */
+  /** Consecutive visits at which that flag was not set (my_retrans_flg_count). */
   retransFlagCount = 0;
   /** The number of the last message that recovery sent (my_install_seq). Every member needs all up to here. */
   installSeq: number;
-  /** Visits in a row at which every member had them (my_rotation_counter). */
+  /** Consecutive visits at which every member had them (my_rotation_counter). */
   rotationCounter = 0;
 
   /**
-   * @param old the messages of the old ring. They stay as they were when it ended, and count again if recovery fails.
+   * @param old the messages of the old ring. They stay as they were when it ended, and are restored if recovery fails.
    * @param survivors the members that come from the same old ring as this node (my_trans_memb_list)
    */
   constructor(
@@ -196,11 +216,11 @@ export class Recovery {
   }
 }
 
-/** Objects to decode into, made once so that the hot path allocates nothing. Each holds until the next packet. */
+/** Reusable objects to decode into, so that the hot path allocates nothing. Each is valid until the next packet. */
 export class Scratch {
   readonly token = new OrfToken();
   readonly mcast = new McastHeader();
-  /** The header of an old message that a message of recovery carries. */
+  /** The header of an old message that is encapsulated in a recovery message. */
   readonly inner = new McastHeader();
   /** The header of the message that this node sends; its `thisSeqno` keeps counting. */
   readonly outgoing = new McastHeader();
@@ -209,23 +229,28 @@ export class Scratch {
   readonly packet = new PacketRef();
 }
 
-/** Everything that a ring remembers, by subject. */
+/** The complete state of a ring, grouped by subject. */
 export class RingContext {
   readonly me: NodeId;
-  /** The message and token numbers of every ring begin behind this one (SEQNO_START_MSG, SEQNO_START_TOKEN). */
+  /** The message and token numbers of every ring begin after this one (SEQNO_START_MSG, SEQNO_START_TOKEN). */
   readonly startSeq: number;
   state: RingState = 'operational';
-  /** This node has left, or has failed: it neither sends nor delivers anything any more. */
+  /** Whether this node has left or failed. It then neither sends nor delivers anything. */
   left = false;
-  /** The ring that this node agreed to last, whether or not it has been installed since; at first one of its own. */
+  /** The last ring that this node has committed to, whether or not it was installed. Initially a singleton ring. */
   ring: RingId;
-  /** The sequence of the ring with which this node started: higher than those of all rings before. */
+  /** The ring sequence with which this node started. It is higher than those of all its earlier rings. */
   readonly firstSequence: number;
   /** The ring installed last, however many attempts have failed since. */
   oldRing: RingId;
-  /** Two messages have claimed one place in the order. Set until the next membership round, which this begins. */
+  /**
+   * Whether two different messages have had the same sequence number. That starts a membership round, which resets it.
+   */
   contradicted = false;
-  /** The ring is operational and synchronised, and all members know direct acknowledgements and the early hold. */
+  /**
+   * Whether the ring is operational and synchronised, and all members support direct acknowledgements and the early
+   * hold.
+   */
   extended = false;
 
   readonly membership: MembershipState;
@@ -236,11 +261,11 @@ export class RingContext {
   readonly excluded = new ExcludedNodes();
   readonly exclusions = new ExclusionPolicy();
   readonly routes = new RouteFinder();
-  /** The sender of the packet that is being delivered wants safe delivery. */
+  /** Whether the packet that is being delivered requests safe delivery. */
   deliversSafe = false;
-  /** When this node agreed to {@link ring}, milliseconds of the clock. */
+  /** When this node committed to {@link ring}. */
   committedAt = -Infinity;
-  /** Of {@link ring} in recovery, else of {@link oldRing}. */
+  /** The messages of {@link ring} during recovery, and otherwise those of {@link oldRing}. */
   order = new MessageOrder(0);
   readonly token = new TokenState();
   flow = new FlowState();
@@ -263,7 +288,7 @@ export class RingContext {
   readonly scratch = new Scratch();
 
   constructor(
-    /** Those in force, which {@link failureTimeout} derives from the configured ones. */
+    /** The effective settings, which {@link failureTimeout} derives from the configured ones. */
     public settings: TotemSettings,
     readonly ports: TotemPorts,
     readonly upcalls: TotemUpcalls,
@@ -275,7 +300,8 @@ export class RingContext {
     this.me = settings.nodeId;
     this.membership = new MembershipState(this.me);
     this.startSeq = ports.startSeq ?? 0;
-    // +1: a ring id used before a restart is never used again (totemsrp_memb_ring_id_create_or_load).
+    // The increment ensures that a ring id from before a restart is never reused
+    // (totemsrp_memb_ring_id_create_or_load).
     this.sequences = new RingSequences(ports.ringIds.load() + 1);
     this.firstSequence = this.sequences.highest;
     this.ring = { representative: this.me, sequence: this.firstSequence };
@@ -298,7 +324,7 @@ export class RingContext {
     this.disk = new DiskWait(this);
   }
 
-  /** Ends the ring for good. */
+  /** Stops the ring permanently. */
   fail(error: Error): void {
     this.left = true;
     this.upcalls.fatal(error);
@@ -312,7 +338,7 @@ export class RingContext {
     return tokenLossTimeout(this.settings);
   }
 
-  /** Makes the packet in the arena the token (ORF or commit) that goes to `target`, at once or later and again. */
+  /** Stores the packet in the arena as the token (ORF or commit) for transmission and retransmission to `target`. */
   keepToken(target: NodeId, length: number): void {
     const { slab, offset } = this.arena;
     const { sent } = this.token;
@@ -337,7 +363,7 @@ export class RingContext {
     this.transmit(this.arena.slab, this.arena.offset, length);
   }
 
-  /** Sends a packet to all nodes, unless this one stays away from them. */
+  /** Sends a packet to all nodes, unless this node has withdrawn. */
   transmit(slab: Slab, offset: number, length: number): void {
     if (!this.withdrawal.active) this.ports.transport.broadcast(slab, offset, length);
   }

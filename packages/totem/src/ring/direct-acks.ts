@@ -5,14 +5,14 @@ import { seqLt } from '../wire/sequence.js';
 import type { RingContext } from './context.js';
 
 /**
- * Finds out which messages are stable. The token takes two rotations to show that, and acknowledgements outside the order take one
- * round trip. They are never retransmitted, because the token carries the same information later.
+ * Finds out which messages are stable. The token takes two rotations to show that, and acknowledgements outside the
+ * order take one round trip. They are never retransmitted, because the token carries the same information later.
  */
 export class DirectAcks {
   private readonly packet = new DirectAck();
   /** The layer above knows that every member has the messages up to here. */
   private stable = 0;
-  /** The members that have acknowledged more than that. */
+  /** The members that have acknowledged beyond {@link stable}. */
   private readonly ahead = new Map<NodeId, number>();
   /** The senders that get an acknowledgement with the next batch of packets. */
   private readonly due: NodeId[] = [];
@@ -24,7 +24,7 @@ export class DirectAcks {
     this.ahead.clear();
   }
 
-  /** Every member has the messages up to this number, and this node has delivered them. */
+  /** Records that every member has the messages up to this number, and that this node has delivered them. */
   reached(seq: number): void {
     const { r, ahead } = this;
     if (!seqLt(this.stable, seq)) return;

@@ -8,27 +8,27 @@ import { broadcastLeave } from './send-join.js';
 
 /** A busy disk may take this long for one write, however short the token timeout is. */
 const MIN_DISK_TIMEOUT_MS = 1000;
-/** Also the time that programs get to notice the loss of quorum before the LEAVE. */
+/** This is also the time that programs get to notice the loss of quorum before the LEAVE. */
 const CHECK_INTERVAL_MS = 250;
-/** A notice counts for this long, which covers the loss of several. */
+/** A notice is valid for this long, which tolerates the loss of several. */
 const NOTICE_LIFETIME_MS = 8 * CHECK_INTERVAL_MS;
 
 /**
- * A node agrees to no ring whose sequence its disk lacks. If the disk hangs, the node must not keep the others from forming one. So
- * its present ring continues for as long as no member ends it. After that the node resigns, leaves, and stays silent until
- * the disk has answered. Unlike a withdrawal it forms no ring alone, which would need the disk too.
+ * A node commits to no ring whose sequence is not on its disk. If the disk hangs, the node must not keep the others
+ * from forming a ring. So its current ring continues until a member ends it. Then the node resigns, leaves, and stays
+ * silent until the write completes. Unlike in a withdrawal it forms no singleton ring, which would need the disk too.
  */
 export class DiskWait {
-  /** This node takes no part in the protocol. */
+  /** Whether this node takes no part in the protocol. */
   absent = false;
-  /** The sequence that the disk has to store, and since when; 0: this node does not wait. */
+  /** The sequence that the disk has to store, or 0 if this node is not waiting, and when the wait began. */
   private wanted = 0;
   private since = 0;
   private overdue = false;
   /** The ring that a member has ended with a join which this node had to ignore. */
   private ended: RingId | undefined;
   private saidGoodbye = false;
-  /** When the last notice of each other node came, milliseconds of the clock. */
+  /** When the last notice of each other node arrived. */
   private readonly notices = new Map<NodeId, number>();
   private readonly timer: Timer;
 
@@ -36,7 +36,7 @@ export class DiskWait {
     this.timer = r.ports.timers.timer(() => r.transitions.resume(() => this.check()));
   }
 
-  /** Does the disk hold this sequence? If not, this node begins to wait for it. */
+  /** Returns whether this sequence is on the disk. If not, this node begins to wait for it. */
   holds(sequence: number): boolean {
     const { ringIds, clock } = this.r.ports;
     if (ringIds.prepare(sequence)) return true;
@@ -52,13 +52,13 @@ export class DiskWait {
     return this.holds(this.r.sequences.highest + RING_SEQUENCE_STEP);
   }
 
-  /** A member has begun a membership round, and waits for this node. */
+  /** Called when a member has begun a membership round, and waits for this node. */
   ringEnded(): void {
     this.ended = this.r.ring;
   }
 
   noticeFrom(node: NodeId): void {
-    // Nodes that do not exist must not fill the memory.
+    // Forged node ids must not exhaust the memory.
     if (this.notices.size >= MAX_NODES) this.notices.clear();
     this.notices.set(node, this.r.ports.clock.now());
   }
@@ -96,8 +96,8 @@ export class DiskWait {
     this.absent = true;
     this.saidGoodbye = false;
     r.transitions.gather('withdrawal');
-    r.lease.giveUp();
-    // A disk that fails ends the node, as it does in the commit state.
+    r.lease.relinquish();
+    // A write error stops the node, as it does in the commit state.
     r.ports.ringIds.reserve(this.wanted, (error) => {
       if (error !== undefined) r.transitions.resume(() => r.fail(error));
     });

@@ -1,34 +1,36 @@
 import type { NodeId } from '@coterie/contract';
 import { MAX_NODES } from '../wire/header.js';
 
-/** Token timeouts until a node that was left out is retried: at first, and at most. */
-const FIRST_WAIT = 4;
-const MAX_WAIT = 16;
+/** The initial and the maximum backoff before an excluded node is retried, in token timeouts. */
+const MIN_BACKOFF_TIMEOUTS = 4;
+const MAX_BACKOFF_TIMEOUTS = 16;
 
-/** A node that this one hears, although the ring had to leave it out. */
-interface Apart {
-  /** How many rings in a row have left it out. */
+/** A node whose packets arrive here, although the ring had to exclude it. */
+interface Backoff {
+  /** How many consecutive rings have excluded it. */
   readonly rings: number;
-  /** Until then it does not end the ring, milliseconds of the clock. */
+  /** Until this time its packets do not start a membership round. */
   readonly until: number;
 }
 
 /**
- * Limits how often other nodes can end this ring. A node that is heard but never joins (a broken link, a forger) must not keep
- * the members from their work.
+ * Limits how often other nodes can start a membership round. A node whose packets arrive but which never joins, because
+ * of a broken link or forgery, must not keep the members from their work.
  */
 export class Disturbances {
-  /** When each node ended the ring last, milliseconds of the clock. */
+  /** When each node last started a membership round. */
   private readonly last = new Map<NodeId, number>();
-  /** The node that has ended the last ring. */
+  /** The node that started the last membership round. */
   private disturber: NodeId | undefined;
-  /** When the last join of each node came, milliseconds of the clock. */
+  /** When the last join of each node arrived. */
   private readonly joined = new Map<NodeId, number>();
-  /** Nodes that were heard here while a member declared them failed, in this round, and that member. */
-  private readonly leftOut = new Map<NodeId, NodeId>();
-  private apart = new Map<NodeId, Apart>();
+  /**
+   * Maps each node that a member declared failed in this round, while its packets still arrived here, to that member.
+   */
+  private readonly declaredFailedBy = new Map<NodeId, NodeId>();
+  private backoffs = new Map<NodeId, Backoff>();
 
-  /** May `from` end the ring now? It may do so once in each `interval`, in milliseconds. */
+  /** Returns whether `from` may start a membership round now. It may do so once per `interval`, in milliseconds. */
   allow(from: NodeId, now: number, interval: number): boolean {
     const last = this.last.get(from);
     if (last !== undefined && now - last < interval) return false;
@@ -37,30 +39,30 @@ export class Disturbances {
     return true;
   }
 
-  /** A join has come; `leaving`: it says goodbye. */
-  heard(from: NodeId, now: number, leaving: boolean): void {
+  /** Records a join. `leaving` is true for a LEAVE. */
+  record(from: NodeId, now: number, leaving: boolean): void {
     if (leaving) this.joined.delete(from);
     else note(this.joined, from, now);
   }
 
-  /** Has a join of this node come in the last milliseconds? */
-  isHeard(id: NodeId, now: number, within: number): boolean {
+  /** Returns whether a join of this node has arrived in the last `within` milliseconds. */
+  hasRecentJoin(id: NodeId, now: number, within: number): boolean {
     return now - (this.joined.get(id) ?? -Infinity) < within;
   }
 
   /**
-   * The member `by` says that this node has failed. It repeats its joins, so if it had crashed, none would have come for longer
-   * than half a token timeout.
+   * Records that the member `by` has declared node `id` failed. A live node repeats its joins, so only one that was
+   * silent for half a token timeout may have crashed.
    */
   declaredFailed(id: NodeId, by: NodeId, now: number, token: number): void {
-    if (this.isHeard(id, now, token / 2)) this.leftOut.set(id, by);
+    if (this.hasRecentJoin(id, now, token / 2)) this.declaredFailedBy.set(id, by);
   }
 
   /**
-   * There is a new ring. This node does not end it for those that are left out: the member that did not hear them begins as soon
-   * as it does. Until then every attempt costs a token timeout, so there are fewer and fewer.
-   * @param refused nodes that a nodelist keeps out, with the token timeouts that they wait
-   * @returns those that the ring before did not leave out, with the members that declared them failed
+   * Called for a new ring. This node starts no round for the excluded nodes: the member that could not reach them
+   * starts one as soon as it can. Until then each attempt costs a token timeout, so the attempts back off.
+   * @param refused nodes that a nodelist excludes, with their backoff in token timeouts
+   * @returns the newly excluded nodes, with the members that declared them failed
    */
   ringFormed(
     members: readonly NodeId[],
@@ -72,26 +74,28 @@ export class Disturbances {
     if (this.disturber !== undefined && !members.includes(this.disturber))
       note(this.last, this.disturber, now);
     this.disturber = undefined;
-    const before = this.apart;
-    const leftOut = [...this.leftOut].filter(([id]) => !members.includes(id) && !refused.has(id));
-    this.apart = new Map();
-    this.leftOut.clear();
-    for (const [id] of leftOut) {
+    const before = this.backoffs;
+    const declaredFailedBy = [...this.declaredFailedBy].filter(
+      ([id]) => !members.includes(id) && !refused.has(id),
+    );
+    this.backoffs = new Map();
+    this.declaredFailedBy.clear();
+    for (const [id] of declaredFailedBy) {
       const rings = (before.get(id)?.rings ?? 0) + 1;
-      const wait = Math.min(FIRST_WAIT * 2 ** (rings - 1), MAX_WAIT);
-      this.apart.set(id, { rings, until: now + wait * token });
+      const wait = Math.min(MIN_BACKOFF_TIMEOUTS * 2 ** (rings - 1), MAX_BACKOFF_TIMEOUTS);
+      this.backoffs.set(id, { rings, until: now + wait * token });
     }
-    for (const [id, wait] of refused) this.apart.set(id, { rings: 0, until: now + wait * token });
-    return leftOut.filter(([id]) => !before.has(id));
+    for (const [id, wait] of refused) this.backoffs.set(id, { rings: 0, until: now + wait * token });
+    return declaredFailedBy.filter(([id]) => !before.has(id));
   }
 
-  /** Does this node have to wait until the ring is formed anew for it? */
+  /** Returns whether this node is still in its backoff, and cannot start a membership round. */
   waits(from: NodeId, now: number): boolean {
-    return now < (this.apart.get(from)?.until ?? -Infinity);
+    return now < (this.backoffs.get(from)?.until ?? -Infinity);
   }
 }
 
-/** Nodes that do not exist must not fill the memory. */
+/** Forged node ids must not exhaust the memory. */
 function note(times: Map<NodeId, number>, id: NodeId, now: number): void {
   if (times.size >= MAX_NODES) times.clear();
   times.set(id, now);

@@ -7,12 +7,12 @@ import { union, without } from './node-set.js';
 import { Refusals, votesOf } from './nodelists.js';
 import { Preference } from './preference.js';
 
-/** A node to exclude, and one that stays although the two do not reach each other. */
+/** A node to exclude, and the node that stays in its place, because the two cannot reach each other. */
 export type Choice = readonly [out: NodeId, stays: NodeId];
 
 /**
- * Chooses which nodes to exclude when nodes that this one hears do not reach each other. If it waited for all of them, they would
- * never agree. All nodes apply the same rule to the same joins.
+ * Chooses which nodes to exclude when this node reaches two that cannot reach each other. Waiting for both would never
+ * lead to consensus. All nodes apply the same rule to the same joins.
  */
 export class ExclusionPolicy {
   readonly refusals = new Refusals();
@@ -20,21 +20,21 @@ export class ExclusionPolicy {
   /** The failed list of each node's last join in this round. */
   private readonly failedLists = new Map<NodeId, ReadonlySet<NodeId>>();
 
-  /** Since when two nodes are known to have declared each other failed, in milliseconds of the clock. Undefined without such a conflict. */
+  /** Since when two nodes are known to have declared each other failed, or undefined without such a conflict. */
   private since: number | undefined;
 
-  /** There is a new ring. */
+  /** Resets the state for a new ring. */
   clear(): void {
     this.failedLists.clear();
     this.since = undefined;
   }
 
-  /** Notes a join. @returns for how many milliseconds two of the nodes that are `alive` have been apart, if its sender is one of them */
-  heard({ systemFrom: from, failed }: Join, alive: NodeSet, now: number): number | undefined {
-    // Nodes that do not exist must not fill the memory.
+  /** Records a join. If its sender is in a conflict with another node of `alive`, returns for how many milliseconds. */
+  record({ systemFrom: from, failed }: Join, alive: NodeSet, now: number): number | undefined {
+    // Forged node ids must not exhaust the memory.
     if (this.failedLists.size >= MAX_NODES) this.failedLists.clear();
     this.failedLists.set(from, new Set(failed));
-    if (!alive.includes(from) || !failed.some((id) => this.apart(from, id) && alive.includes(id)))
+    if (!alive.includes(from) || !failed.some((id) => this.areInConflict(from, id) && alive.includes(id)))
       return undefined;
     this.since ??= now;
     return now - this.since;
@@ -47,7 +47,7 @@ export class ExclusionPolicy {
   /** Returns the nodes to exclude, so that all others of `alive` reach each other. A greedy choice keeps them few. */
   choose(alive: NodeSet, preference: Preference): Choice[] {
     this.since = undefined;
-    const broken = new Map(alive.map((id) => [id, alive.filter((other) => this.apart(id, other))]));
+    const broken = new Map(alive.map((id) => [id, alive.filter((other) => this.areInConflict(id, other))]));
     const unlisted = (id: NodeId, others: NodeSet): number =>
       Number(others.some((by) => this.refusals.has(id, by)));
     const chosen: Choice[] = [];
@@ -69,34 +69,38 @@ export class ExclusionPolicy {
     }
   }
 
-  /** Returns whether the two have declared each other failed. If only one has, the other may have crashed, unless it is not in the nodelist there. */
-  private apart(one: NodeId, other: NodeId): boolean {
-    // A node that hears nobody says that all have failed, and itself, too.
+  /**
+   * Returns whether the two have declared each other failed. If only one has, the other may have crashed, unless it is
+   * not in the nodelist there.
+   */
+  private areInConflict(one: NodeId, other: NodeId): boolean {
+    // A node that receives from nobody declares all nodes failed, including itself.
     if (one === other) return false;
     if (this.refusals.has(one, other) || this.refusals.has(other, one)) return true;
     return this.failedLists.get(one)?.has(other) === true && this.failedLists.get(other)?.has(one) === true;
   }
 }
 
-/** If two nodes that this one hears do not reach each other, the next ring has one of them. */
+/** Excludes one of any two nodes that this node reaches, but that cannot reach each other. */
 export function resolveConflicts(r: RingContext, join: Join): void {
   const { membership, exclusions, ports, settings } = r;
   const alive = without(membership.proc, [r.me, ...membership.failed]);
-  const apart = exclusions.heard(join, alive, ports.clock.now());
-  if (apart === undefined) return;
+  const conflictMs = exclusions.record(join, alive, ports.clock.now());
+  if (conflictMs === undefined) return;
   const preference = new Preference(r);
-  // Others may come from a ring with the majority. They choose at once, and this node hears whom they keep.
-  if (preference.isCertain || apart >= settings.join / 2) exclude(r, exclusions.choose(alive, preference));
+  // Other nodes may come from a ring with the majority. They choose at once, and this node adopts their choice.
+  if (preference.isCertain || conflictMs >= settings.join / 2)
+    exclude(r, exclusions.choose(alive, preference));
 }
 
 /**
- * Returns whether it is too early to adopt a member's verdict that this node has failed. If the node is still heard, it soon declares the member failed too, and
- * then all choose between the two in the same way.
+ * Returns whether it is too early to adopt a member's verdict that node `id` has failed. If that node is still alive,
+ * it soon declares the member failed too, and all nodes then make the same choice between the two.
  */
 export function isDoubtful(r: RingContext, id: NodeId, by: NodeId): boolean {
   const { disturbances, ports, membership } = r;
   if (id === by || membership.failed.includes(id)) return false;
-  if (!disturbances.isHeard(id, ports.clock.now(), 3 * r.joinPace.longest)) return false;
+  if (!disturbances.hasRecentJoin(id, ports.clock.now(), 3 * r.joinPace.maxInterval)) return false;
   const outranks = votesOf(r.settings, id) > 0 && votesOf(r.settings, by) === 0;
   return outranks || !new Preference(r).isCertain || membership.members.includes(id);
 }
@@ -106,7 +110,7 @@ export function exclude(r: RingContext, chosen: readonly Choice[]): void {
   const { membership, disturbances, excluded, ports, settings } = r;
   for (const [out, stays] of chosen) {
     disturbances.declaredFailed(out, stays, ports.clock.now(), settings.token);
-    excluded.apart(out, stays);
+    excluded.recordConflict(out, stays);
   }
   const out = chosen.map(([id]) => id);
   membership.failed = union(membership.failed, out);

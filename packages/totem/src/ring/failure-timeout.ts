@@ -6,25 +6,28 @@ import type { RingContext } from './context.js';
 import type { NodeSet } from './node-set.js';
 
 /**
- * Shortens the timeouts of a ring whose members all have `failure_timeout` (F), whatever its size. The token counts as lost after
- * F / 2, and the lease ends after F + F / 7, so a node that is cut off still resigns first, after about F.
+ * Shortens the timeouts of a ring whose members all have `failure_timeout` (F), whatever its size. The token counts as
+ * lost after F / 2, and the lease ends after F + F / 7, so a node that is cut off still resigns first, after about F.
  *
- * The members agree in the commit token. One without the setting would learn too late that it is cut off, so it restores the long
- * timeouts for all. Between two rings, a node resigns early if either has agreed on F, and evicts early only if both have.
- * The same rule applies to the timeouts that {@link AdaptiveTimeout} lengthens.
+ * The members agree on F in the commit token. A member without the setting would learn too late that it is cut off, so
+ * it restores the long timeouts for all. Between two rings, a node resigns early if either has agreed on F, and evicts
+ * early only if both have. The same rule applies to the timeouts that {@link AdaptiveTimeout} lengthens.
  */
 export class FailureTimeout {
-  /** Of the installed ring and of all attempts to recover since. Infinity: none. */
+  /**
+   * The range of values agreed for the installed ring and all recovery attempts since. Infinity stands for no failure
+   * timeout.
+   */
   private shortest = Infinity;
   private longest = Infinity;
-  /** This node's value in the last attempt, and the agreed one. */
+  /** This node's vote in the last attempt, and the agreed value. */
   private voted = 0;
   private latest = Infinity;
-  /** Milliseconds of the lease that other members may count on. */
+  /** The longest lease that other members may rely on, in milliseconds. */
   longestLease = 0;
   /** The longest consensus timeout to which other members may have lengthened theirs. */
   longestConsensus = 0;
-  /** Until this time of the clock, clients of other members may count on timeouts that were lengthened and no longer are. */
+  /** Until this time, clients of other members may still rely on timeouts that have since been shortened. */
   formerLeaseEnd = -Infinity;
   /** The token timeout in force, if it is longer than the configured one. */
   private lengthenedToken: number | undefined;
@@ -43,7 +46,7 @@ export class FailureTimeout {
     this.apply();
   }
 
-  /** This node's part of the first rotation of the commit token: the largest value, if all have one. */
+  /** Adds this node's vote in the commit token's first rotation. The largest value wins, if all members have one. */
   vote(token: CommitToken): void {
     const own = (this.voted = this.configured.failureTimeout ?? 0);
     const others = token.membIndex === 0 ? own : (token.failureTimeout ?? 0);
@@ -51,7 +54,7 @@ export class FailureTimeout {
     this.adaptive.vote(token);
   }
 
-  /** The commit token has come a second time. Its value cannot be lower than this node's vote. */
+  /** Takes the agreed value from the commit token's second rotation. It cannot be lower than this node's vote. */
   agreed(token: CommitToken): void {
     const { failureTimeout = 0 } = token;
     this.adaptive.agreed(token);
@@ -72,17 +75,17 @@ export class FailureTimeout {
   }
 
   /**
-   * Those of the nodes without consensus that are declared failed after `waited` milliseconds. A node that is heard but disagrees has the
-   * configured consensus timeout.
+   * Returns the nodes without consensus that are declared failed after `waited` milliseconds. A node that sends joins
+   * but disagrees gets the configured consensus timeout.
    */
   overdue(nodes: NodeSet, waited: number): NodeSet {
     const { r, configured, shortest } = this;
     if (this.longestConsensus > r.settings.consensus && waited < this.longestConsensus) return [];
     if (r.settings.consensus >= configured.consensus) return nodes;
     const now = r.ports.clock.now();
-    // After its own pause, a node listens before it accuses anybody.
+    // After its own pause, a node waits for joins before it declares others failed.
     if (now - r.joins.pausedAt < shortest / 2) return [];
-    const isSilent = (id: NodeId): boolean => !r.disturbances.isHeard(id, now, shortest / 2);
+    const isSilent = (id: NodeId): boolean => !r.disturbances.hasRecentJoin(id, now, shortest / 2);
     return waited >= configured.consensus ? nodes : nodes.filter(isSilent);
   }
 
@@ -99,7 +102,10 @@ export class FailureTimeout {
   }
 }
 
-/** Milliseconds without a token after which it counts as lost: the token timeout, or the heartbeat timeout if that is shorter. */
+/**
+ * Returns the milliseconds after which the token counts as lost: the token timeout, or the heartbeat timeout if that is
+ * shorter.
+ */
 export function tokenLossTimeout(settings: TotemSettings): number {
   const { token, tokenRetransmit, heartbeatFailuresAllowed, maxNetworkDelay } = settings;
   if (heartbeatFailuresAllowed === 0) return token;

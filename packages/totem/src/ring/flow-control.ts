@@ -4,14 +4,15 @@ import type { OrfToken } from '../wire/orf-token.js';
 import { seqLt } from '../wire/sequence.js';
 import type { RingContext } from './context.js';
 
-/** Where the packets come from that this node sends at a visit of the token. */
+/** Returns the queue from which this node sends at a token visit. */
 export function sendQueueOf(r: RingContext): PacketQueue {
   return r.recovery === undefined ? r.groups.sendQueue : r.recovery.unsent;
 }
 
 /**
- * Packets at the end of that queue that wait for a later visit. A recovering node with a gap does not know which old messages have
- * been sent. Under loss, it and many others would add a copy of each, and all members would have to receive all copies.
+ * Returns how many packets at the end of that queue must wait for a later visit. A recovering node with a gap does not
+ * know which old messages have been sent. Under packet loss, many such nodes would each add a copy, and all members
+ * would have to receive all copies.
  */
 export function withheld({ recovery, order }: RingContext, token: OrfToken): number {
   if (recovery === undefined || !seqLt(order.aru, token.seq)) return 0;
@@ -19,19 +20,20 @@ export function withheld({ recovery, order }: RingContext, token: OrfToken): num
 }
 
 /**
- * Packets that this node may send at this visit: its part of the window is as large as its part of the ring's backlog
- * (Totem §7.4; totemsrp fcc_calculate). Also counts this node's backlog for {@link accountSent}.
+ * Returns how many packets this node may send at this visit. Its share of the window is its share of the ring's backlog
+ * (Totem §7.4; totemsrp fcc_calculate). Also records this node's backlog for {@link accountSent}.
  */
 export function transmitsAllowed(r: RingContext, token: OrfToken): number {
   const { maxMessages, maxMessagesAlone = maxMessages } = r.settings;
   const { flow, groups, membership } = r;
-  // Each member has a packet or two for every step of a synchronisation, and its own gaps in recovery. Programs wait for both.
+  // Each member has a packet or two forevery step of a synchronisation, and its own gaps in recovery. Programs wait for
+  // both.
   const windowSize = Math.max(
     r.settings.windowSize,
     groups.synchronising || r.recovery !== undefined ? 2 * membership.newMembers.length : 0,
   );
   const alone = token.fcc === flow.transmitCount && token.backlog === flow.previousBacklog;
-  // Unsigned like totemsrp: a count above the window does not stop the ring.
+  // This is unsigned, as in totemsrp, so a count above the window does not stop the ring.
   const free = (windowSize - token.fcc) >>> 0;
   let allowed = Math.min(maxMessages, free);
   flow.currentBacklog = sendQueueOf(r).length - withheld(r, token);
@@ -46,9 +48,9 @@ export function transmitsAllowed(r: RingContext, token: OrfToken): number {
 }
 
 /**
- * Limits `allowed` so that the ring never has more messages that some member lacks than it can hold. corosync lets them fill
- * the whole queue. Here they may fill a quarter of it: recovery retransmits them all, those of all merging rings and some of
- * them twice, and frees none before its end. If they do not fit, it never ends.
+ * Limits `allowed` so that the unstable messages of the ring fit into its sort queue. corosync lets them fill the whole
+ * queue, and Coterie a quarter: recovery retransmits those of all merging rings, some of them twice, and frees none
+ * before it ends. If they did not fit, it would never end.
  */
 export function withinSortQueue(r: RingContext, token: OrfToken, allowed: number): number {
   const most = r.recovery === undefined ? SORT_QUEUE_SIZE / 4 : SORT_QUEUE_SIZE - 1;

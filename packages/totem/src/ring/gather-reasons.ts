@@ -1,6 +1,6 @@
 import type { GatherReason } from '@coterie/contract';
 
-/** Why a node begins to look for a new ring, in the words of the log (totemsrp: the codes of gather_from). */
+/** The reasons for entering the gather state, as the log shows them (totemsrp: the codes of gather_from). */
 export const gatherReasons = {
   consensusTimeout: 'consensus timeout',
   tokenLost: 'the token was lost in the operational state',
@@ -33,7 +33,7 @@ const ownReasons = {
 
 const reasons: Readonly<Record<GatherReason, string>> = { ...gatherReasons, ...ownReasons };
 
-/** The other states have one way in. */
+/** Each of the other states is entered for only one reason. */
 export const stateReasons = {
   commit: 'consensus reached',
   recovery: 'the commit token has come round',

@@ -12,8 +12,8 @@ import { sendJoin } from './send-join.js';
 import { resolveConflicts, isDoubtful } from './exclusion-policy.js';
 
 /**
- * GATHER: a membership round begins. The nodes exchange their processor lists and failed lists
- * until they agree (Totem §6.2; totemsrp memb_state_gather_enter).
+ * Enters the gather state, which begins a membership round. The nodes exchange their processor lists and failed lists
+ * until they reach consensus (Totem §6.2; totemsrp memb_state_gather_enter).
  */
 export function enterGather(r: RingContext, reason: GatherReason): void {
   const { membership, timers } = r;
@@ -25,7 +25,7 @@ export function enterGather(r: RingContext, reason: GatherReason): void {
   r.token.discarded = true;
   r.contradicted = false;
   membership.proc = union(membership.proc, [r.me]);
-  // Other members have heard of these. To wait for their joins would stop the ring for the consensus timeout.
+  // Only other members know these nodes. Waiting for their joins would stop the ring for the consensus timeout.
   const unlisted = without(membership.proc, membership.members).filter((id) => isUnlisted(r.settings, id));
   membership.failed = union(membership.failed, unlisted);
   timers.tokenLoss.stop();
@@ -47,19 +47,22 @@ export function enterGather(r: RingContext, reason: GatherReason): void {
   timers.consensus.start(r.settings.consensus);
 }
 
-/** Sends a join now, or within `send_join`, which spreads the joins of nodes that start together. It may be longer than `join`. */
-export function scheduleJoin(r: RingContext, news: boolean): void {
+/**
+ * Sends a join now, or after a random delay within `send_join`, which spreads the joins of nodes that start together.
+ * That delay may exceed `join`.
+ */
+export function scheduleJoin(r: RingContext, hasChanged: boolean): void {
   const { sendJoin } = r.settings;
   const { wait } = r.joinPace;
   if (sendJoin === 0 && wait <= 0) broadcastJoin(r);
   else if (!r.timers.joinDelay.running)
     r.timers.joinDelay.start(Math.max(wait, sendJoin && r.ports.random.below(sendJoin)));
-  r.timers.join.start(r.joinPace.next(news));
+  r.timers.join.start(r.joinPace.next(hasChanged));
 }
 
 export function broadcastJoin(r: RingContext): void {
   const join = ownJoin(r);
-  r.exclusions.refusals.told(r.me, join.unlisted ?? []);
+  r.exclusions.refusals.recordOwn(r.me, join.unlisted ?? []);
   sendJoin(r, join);
   r.joinPace.sent();
   r.joins.ownDue = true;
@@ -76,19 +79,19 @@ function ownJoin({ me, membership, ring, settings }: RingContext): Join {
   };
 }
 
-/** Counts this node's own join like any other: a node that is alone forms its ring this way. */
-export function hearOwnJoin(r: RingContext): void {
+/** Processes this node's own join like any other. That is how a single node forms its ring. */
+export function processOwnJoin(r: RingContext): void {
   r.joins.ownDue = false;
   if (r.state === 'gather') processJoin(r, ownJoin(r));
 }
 
-/** Compares a join with what this node believes (Totem §6.2; totemsrp memb_join_process). */
+/** Compares a join with this node's own lists (Totem §6.2; totemsrp memb_join_process). */
 export function processJoin(r: RingContext, join: Join): void {
   const { membership } = r;
   const from = join.systemFrom;
   const proc = nodeSet(join.proc);
   const failed = nodeSet(join.failed);
-  if (from !== r.me) r.exclusions.refusals.heard(from, join.unlisted);
+  if (from !== r.me) r.exclusions.refusals.record(from, join.unlisted);
   if (r.state === 'gather' && join.nodeId !== 0 && from !== r.me) resolveConflicts(r, join);
 
   if (sameSet(proc, membership.proc) && sameSet(failed, membership.failed)) {
@@ -103,7 +106,7 @@ export function processJoin(r: RingContext, join: Join): void {
         return r.transitions.commit(createCommitToken(r, [r.me]));
       }
       if (without(membership.proc, membership.failed)[0] === r.me && !r.lease.holdsBack) {
-        // The commit cancels a delayed join, which may be the only one that tells a member of its eviction.
+        // The commit cancels a delayed join, which may be the only one that informs a member of its eviction.
         if (r.timers.joinDelay.running && membership.failed.length > 0) broadcastJoin(r);
         return proposeRing(r);
       }
@@ -118,9 +121,9 @@ export function processJoin(r: RingContext, join: Join): void {
 }
 
 /**
- * Adds the nodes in a join that this node did not know of. False if there are none. A new round would then be of no use: two
- * foreign nodes that disagree about the failed nodes would answer each other's joins without end. The consensus timeout
- * parts them instead.
+ * Merges the lists of a join into this node's. Returns false if they add nothing. A new round would then be useless:
+ * two foreign nodes that disagree about the failed nodes would answer each other's joins forever. The consensus timeout
+ * separates them instead.
  */
 function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): boolean {
   const from = join.systemFrom;
@@ -146,7 +149,7 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
     membership.failed = union(membership.failed, believed);
     r.lease.adopted(added);
   } else {
-    // A node of another ring has said itself that its disk hangs. To wait for its join would cost two consensus timeouts.
+    // A node of another ring has reported that its disk hangs. Waiting for its join would cost two consensus timeouts.
     const hung = without(r.disk.hung, membership.members).filter((id) => failed.includes(id));
     membership.failed = union(membership.failed, hung);
   }
@@ -154,20 +157,23 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
 }
 
 /**
- * Do all nodes that count as alive believe what this node believes? A node that has declared itself failed forms a singleton ring and needs
- * no other node, not even if it has declared all of them failed (corosync d4db2ea5).
+ * Returns whether all live nodes have the same lists as this node. A node that has declared itself failed forms a
+ * singleton ring and needs no other node, even if it has declared all of them failed (corosync d4db2ea5).
  */
 export function consensusAgreed({ proc, failed, consensus, failedToReceive }: MembershipState): boolean {
   const alive = without(proc, failed);
   return (alive.length > 0 || failedToReceive) && alive.every((id) => consensus.has(id));
 }
 
-/** The consensus timeout is over: nodes that have not agreed count as failed (totemsrp memb_state_consensus_timeout_expired). */
+/**
+ * At the consensus timeout, nodes that have not agreed are declared failed (totemsrp
+ * memb_state_consensus_timeout_expired).
+ */
 export function consensusTimedOut(r: RingContext): void {
   const { membership } = r;
   r.counters.consensus_timeouts++;
   if (consensusAgreed(membership)) {
-    // All agree, but the commit token of the representative has not come: it gets another token timeout.
+    // There is consensus, but the representative's commit token has not arrived. It gets another token timeout.
     membership.consensus.clear();
     membership.consensus.set(r.me, r.ring.sequence);
     r.timers.tokenLoss.start(r.settings.token);

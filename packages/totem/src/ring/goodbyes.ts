@@ -2,15 +2,15 @@ import { encodeCrashLeave, type Join } from '../wire/join.js';
 import type { RingContext } from './context.js';
 
 /**
- * Gives the transport the LEAVE to send if this daemon dies. Call it only when the disk holds the ring sequence: the next daemon
- * then starts above that of the goodbye.
+ * Gives the transport the LEAVE to send if this daemon dies. Call it only when the ring sequence is on the disk, so
+ * that the next daemon starts above the sequence of that LEAVE.
  */
 export function prepareGoodbye({ me, ring, membership, ports }: RingContext): void {
   const alone = membership.newMembers.length < 2;
   ports.transport.prepareGoodbye?.(alone ? undefined : encodeCrashLeave(me, ring.sequence));
 }
 
-/** Is this the goodbye of a dead daemon whose node has left the ring already, or whose successor has been heard? */
+/** Returns whether this is the LEAVE of a dead daemon whose node has already left the ring, or has restarted. */
 export function isStaleGoodbye(r: RingContext, { systemFrom: from, ringSequence, crashed }: Join): boolean {
   if (!crashed) return false;
   const { proc, members } = r.membership;

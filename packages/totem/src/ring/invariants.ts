@@ -2,8 +2,9 @@ import { seqLt } from '../wire/sequence.js';
 import type { RingContext } from './context.js';
 
 /**
- * The first of the following rules that does not hold; they all do between two calls from outside, whatever packets come.
- * The ring asks after every batch of packets, timer and request, so this is a few comparisons and allocates nothing.
+ * Returns the first invariant that is violated. All of them hold between two external calls, whatever packets arrive.
+ * The ring checks after every batch of packets, timer and request, so this makes only a few comparisons and allocates
+ * nothing.
  */
 export function brokenInvariant(r: RingContext): string | undefined {
   const { state, membership, order, token } = r;

@@ -1,14 +1,17 @@
 import type { RingContext } from './context.js';
 
-/** Above so many nodes, joins with news are spaced out; above so many, unchanged joins back off. */
+/** The ring sizes above which changed joins are rate-limited, and above which unchanged joins back off. */
 const SPACED_ABOVE = 8;
 const BACKOFF_ABOVE = 16;
-/** A node sends at least so many joins within the consensus timeout. */
+/** A node sends at least this many joins within the consensus timeout. */
 const JOINS_PER_CONSENSUS = 16;
 
-/** Limits the joins of a large ring. Each piece of news makes every node send a join to all others: n³ datagrams without a limit. */
+/**
+ * Rate-limits the joins of a large ring. Each change of a list makes every node send a join to all others, which would
+ * take n³ datagrams.
+ */
 export class JoinPace {
-  /** When the last join left, in milliseconds of the clock. */
+  /** When the last join was sent. */
   private sentAt = -Infinity;
   private interval = 0;
 
@@ -18,7 +21,7 @@ export class JoinPace {
     this.sentAt = this.r.ports.clock.now();
   }
 
-  /** Milliseconds until the next join may leave; 0 or less: now. */
+  /** Milliseconds until the next join may be sent. With 0 or less, it may be sent now. */
   get wait(): number {
     const { membership, settings, ports } = this.r;
     const nodes = Math.max(membership.proc.length, settings.votes?.size ?? 0);
@@ -27,12 +30,14 @@ export class JoinPace {
   }
 
   /** Returns the milliseconds until the join is repeated. */
-  next(news: boolean): number {
-    return (this.interval = news ? this.r.settings.join : Math.min(2 * this.interval, this.longest));
+  next(hasChanged: boolean): number {
+    return (this.interval = hasChanged
+      ? this.r.settings.join
+      : Math.min(2 * this.interval, this.maxInterval));
   }
 
-  /** The most milliseconds between two joins of a node that gathers, without `send_join`. */
-  get longest(): number {
+  /** The longest interval between two joins in the gather state, in milliseconds, without `send_join`. */
+  get maxInterval(): number {
     const { settings, membership } = this.r;
     const { join, consensus } = settings;
     const nodes = membership.proc.length;

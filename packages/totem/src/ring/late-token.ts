@@ -1,20 +1,20 @@
 import type { Timer } from '@coterie/contract';
 import type { RingContext } from './context.js';
 
-/** Warns in the log that the token is late, while it can still come (corosync: token_warning). */
+/** Logs a warning when the token is late, but not yet lost (corosync: token_warning). */
 export class LateToken {
   private readonly timer: Timer;
-  /** When the token came last, in milliseconds of the clock; -1 before its first visit on this ring. */
+  /** When the token last arrived, or -1 before its first visit on this ring. */
   private last = -1;
-  /** The log has the warning for the token that is awaited now. */
+  /** Whether the warning was logged for the token that is awaited now. */
   private warned = false;
 
   constructor(private readonly r: RingContext) {
     this.timer = r.ports.timers.timer(() => this.warn());
   }
 
-  /** The token has come. */
-  came(now: number): void {
+  /** Called when the token has arrived. */
+  received(now: number): void {
     const { tokenWarning } = this.r.settings;
     // A process that was paused reads the token before its timers run.
     if (this.last >= 0 && tokenWarning > 0 && now - this.last > tokenWarning && !this.warned) this.warn(now);
@@ -24,7 +24,7 @@ export class LateToken {
     else this.timer.stop();
   }
 
-  /** No token is awaited any more. */
+  /** Called when no token is expected any more. */
   stop(): void {
     this.timer.stop();
     this.last = -1;

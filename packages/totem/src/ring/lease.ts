@@ -3,9 +3,12 @@ import type { RingContext } from './context.js';
 import { isSubset, union, without, type NodeSet } from './node-set.js';
 import { Silence } from './silence.js';
 
-/** A lease ends so many checks early: one to notice it, one to form a ring, and one for the loss of quorum to reach programs. */
-const MARGIN = 3;
-/** At least so many checks in a token timeout, so that the margin is a small part of it. */
+/**
+ * A lease ends this many checks early: one to detect its end, one to form a ring, and one for the loss of quorum to
+ * reach programs.
+ */
+const MARGIN_CHECKS = 3;
+/** The minimum number of checks per token timeout, so that the margin is a small part of it. */
 const CHECKS_PER_TOKEN = 30;
 
 /** Evicted members, and the time at which the last of their leases ends. */
@@ -17,40 +20,41 @@ interface Leases {
 const NO_LEASES: Leases = { nodes: [], until: -Infinity };
 
 /**
- * Makes a node that is cut off lose quorum before the others continue without it. Each visit of the token is a lease on membership for
- * the token and consensus timeouts. The others evict no member before its lease has ended. Shortly before that, a node that does not
- * reach enough of them for quorum evicts them itself, however many attempts to form a ring it has begun since.
+ * Makes a node that is cut off lose quorum before the others continue without it. Each visit of the token is a lease on
+ * membership for the token and consensus timeouts. The others evict no member before its lease has ended. Shortly
+ * before that, a node that does not reach enough of them for quorum evicts them itself, however many attempts to form a
+ * ring it has begun since.
  *
  * Without a quorum provider there is nothing to lose, and none of this applies.
  */
 export class Lease {
   readonly silence: Silence;
   private readonly timer: Timer;
-  /** The ring whose token came last. */
+  /** The ring whose token arrived last. */
   private ring: RingId | undefined;
   /** The sequence of the last ring that this node had installed, or was recovering on, when it began to gather. */
   private lostSequence = 0;
-  /** Every member has had the token at this time or later. All times are milliseconds of the clock. */
+  /** Every member has had the token at this time or later. All times are milliseconds of the monotonic clock. */
   private confirmedAt = -Infinity;
   /** The token of that ring counts as lost after this time. */
   private tokenDueAt = Infinity;
-  /** Until then silence means nothing, because this node has not listened for long enough. */
+  /** Until this time, silence is no evidence of failure, because this node has not been receiving for long enough. */
   private listensUntil = 0;
   private checkedAt = 0;
   /** This node forms no ring before then. */
   private heldUntil = -Infinity;
   /** Members that were evicted in order to resign. Their leases outlast this node's next ring. */
   private early = NO_LEASES;
-  /** Members that this node has declared failed in this round, because another member did. */
-  private hearsay = NO_LEASES;
-  /** The last check found that the next ring cannot be quorate. */
-  private hopeless = false;
+  /** Members that this node has declared failed in this round only because another member did. */
+  private adoptedLeases = NO_LEASES;
+  /** Whether the last check found that the next ring cannot be quorate. */
+  private isQuorumImpossible = false;
   private resigned = false;
-  /** Members that were heard on a later ring than this node's, with the id of that ring. */
+  /** Members whose packets came from a later ring than this node's, with the id of that ring. */
   private readonly movedOn = new Map<NodeId, string>();
   /** The rings that members have proposed without this node. */
   private readonly proposals = new Map<NodeId, NodeSet>();
-  /** The provider's last answer: the question seldom changes between two checks. */
+  /** The quorum provider's last answer. It is cached, because the nodes seldom change between two checks. */
   private answer: { readonly nodes: string; readonly possible: boolean } | undefined;
 
   constructor(private readonly r: RingContext) {
@@ -58,7 +62,7 @@ export class Lease {
     this.timer = r.ports.timers.timer(() => r.transitions.resume(() => this.check()));
   }
 
-  /** The token has come. It proves that all members have had it since its visit before, at `lastAt`. */
+  /** Called when the token arrives, which proves that all members have had it since its previous visit at `lastAt`. */
   renew(lastAt: number, now: number): void {
     if (this.ring === this.r.ring) this.confirmedAt = lastAt;
     else this.ring = this.r.ring;
@@ -66,14 +70,14 @@ export class Lease {
   }
 
   /**
-   * A process that was paused may read a stale token before its timers run. If it took that token, it would wait for the next one
-   * beyond the end of its lease.
+   * A process that was paused may read a stale token before its timers run. If it took that token, it would wait for
+   * the next one beyond the end of its lease.
    */
   get tokenIsOverdue(): boolean {
     return this.ring === this.r.ring && this.r.ports.clock.now() > this.tokenDueAt && this.applies;
   }
 
-  /** Milliseconds until this node may evict these nodes. With 0 or less, it may do so now. */
+  /** Returns the milliseconds until this node may evict these nodes. With 0 or less, it may do so now. */
   protects(nodes: NodeSet): number {
     const { membership, token, ports } = this.r;
     if (this.quorum === undefined || !nodes.some((id) => membership.members.includes(id))) return 0;
@@ -82,9 +86,10 @@ export class Lease {
   }
 
   /**
-   * A member that has exchanged joins with this node, and has declared no node failed, keeps its quorum until this node has been silent for
-   * the consensus timeout. Until then, another member's failed list does not evict it. Nor is any member just after the timeouts
-   * were shortened: the other one may be new, and know nothing of the longer lease.
+   * Returns whether another member's failed list cannot evict this member yet. A member that has exchanged joins with
+   * this node, and has declared no node failed, keeps its quorum until this node has been silent for the consensus
+   * timeout. Just after the timeouts were shortened, all members are protected: the other member may be new, and
+   * unaware of the longer lease.
    */
   isExtended(id: NodeId): boolean {
     const { membership, exclusions, failureTimeout, ports } = this.r;
@@ -98,8 +103,8 @@ export class Lease {
   }
 
   /**
-   * This node has evicted these nodes. If it is quorate alone, as with a tie-breaker, it could act before its join has reached them.
-   * So it forms its ring only when it repeats the join.
+   * Records an eviction. A node that is quorate alone, as with a tie-breaker, could act before its join has reached the
+   * evicted nodes. So it forms its ring only when it repeats the join.
    */
   evicted(nodes: NodeSet): void {
     const { alive, r } = this;
@@ -107,23 +112,23 @@ export class Lease {
       this.heldUntil = r.ports.clock.now() + r.settings.join / 2;
   }
 
-  /** This node has taken over the failed list of a member, which adds these nodes to its own. */
+  /** Records the nodes that this node has adopted from a member's failed list. */
   adopted(nodes: NodeSet): void {
     if (!this.applies) return;
-    this.hearsay = this.joined(this.hearsay, {
+    this.adoptedLeases = this.joined(this.adoptedLeases, {
       nodes,
       until: this.r.ports.clock.now() + this.protects(nodes),
     });
-    this.keepHearsay();
+    this.keepAdoptedLeases();
   }
 
-  /** Without quorum, the member may have evicted them early. It awaits their leases itself, but it may die. */
-  private keepHearsay(): void {
-    if (this.hearsay.nodes.length > 0 && !this.possible(this.alive))
-      this.early = this.joined(this.early, this.hearsay);
+  /** A member without quorum may have evicted these nodes early. It waits for their leases itself, but it may die. */
+  private keepAdoptedLeases(): void {
+    if (this.adoptedLeases.nodes.length > 0 && !this.possible(this.alive))
+      this.early = this.joined(this.early, this.adoptedLeases);
   }
 
-  /** Leaves out leases that have ended. */
+  /** Merges the leases that have not ended. */
   private joined(...all: readonly Leases[]): Leases {
     const now = this.r.ports.clock.now();
     return all
@@ -135,13 +140,15 @@ export class Lease {
     return this.r.ports.clock.now() < this.heldUntil || this.awaitsLeases;
   }
 
-  /** The next ring could be quorate without members that were evicted early, and that may not have resigned yet. */
+  /**
+   * Whether the next ring could be quorate without members that were evicted early, and that may not have resigned yet.
+   */
   get awaitsLeases(): boolean {
     const { nodes, until } = this.early;
     return this.r.ports.clock.now() < until && !isSubset(nodes, this.alive) && this.possible(this.alive);
   }
 
-  /** This node has lost the token, or has discarded it. */
+  /** Called when this node has lost or discarded the token. */
   begin(): void {
     const { r } = this;
     if (!this.applies) return;
@@ -158,47 +165,54 @@ export class Lease {
     this.timer.start(this.interval);
   }
 
-  /** A ring is installed, or this node leaves. */
+  /** Called when a ring is installed, or this node leaves. */
   end(): void {
-    this.keepHearsay();
-    this.hearsay = NO_LEASES;
+    this.keepAdoptedLeases();
+    this.adoptedLeases = NO_LEASES;
     this.timer.stop();
-    this.hopeless = this.resigned = false;
+    this.isQuorumImpossible = this.resigned = false;
     this.answer = undefined;
     this.movedOn.clear();
     this.proposals.clear();
   }
 
-  /** This node leaves the others, and will not form a ring of its own. So it has no quorum, even if it has the votes. */
-  giveUp(): void {
+  /** Called when this node leaves without forming a singleton ring. It loses quorum even if it has enough votes. */
+  relinquish(): void {
     this.timer.stop();
     this.resign([this.r.me]);
   }
 
-  /** A join has declared this node failed: its sender is about to form a ring with `others`. */
+  /** Called when a join has declared this node failed. Its sender is about to form a ring with `others`. */
   declaredFailed(by: NodeId, others: NodeSet): void {
     if (!this.timer.running) return;
     if (this.r.membership.members.includes(by)) this.proposals.set(by, others);
     if (!this.possible(this.alive)) this.resign(this.alive);
   }
 
-  /** A packet of another ring has come. If members are quorate there, this node has missed the joins that declared it failed. */
-  heardOn(from: NodeId, representative: NodeId, sequence: number): void {
+  /**
+   * Called for a packet of another ring. If members are quorate there, this node has missed the joins that declared it
+   * failed.
+   */
+  foreignPacketReceived(from: NodeId, representative: NodeId, sequence: number): void {
     const { ring, membership, me } = this.r;
-    // A representative that cannot send commits to rings with the same sequence as that of the others, and with higher ones.
+    // A representative that cannot send commits to rings with the same sequence as that of the others, and with higher
+    // ones.
     const isOld = sequence < ring.sequence && sequence <= this.lostSequence;
     if (!this.timer.running || from === me || isOld || !membership.members.includes(from)) return;
     const theirs = `${representative}.${sequence}`;
     if (this.movedOn.get(from) === theirs) return;
     this.movedOn.set(from, theirs);
-    const heard = membership.members.filter((id) => this.movedOn.get(id) === theirs);
-    const gone = union(heard, this.proposals.get(from) ?? this.unaccounted(from));
+    const departed = membership.members.filter((id) => this.movedOn.get(id) === theirs);
+    const gone = union(departed, this.proposals.get(from) ?? this.unaccounted(from));
     const left = without(this.alive, gone);
     // A member that has restarted is on a ring of its own for a moment, and comes back.
     if (this.possible(gone) && !this.possible(left)) this.resign(left);
   }
 
-  /** Once the lease has ended, any member that does not gather with this node may be on the ring of `from`. */
+  /**
+   * Returns the members that may be on the ring of `from`. Once the lease has ended, those are all that do not gather
+   * with this node.
+   */
   private unaccounted(from: NodeId): NodeSet {
     const { membership, me, ports } = this.r;
     // An evicted node has returned. The others are silent because they commit to the ring without it.
@@ -212,8 +226,9 @@ export class Lease {
   }
 
   /**
-   * Until when this node listens after its own pause. The lease binds if enough of it is left to hear the others. Otherwise it is
-   * too late to resign first, and all nodes may have been paused, so they get time to resume.
+   * Returns until when this node waits for joins after its own pause. The lease is the limit if enough of it is left to
+   * receive them. Otherwise it is too late to resign first, and all nodes may have been paused, so they get time to
+   * resume.
    */
   private graceAfterPause(now: number): number {
     return this.endsAt - now >= this.silence.gap ? this.endsAt : now + this.r.settings.consensus;
@@ -226,20 +241,21 @@ export class Lease {
     this.checkedAt = now;
     this.timer.start(this.interval);
     if (!this.possible(alive)) {
-      // Mostly the new ring is there before the next check, and programs get its members along with the loss.
-      if (this.hopeless) this.resign(alive);
-      this.hopeless = true;
+      // Usually the new ring is installed before the next check, and programs get its members together with the loss of
+      // quorum.
+      if (this.isQuorumImpossible) this.resign(alive);
+      this.isQuorumImpossible = true;
       return;
     }
-    this.hopeless = false;
+    this.isQuorumImpossible = false;
     if (!this.hasEnded(now)) return;
-    const margin = MARGIN * this.interval;
-    const patience = Math.max(r.settings.consensus - margin, r.settings.token + margin);
-    const lost = this.silence.unreached(without(alive, [r.me]), now, patience);
+    const margin = MARGIN_CHECKS * this.interval;
+    const graceMs = Math.max(r.settings.consensus - margin, r.settings.token + margin);
+    const lost = this.silence.unreached(without(alive, [r.me]), now, graceMs);
     if (lost.length === 0 || this.possible(without(alive, lost))) return;
     this.early = this.joined(this.early, { nodes: lost, until: now + this.protects(lost) });
     r.membership.failed = union(r.membership.failed, lost);
-    this.hopeless = true;
+    this.isQuorumImpossible = true;
     r.transitions.gather('cutOff');
   }
 
@@ -271,7 +287,9 @@ export class Lease {
   }
 
   private get endsAt(): number {
-    return this.confirmedAt + this.r.tokenLossTimeout + this.r.settings.consensus - MARGIN * this.interval;
+    return (
+      this.confirmedAt + this.r.tokenLossTimeout + this.r.settings.consensus - MARGIN_CHECKS * this.interval
+    );
   }
 
   /** Milliseconds between two checks. */

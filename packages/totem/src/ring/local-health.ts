@@ -1,13 +1,13 @@
-/** A pause counts for so long. */
+/** A pause is remembered for this long. */
 export const PAUSE_WINDOW_MS = 60_000;
 /** Fewer pauses, as at a start or during a snapshot of the machine, do not predict more. */
-const REPEATED = 3;
+const MIN_PAUSES = 3;
 /** The token may meet several pauses in one rotation. */
 const HEADROOM = 2;
 
 /**
- * The token timeout that the recent pauses of this process call for: the local health of Dadgar et al., "Lifeguard: Local Health
- * Awareness for More Accurate Failure Detection", 2018. All times are milliseconds.
+ * Estimates the token timeout that the recent pauses of this process require. This is the local health of Dadgar et
+ * al., "Lifeguard: Local Health Awareness for More Accurate Failure Detection", 2018. All times are milliseconds.
  */
 export class LocalHealth {
   private pauses: { readonly at: number; readonly length: number }[] = [];
@@ -22,7 +22,7 @@ export class LocalHealth {
       .map(({ length }) => configured * 2 ** Math.ceil(Math.log2((HEADROOM * length) / configured)))
       .sort((a, b) => b - a);
     const [longest = 0, second = 0] = timeouts;
-    return Math.max(configured, Math.min(current, longest), timeouts.length >= REPEATED ? second : 0);
+    return Math.max(configured, Math.min(current, longest), timeouts.length >= MIN_PAUSES ? second : 0);
   }
 
   private recent(now: number): LocalHealth['pauses'] {

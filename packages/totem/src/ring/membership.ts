@@ -12,12 +12,12 @@ import { isUnlisted } from './nodelists.js';
 import { originateToken } from './recovery.js';
 import { resendToken } from './token-hold.js';
 
-/** Milliseconds between two lines of the log about nodes that use the id of another. */
-const IMPOSTOR_LOG_INTERVAL = 60_000;
+/** The minimum interval between log lines about nodes that use another's id. */
+const IMPOSTOR_LOG_INTERVAL_MS = 60_000;
 
 /**
- * A join or LEAVE, in any state (totemsrp message_handler_memb_join).
- * @param sender the node that has the address from which the packet came; 0 if the transport does not know it
+ * Handles a join or a LEAVE, in any state (totemsrp message_handler_memb_join).
+ * @param sender the node that owns the packet's source address, or 0 if the transport does not know it
  */
 export function receiveJoin(
   r: RingContext,
@@ -40,15 +40,15 @@ export function receiveJoin(
     isLeave && r.disk.hung.includes(join.systemFrom),
   );
   const now = r.ports.clock.now();
-  if (!r.sequences.believes(join.ringSequence, now, r.settings.token))
+  if (!r.sequences.isPlausible(join.ringSequence, now, r.settings.token))
     return r.counters.drop('join_ring_seq');
   r.counters.memb_join_rx++;
-  if (join.nodeId !== 0) r.sequences.heard(join.systemFrom, join.ringSequence);
+  if (join.nodeId !== 0) r.sequences.record(join.systemFrom, join.ringSequence);
   // After a pause the queues are full of old joins, each of which would begin a membership round.
   if (now < r.joins.ignoredUntil) return r.counters.drop('join_after_pause');
-  r.lease.silence.joinComes(join.systemFrom, now);
-  r.disturbances.heard(join.systemFrom, now, join.nodeId === 0);
-  if (r.state === 'operational') r.excluded.heard(join.systemFrom, now);
+  r.lease.silence.joinReceived(join.systemFrom, now);
+  r.disturbances.record(join.systemFrom, now, join.nodeId === 0);
+  if (r.state === 'operational') r.excluded.record(join.systemFrom, now);
   else r.excluded.joined(join);
   if (join.ringSequence > r.sequences.highest) r.sequences.highest = join.ringSequence;
   // A node from a higher ring repeats its join. This ring continues until the disk holds the next sequence.
@@ -69,64 +69,68 @@ export function receiveJoin(
     case 'commit':
       if (concernsNewRing(r, join) || outgrowsNewRing(r, join) || leavesOut(r, join)) {
         processJoin(r, join);
-        // The join may have begun a round already, which counts once.
+        // The join may already have begun a round, which must be counted only once.
         if (isState(r, 'commit')) r.transitions.gather('joinInCommit');
       } else if (join.systemFrom === r.token.sentTo && r.timers.tokenRetransmit.running) {
-        // The commit token got lost on its way there, or came before that node agreed.
+        // The commit token was lost on its way to that node, or arrived before it had reached consensus.
         resendToken(r);
       }
       return;
     case 'recovery':
       if (concernsNewRing(r, join)) {
-        forgive(r, join);
+        clearFailedList(r, join);
         processJoin(r, join);
         r.transitions.gather('joinInRecovery');
       }
   }
 }
 
-/** Two nodes with one id would throw each other out forever, so only the one at the address in the nodelist counts. */
+/** Two nodes with the same id would evict each other forever, so only the one at the nodelist's address is accepted. */
 function refuseImpostor(r: RingContext, claimed: NodeId, sender: NodeId): void {
   r.counters.drop('join_address');
   const now = r.ports.clock.now();
-  if (now - r.joins.impostorLoggedAt < IMPOSTOR_LOG_INTERVAL) return;
+  if (now - r.joins.impostorLoggedAt < IMPOSTOR_LOG_INTERVAL_MS) return;
   r.joins.impostorLoggedAt = now;
   r.ports.log.error(
     `node ${sender} claims to be node ${claimed}, which has another address in the nodelist: its joins are ignored`,
   );
 }
 
-/** A running ring ignores joins that declare this node failed, and old joins that a member sent before the ring (corosync cfbb021e). */
+/**
+ * A running ring ignores joins that declare this node failed, and old joins that a member sent before the ring
+ * (corosync cfbb021e).
+ */
 function concernsRing({ me, membership, ring }: RingContext, join: Join): boolean {
   if (join.failed.includes(me)) return false;
   return !(membership.members.includes(join.systemFrom) && join.ringSequence < ring.sequence);
 }
 
 /**
- * Returns whether the join declares an earlier incarnation of this node failed. Such a join was in flight during the restart. If this node answered
- * in kind, the two would declare each other failed in turn.
+ * Returns whether the join declares an earlier incarnation of this node failed. Such a join was in flight during the
+ * restart. If this node answered in kind, the two would declare each other failed in turn.
  */
 function failsFormerIncarnation({ me, firstSequence }: RingContext, { failed, ringSequence }: Join): boolean {
   return failed.includes(me) && ringSequence < firstSequence;
 }
 
 function concernsNewRing({ membership, ring }: RingContext, join: Join): boolean {
-  // A daemon that has died before the commit token reached it says goodbye with the sequence of its old ring.
+  // A daemon that died before the commit token reached it sends its LEAVE with the sequence of its old ring.
   const current = join.crashed === true || join.ringSequence >= ring.sequence;
   return current && membership.newMembers.includes(join.systemFrom);
 }
 
 /**
- * Has a member of the new ring heard of more nodes since it agreed? Then it waits for a ring with these, and the commit token does not
- * come round. corosync waits here until the token timeout.
+ * Returns whether a member of the new ring has learnt of more nodes since it agreed. It then waits for a larger ring,
+ * and the commit token never completes its rotation. corosync waits for the token timeout here.
  */
 function outgrowsNewRing({ membership }: RingContext, { systemFrom, proc }: Join): boolean {
   return membership.newMembers.includes(systemFrom) && !isSubset(proc, membership.proc);
 }
 
 /**
- * Returns whether a member has declared this node failed since the last ring. A node that receives but cannot send sees all agree, and commits to a ring
- * that nobody else knows of. corosync waits here until the token timeout, and keeps its quorum meanwhile.
+ * Returns whether a member has declared this node failed since the last ring. A node that receives but cannot send sees
+ * consensus, and commits to a ring that nobody else knows. corosync waits for the token timeout here, and keeps its
+ * quorum meanwhile.
  */
 function leavesOut(
   { me, membership, oldRing }: RingContext,
@@ -138,22 +142,21 @@ function leavesOut(
 }
 
 /**
- * A member that has installed the new ring has cleared its list of failed nodes. Its join shows that, and this node clears its
- * own list, too. Otherwise the members would repeat the list to each other in turn, and the next rings would leave the same
- * nodes out forever.
+ * Clears the failed list when a join shows that a member has installed the new ring and cleared its own. Otherwise the
+ * members would keep passing the list to each other, and all later rings would exclude the same nodes.
  */
-function forgive({ membership }: RingContext, join: Join): void {
+function clearFailedList({ membership }: RingContext, join: Join): void {
   if (isSubset(membership.failed, join.failed)) return;
   membership.proc = membership.newMembers;
   membership.failed = [];
 }
 
-/** For the compiler, which does not see that a call changes the state. */
+/** Defeats the compiler's narrowing, which does not see that a call changes the state. */
 function isState(r: RingContext, state: RingContext['state']): boolean {
   return r.state === state;
 }
 
-/** A commit token, in any state (totemsrp message_handler_memb_commit_token). */
+/** Handles a commit token, in any state (totemsrp message_handler_memb_commit_token). */
 export function receiveCommitToken(r: RingContext, view: DataView, offset: number, length: number): void {
   const { token, reason } = decodeCommitToken(view, offset, length);
   if (token === undefined) return r.counters.drop(reason);
@@ -168,7 +171,7 @@ export function receiveCommitToken(r: RingContext, view: DataView, offset: numbe
   }
 }
 
-/** Is this the commit token of the ring that this node agreed to, with the entries of all members? */
+/** Returns whether this is the token of the ring that this node has committed to, with the entries of all members. */
 function isComplete({ membership, ring }: RingContext, token: CommitToken): boolean {
   return (
     token.representative === ring.representative &&

@@ -13,12 +13,12 @@ import { deliver } from './operational.js';
 import { noteRecovered } from './recovery.js';
 import { advanceAru } from './token.js';
 
-/** Milliseconds between two announcements of a ring that lacks listed nodes. */
-const ANNOUNCE_INTERVAL = 500;
+/** The interval at which a ring that lacks listed nodes announces itself. */
+const ANNOUNCE_INTERVAL_MS = 500;
 
 /**
- * A message packet (totemsrp message_handler_mcast) takes its place in the order, or shows that there is another ring.
- * @param sender the node that has the address from which the packet came; 0 if the transport does not know it
+ * Adds a message to the sort queue, or detects a foreign ring from it (totemsrp message_handler_mcast).
+ * @param sender the node that owns the packet's source address, or 0 if the transport does not know it
  */
 export function receiveMcast(
   r: RingContext,
@@ -32,12 +32,12 @@ export function receiveMcast(
   if (reason === undefined) {
     r.counters.mcast_rx++;
     const ours = header.representative === r.ring.representative && header.ringSequence === r.ring.sequence;
-    if (!ours) return hearForeignRing(r, header, 'foreignMessage');
+    if (!ours) return detectForeignRing(r, header, 'foreignMessage');
     reason = refusal(r, header);
   }
   if (reason !== undefined) return dropMcast(r, reason, slab, offset, length);
   const { order, recovery } = r;
-  if (sender !== 0) r.oneWayLinks.came(header.nodeId, sender, r.ports.clock);
+  if (sender !== 0) r.oneWayLinks.received(header.nodeId, sender, r.ports.clock);
   slab.retain();
   order.queue.add(header.seq, slab, offset, length);
   if (recovery !== undefined) noteRecovered(r, recovery, slab.view, offset, length);
@@ -58,7 +58,7 @@ function refusal(r: RingContext, { nodeId, seq, encapsulated }: McastHeader): st
   return order.queue.inWindow(seq) ? undefined : 'mcast_window';
 }
 
-/** Messages may come twice. The first one counts, and the second one must be the same. */
+/** Messages may arrive twice. The first copy is kept, and the second must be identical. */
 function dropMcast(r: RingContext, reason: string, slab: Slab, offset: number, length: number): void {
   if (reason !== 'mcast_duplicate') return r.counters.drop(reason);
   if (!contradicts(r, slab, offset, length)) return;
@@ -70,7 +70,7 @@ function dropMcast(r: RingContext, reason: string, slab: Slab, offset: number, l
   r.contradicted = true;
 }
 
-/** Does the message differ in any byte from the one that has its place in the order? */
+/** Returns whether the message differs from the stored one with the same sequence number. */
 function contradicts(r: RingContext, slab: Slab, offset: number, length: number): boolean {
   const { mcast, packet } = r.scratch;
   if (!r.order.queue.get(mcast.seq, packet)) return false;
@@ -81,36 +81,36 @@ function contradicts(r: RingContext, slab: Slab, offset: number, length: number)
 }
 
 /**
- * Ends a ring in which two messages have claimed one place: members may wait for messages that will never come. The next
- * ring begins with a new order. corosync continues.
+ * Ends a ring in which two messages have the same sequence number, because members may wait for messages that will
+ * never arrive. corosync continues in this case.
  */
 export function endContradiction(r: RingContext): void {
   if (r.contradicted && r.state === 'operational' && mayDisturb(r, r.me))
     r.transitions.gather('foreignMessage');
 }
 
-/** The representative of another ring makes that ring known (totemsrp message_handler_memb_merge_detect). */
+/** Handles the announcement of another ring's representative (totemsrp message_handler_memb_merge_detect). */
 export function receiveMergeDetect(r: RingContext, view: DataView, offset: number, length: number): void {
   const packet = r.scratch.mergeDetect;
   const reason = decodeMergeDetect(view, offset, length, packet);
   if (reason !== undefined) return r.counters.drop(reason);
   r.counters.memb_merge_detect_rx++;
   const ours = packet.representative === r.ring.representative && packet.ringSequence === r.ring.sequence;
-  if (!ours) return hearForeignRing(r, packet, 'foreignRing');
+  if (!ours) return detectForeignRing(r, packet, 'foreignRing');
   const report = decodeGapReport(view, offset, length);
-  if (report !== undefined) r.progress.heard(packet.systemFrom, report);
+  if (report !== undefined) r.progress.record(packet.systemFrom, report);
 }
 
-/** The sender is on another ring: this node looks for a ring with both of them. */
-function hearForeignRing(
+/** Starts a membership round that merges this ring with the sender's. */
+function detectForeignRing(
   r: RingContext,
   { systemFrom: from, representative, ringSequence: sequence }: McastHeader | MergeDetect,
   reason: 'foreignMessage' | 'foreignRing',
 ): void {
   const { membership } = r;
   if (isUnlisted(r.settings, from)) return r.counters.drop('foreign_unlisted');
-  r.excluded.heard(from, r.ports.clock.now());
-  r.lease.heardOn(from, representative, sequence);
+  r.excluded.record(from, r.ports.clock.now());
+  r.lease.foreignPacketReceived(from, representative, sequence);
   if (r.state === 'operational') {
     // Ring sequences only grow, so a member's packet from a lower ring is an old one that was delayed.
     if (from === r.me || (membership.members.includes(from) && sequence < r.ring.sequence)) return;
@@ -125,12 +125,12 @@ function hearForeignRing(
   }
 }
 
-/** One node ends this ring at most once in a token timeout. */
+/** Each node may start a membership round at most once per token timeout. */
 function mayDisturb(r: RingContext, from: NodeId): boolean {
   return r.disturbances.allow(from, r.ports.clock.now(), r.settings.token);
 }
 
-/** The representative of an idle ring makes it known to other rings. */
+/** The representative of an idle ring announces it to other rings. */
 export function announceRing(r: RingContext): void {
   if (r.state !== 'operational' || !r.isRepresentative) return;
   const { representative, sequence } = r.ring;
@@ -145,6 +145,6 @@ export function announceRing(r: RingContext): void {
   r.counters.memb_merge_detect_tx++;
   // Otherwise the next visit of the token starts the timer, and a large ring holds the token for seconds.
   const { hold, merge, votes } = r.settings;
-  const interval = Math.max(merge, ANNOUNCE_INTERVAL);
+  const interval = Math.max(merge, ANNOUNCE_INTERVAL_MS);
   if (hold > 2 * interval && r.membership.members.length < (votes?.size ?? 0)) r.timers.merge.start(interval);
 }

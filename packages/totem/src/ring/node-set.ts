@@ -5,7 +5,7 @@ export type NodeSet = readonly NodeId[];
 
 export function nodeSet(ids: Iterable<NodeId>): NodeSet {
   const all = [...ids];
-  // The lists in joins are mostly sets already.
+  // The lists in joins are usually sorted and unique already.
   if (all.every((id, i) => i === 0 || id > all[i - 1]!)) return all;
   return all.sort((a, b) => a - b).filter((id, i) => id !== all[i - 1]);
 }
@@ -14,11 +14,11 @@ export function union(a: NodeSet, b: NodeSet): NodeSet {
   return nodeSet([...a, ...b]);
 }
 
-/** Above so many nodes, a hash set is faster than a search of the list. */
-const FEW = 16;
+/** Above this many nodes, a hash set is faster than a linear search. */
+const MAX_LINEAR_SEARCH = 16;
 
 function lookup(nodes: NodeSet): (id: NodeId) => boolean {
-  if (nodes.length <= FEW) return (id) => nodes.includes(id);
+  if (nodes.length <= MAX_LINEAR_SEARCH) return (id) => nodes.includes(id);
   const set = new Set(nodes);
   return (id) => set.has(id);
 }

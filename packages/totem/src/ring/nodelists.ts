@@ -5,32 +5,36 @@ import type { RingContext } from './context.js';
 import type { NodeSet } from './node-set.js';
 
 /**
- * Token timeouts until a member tries again with a node that a nodelist keeps out. The member at the other end of the refusal begins
- * as soon as it hears that node after a reload, so the others hardly need to. Only with multicast does it hear the node all along.
+ * The backoff, in token timeouts, before a member retries a node that another member's nodelist excludes. That member
+ * starts a round as soon as the node's packets arrive after a reload, so the others rarely need to. Only with multicast
+ * do the packets arrive all the time.
  */
-const BYSTANDER_WAIT = 256;
-const UNLISTED_WAIT = 16;
+const BYSTANDER_BACKOFF_TIMEOUTS = 256;
+const UNLISTED_BACKOFF_TIMEOUTS = 16;
 
 /** A node, and another one whose nodelist does not have it. */
 export type Refusal = readonly [unlisted: NodeId, by: NodeId];
 
-/** Is the node missing in this node's nodelist? Then no token can go there. Without a nodelist every node counts as listed. */
+/**
+ * Returns whether the node is missing from this node's nodelist, so that no token can be sent to it. Without a nodelist
+ * every node counts as listed.
+ */
 export function isUnlisted({ votes, nodeId, admitsUnlisted }: TotemSettings, id: NodeId): boolean {
   return !admitsUnlisted && votes?.has(nodeId) === true && !votes.has(id);
 }
 
-/** Which nodes do not list which others, as far as the joins of this membership round tell. */
+/** Tracks which nodes are missing from whose nodelist, from the joins of this membership round. */
 export class Refusals {
   private readonly unlistedBy = new Map<NodeId, NodeSet>();
 
-  /** Notes a join of this node. The others may go by it even if a reload has changed the nodelist since. */
-  told(me: NodeId, unlisted: NodeSet): void {
+  /** Records this node's own join. The others may act on it even if a reload has changed the nodelist since. */
+  recordOwn(me: NodeId, unlisted: NodeSet): void {
     if (unlisted.length > 0) this.unlistedBy.set(me, unlisted);
   }
 
-  /** Notes a join of another node. */
-  heard(from: NodeId, unlisted: NodeSet = []): void {
-    // Nodes that do not exist must not fill the memory.
+  /** Records another node's join. */
+  record(from: NodeId, unlisted: NodeSet = []): void {
+    // Forged node ids must not exhaust the memory.
     if (this.unlistedBy.size >= MAX_NODES) this.unlistedBy.clear();
     if (unlisted.length === 0) this.unlistedBy.delete(from);
     else this.unlistedBy.set(from, unlisted);
@@ -40,7 +44,10 @@ export class Refusals {
     return this.unlistedBy.get(by)?.includes(unlisted) === true;
   }
 
-  /** Ends the round. @returns the refusals that have kept a node out of the new ring, by that node; one of `me` if there are several */
+  /**
+   * Ends the round. Returns a refusal for each node that is excluded from the new ring, preferring those that involve
+   * `me`.
+   */
   ringFormed(members: NodeSet, me: NodeId): ReadonlyMap<NodeId, Refusal> {
     const outside = new Map<NodeId, Refusal>();
     for (const [by, unlisted] of this.unlistedBy) {
@@ -55,7 +62,7 @@ export class Refusals {
   }
 }
 
-/** A ring is installed: names the nodes that nodelists keep out. @returns the token timeouts for which each of them does not end the ring */
+/** Logs the nodes that nodelists exclude from the installed ring. Returns the backoff of each, in token timeouts. */
 export function settleRefusals({
   exclusions,
   membership,
@@ -67,7 +74,7 @@ export function settleRefusals({
     ports.log.warn(
       `node ${id} is not in the nodelist of node ${by}: the ring continues without node ${out}. Give all nodes the same corosync.conf`,
     );
-    waits.set(out, by === me ? 0 : id === me ? UNLISTED_WAIT : BYSTANDER_WAIT);
+    waits.set(out, by === me ? 0 : id === me ? UNLISTED_BACKOFF_TIMEOUTS : BYSTANDER_BACKOFF_TIMEOUTS);
   }
   return waits;
 }

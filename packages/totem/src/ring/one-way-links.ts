@@ -1,30 +1,33 @@
 import type { Clock, NodeId } from '@coterie/contract';
 import type { NodeSet } from './node-set.js';
 
-/** So many messages in a row come over other members before a connection counts as broken: single packets get lost anywhere. */
+/**
+ * A connection counts as broken after this many consecutive messages arrived only through other members. Single packets
+ * get lost anywhere.
+ */
 const MIN_DETOURS = 3;
 
 /** Messages of a member that other members had to retransmit, because they did not reach this node. */
 interface Detour {
-  /** When the first one came, milliseconds of the clock. */
+  /** When the first one arrived. */
   readonly since: number;
   messages: number;
 }
 
 /**
- * Notices members whose messages reach this node only through others. The ring works all the same, so nothing else would tell that
- * a connection is broken.
+ * Detects members whose messages reach this node only through retransmissions by others. The ring still works, so
+ * nothing else would reveal the broken connection.
  */
 export class OneWayLinkDetector {
-  /** Since the last message that came straight from the member. Mostly empty. */
+  /** The detours since each member's last direct message. It is usually empty. */
   private readonly detours = new Map<NodeId, Detour>();
 
   /**
-   * This node has received a message that it lacked.
-   * @param from the member that made it
-   * @param sender the node that has sent it, perhaps again
+   * Records a message that this node lacked.
+   * @param from the member that originated it
+   * @param sender the node that transmitted or retransmitted it
    */
-  came(from: NodeId, sender: NodeId, clock: Clock): void {
+  received(from: NodeId, sender: NodeId, clock: Clock): void {
     if (sender === from) {
       if (this.detours.size > 0) this.detours.delete(from);
       return;
@@ -34,13 +37,13 @@ export class OneWayLinkDetector {
     else detour.messages++;
   }
 
-  /** There is a new ring: what is known of its members stays true. */
+  /** Called for a new ring. The records of its members remain valid. */
   ringFormed(members: NodeSet): void {
     for (const id of this.detours.keys()) if (!members.includes(id)) this.detours.delete(id);
   }
 
-  /** The members that this node has not heard for a token timeout, although they have sent messages. */
-  unheard(now: number, token: number): NodeId[] {
+  /** Returns the members that have sent messages, of which none has arrived directly for a token timeout. */
+  unreachable(now: number, token: number): NodeId[] {
     return [...this.detours]
       .filter(([, { since, messages }]) => messages >= MIN_DETOURS && now - since >= token)
       .map(([id]) => id);

@@ -9,9 +9,9 @@ import { settleRefusals } from './nodelists.js';
 import { adoptRecovered } from './recovery.js';
 
 /**
- * OPERATIONAL: installs the new ring. The layer above gets the rest of the old ring up to the first gap, the transitional
- * configuration, what the survivors have behind the gap, and the regular configuration (extended virtual synchrony;
- * totemsrp memb_state_operational_enter, whose order of steps this keeps).
+ * Enters the operational state, and installs the new ring. The layer above gets the rest of the old ring up to the
+ * first gap, the transitional configuration, the survivors' messages after the gap, and the regular configuration
+ * (extended virtual synchrony; the order of steps is that of totemsrp memb_state_operational_enter).
  */
 export function enterOperational(r: RingContext, recovery: Recovery): void {
   const { membership } = r;
@@ -36,7 +36,7 @@ export function enterOperational(r: RingContext, recovery: Recovery): void {
   r.upcalls.configuration({ kind: 'regular', ring: r.ring, members, left: [], joined });
 }
 
-/** The new ring takes the place of the old one. Its messages so far carried old ones, so they count as delivered. */
+/** Replaces the old ring. The new ring's messages so far only encapsulated old ones, so they count as delivered. */
 function startRing(r: RingContext, recovery: Recovery): void {
   const { order, membership } = r;
   recovery.old.queue.clear();
@@ -47,13 +47,13 @@ function startRing(r: RingContext, recovery: Recovery): void {
   r.acks.beginRing();
   r.token.lastAru = r.startSeq;
   const refused = settleRefusals(r);
-  const apart = r.disturbances.ringFormed(
+  const excluded = r.disturbances.ringFormed(
     membership.newMembers,
     r.ports.clock.now(),
     r.settings.token,
     refused,
   );
-  for (const [id, by] of apart)
+  for (const [id, by] of excluded)
     r.ports.log.warn(
       `node ${id} is reachable from here, but node ${by} has declared it failed: the ring continues without it`,
     );
@@ -69,9 +69,9 @@ function startRing(r: RingContext, recovery: Recovery): void {
 }
 
 /**
- * Delivers the messages of the ring installed last in their order, up to the first gap (totemsrp messages_deliver_to_app).
- * @param survivors given when that ring ends: gaps are passed over. Behind a gap only messages of survivors are delivered,
- *   because those of other nodes may depend on a missing one.
+ * Delivers the messages of the last installed ring in order, up to the first gap (totemsrp messages_deliver_to_app).
+ * @param survivors given when that ring ends, so that gaps are skipped. After a gap only the survivors' messages are
+ * delivered, because those of other nodes may depend on a missing one.
  */
 export function deliver(r: RingContext, order: MessageOrder, survivors?: NodeSet): void {
   const { queue, highSeqReceived: end } = order;

@@ -2,22 +2,22 @@ import type { Timer } from '@coterie/contract';
 import type { RingContext } from './context.js';
 
 const SAMPLES_PER_TOKEN = 5;
-/** A timer that is less late shows no pause. */
+/** A timer that is delayed by less indicates no pause. */
 const MIN_PAUSE_MS = 10;
 /**
- * After a pause so many samples follow at a short interval, which is no divisor of the usual periods of a CPU quota. At the normal
- * interval, most of a throttled process's pauses would end before the timer is due.
+ * After a pause, this many samples follow at a short interval that does not divide the usual periods of a CPU quota. At
+ * the normal interval, most pauses of a throttled process would end before the timer is due.
  */
 const QUICK_SAMPLES = 4;
 const QUICK_INTERVAL_MS = 37;
 
 /**
- * Measures for how long this process does not run, by the delay of one timer. The ring and the layers above apply their own
- * thresholds to its samples.
+ * Measures for how long this process does not run, by the delay of one timer. The ring and the layers above apply their
+ * own thresholds to its samples.
  */
 export class PauseDetector {
   private readonly timer: Timer;
-  /** When this process was seen to run last, in milliseconds of the clock. */
+  /** When this process was last seen running. */
   private last = 0;
   /** Milliseconds until the next sample. The token timeout may change meanwhile. */
   private interval = 0;

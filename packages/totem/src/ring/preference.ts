@@ -5,10 +5,10 @@ import type { NodeSet } from './node-set.js';
 import { union } from './node-set.js';
 import { votesOf } from './nodelists.js';
 
-/** Decides who stays when not all nodes can be in the next ring. */
+/** Ranks nodes when not all of them can be in the next ring. */
 export class Preference {
   private readonly settings: TotemSettings;
-  /** The ring that this node comes from, if it has the majority. It never loses a voter to a node that comes. */
+  /** This node's previous ring, if it had the majority. None of its voters is excluded in favour of a joining node. */
   private readonly staying: NodeSet;
 
   constructor({ settings, membership: { members, proc } }: RingContext) {
@@ -17,14 +17,15 @@ export class Preference {
     this.staying = 2 * this.sum(members) > this.sum(all) ? members : [];
   }
 
-  /** This node comes from a ring with the majority. */
+  /** Whether this node comes from a ring with the majority. */
   get isCertain(): boolean {
     return this.staying.length > 0;
   }
 
   /**
-   * Returns a negative number if `a` is excluded. A non-voter goes before any voter. Otherwise more votes win, and then the lower id.
-   * @param others what counts more than votes, in the same way
+   * Returns a negative number if `a` is excluded. A non-voter is excluded before any voter. Otherwise more votes win,
+   * and then the lower id.
+   * @param others a comparison of the same kind that takes precedence over the votes
    */
   compare(a: NodeId, b: NodeId, others = 0): number {
     const votesOfA = votesOf(this.settings, a);

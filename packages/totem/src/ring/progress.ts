@@ -7,26 +7,27 @@ import type { RingContext } from './context.js';
 import { nodeSet, union, without } from './node-set.js';
 import { areMajority } from './withdrawal.js';
 
-/** A node that has not answered for so many intervals of joins counts as silent. */
+/** A node that has not answered for this many join intervals counts as silent. */
 const SILENT_JOINS = 4;
 
 /**
- * Notices a ring that does not move, and finds the nodes that it waits for. The token alone cannot tell a member that does not
- * receive from one whose messages reach nobody, so the members report on which side of a lasting gap they are.
+ * Detects a stalled ring, and finds the nodes that it waits for. The token alone cannot distinguish a member that does
+ * not receive from one whose messages reach nobody. So at a persistent gap, each member reports whether it has the
+ * missing message.
  */
 export class Progress {
-  /** Visits of the token that were evidence of progress. */
+  /** The number of token visits that showed progress. */
   count = 0;
   /** All members have the messages up to this number. */
   private stable = 0;
-  /** When the ring moved last, and when this node reported a gap last, in milliseconds of the clock. */
+  /** When the ring last made progress, and when this node last reported a gap. */
   private movedAt = 0;
   private reportedAt = -Infinity;
   /** The member that holds the token's aru down; 0 if no member lacks a message. */
   private lacking: NodeId = 0;
   /** For each member that has reported the present gap, whether it has the message. */
   private readonly reports = new Map<NodeId, boolean>();
-  /** When this node left its last ring, in milliseconds of the clock. */
+  /** When this node left its last ring. */
   private gatheringSince = 0;
 
   constructor(private readonly r: RingContext) {}
@@ -60,12 +61,12 @@ export class Progress {
     }
   }
 
-  /** A member of this ring has reported a gap. */
-  heard(from: NodeId, { stable, has }: GapReport): void {
+  /** Records a member's gap report. */
+  record(from: NodeId, { stable, has }: GapReport): void {
     if (stable === this.stable && this.r.membership.newMembers.includes(from)) this.reports.set(from, has);
   }
 
-  /** What the ring waits for now; undefined if it has nothing to wait for. */
+  /** Returns what the ring is waiting for, or undefined if it is not waiting. */
   obstacle(): Obstacle | undefined {
     const { r } = this;
     const now = r.ports.clock.now();
@@ -77,14 +78,17 @@ export class Progress {
     return undefined;
   }
 
-  /** The nodes that keep a membership round from ending. None as long as sound nodes may not have answered yet. */
+  /**
+   * Returns the nodes that keep a membership round from ending. Returns none while healthy nodes may not have answered
+   * yet.
+   */
   private undecided(now: number): readonly NodeId[] {
     const { membership, disturbances, settings, me, disk } = this.r;
     if (disk.absent) return [me];
-    const patience = SILENT_JOINS * this.r.joinPace.longest + settings.sendJoin;
-    if (now - this.gatheringSince < patience) return [];
+    const graceMs = SILENT_JOINS * this.r.joinPace.maxInterval + settings.sendJoin;
+    if (now - this.gatheringSince < graceMs) return [];
     const alive = without(membership.proc, [me, ...membership.failed]);
-    const silent = alive.filter((id) => !disturbances.isHeard(id, now, patience));
+    const silent = alive.filter((id) => !disturbances.hasRecentJoin(id, now, graceMs));
     if (silent.length > 0) return silent;
     const disagreeing = alive.filter((id) => !membership.consensus.has(id));
     // If all agree, the commit token of the representative is missing.
@@ -95,7 +99,8 @@ export class Progress {
     const { r } = this;
     const sides = new Map(this.reports).set(r.me, this.hasNext);
     const side = (has: boolean) => nodeSet([...sides].filter(([, its]) => its === has).map(([id]) => id));
-    const [having, lacking] = [side(true), side(false)];
+    const having = side(true);
+    const lacking = side(false);
     const majority = [having, lacking].find((nodes) => areMajority(r, nodes));
     const outside = majority === undefined ? [] : without(r.membership.newMembers, majority);
     if (outside.length === 0) return { cause: 'receive', nodes: union(lacking, [this.lacking]), self: false };
@@ -106,7 +111,7 @@ export class Progress {
     return seqLt(this.stable, this.r.order.aru);
   }
 
-  /** By unicast, which carries the token: multicast may be what is broken. */
+  /** Reports by unicast, which the token proves to work. Multicast may be what is broken. */
   private report(): void {
     const { me, ring, arena, membership, ports } = this.r;
     const head = {

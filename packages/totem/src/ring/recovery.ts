@@ -13,13 +13,13 @@ import { stateReasons } from './gather-reasons.js';
 import { nodeSet, union, without } from './node-set.js';
 
 /**
- * RECOVERY: the commit token has come a second time, so the members know what each of them lacks of its old ring and
- * send it again (Totem §7; totemsrp memb_state_recovery_enter).
+ * Enters the recovery state at the commit token's second rotation. The members now know which messages of its old ring
+ * each of them lacks, and retransmit those (Totem §7; totemsrp memb_state_recovery_enter).
  */
 export function enterRecovery(r: RingContext, token: CommitToken): void {
   r.failureTimeout.agreed(token);
   keepCommitToken(r, token);
-  if (r.isRepresentative) r.routes.cameRound(token.members);
+  if (r.isRepresentative) r.routes.completed(token.members);
   const { members } = r.membership;
   const survivors = nodeSet(
     token.members.filter((id, i) => members.includes(id) && isFromOldRing(r, token.entries[i]!)),
@@ -44,7 +44,7 @@ function isFromOldRing(r: RingContext, entry: CommitEntry): boolean {
   return entry.representative === r.oldRing.representative && entry.ringSequence === r.oldRing.sequence;
 }
 
-/** Queues every old message that a survivor of the old ring may lack, wrapped for the new ring. */
+/** Queues every old message that a survivor of the old ring may lack, encapsulated for the new ring. */
 function queueOldMessages(r: RingContext, recovery: Recovery, token: CommitToken): void {
   const { old, survivors } = recovery;
   let low = old.highSeqReceived;
@@ -69,7 +69,7 @@ function queueOldMessages(r: RingContext, recovery: Recovery, token: CommitToken
 }
 
 function queueWrapped(r: RingContext, { unsent }: Recovery, { slab, offset, length }: PacketRef): void {
-  // The header in front of the old message is written when the token comes.
+  // The outer header is written when the token arrives.
   r.arena.reserve(MCAST_SIZE + length);
   const target = r.arena.slab;
   target.bytes.set(slab!.bytes.subarray(offset, offset + length), r.arena.offset + MCAST_SIZE);
@@ -78,8 +78,8 @@ function queueWrapped(r: RingContext, { unsent }: Recovery, { slab, offset, leng
 }
 
 /**
- * Notes that an old message has come on the new ring, so that this node does not send it as well. Otherwise every survivor
- * would send all old messages, and the new ring could not hold them.
+ * Records that an old message has arrived on the new ring, so that this node does not send it as well. Otherwise every
+ * survivor would send all old messages, and the new ring could not hold them.
  */
 export function noteRecovered(
   r: RingContext,
@@ -88,18 +88,21 @@ export function noteRecovered(
   offset: number,
   length: number,
 ): void {
-  const place = placeInOldRing(r, recovery, view, offset, length);
-  if (place >= 0) recovery.recovered[place] = 1;
+  const slot = slotInOldRing(r, recovery, view, offset, length);
+  if (slot >= 0) recovery.recovered[slot] = 1;
 }
 
-/** Has another member already sent the old message in this packet? */
+/** Returns whether another member has already sent the old message in this packet. */
 export function isRecovered(r: RingContext, recovery: Recovery, packet: PacketRef): boolean {
-  const place = placeInOldRing(r, recovery, packet.slab!.view, packet.offset, packet.length);
-  return place >= 0 && recovery.recovered[place] === 1;
+  const slot = slotInOldRing(r, recovery, packet.slab!.view, packet.offset, packet.length);
+  return slot >= 0 && recovery.recovered[slot] === 1;
 }
 
-/** The place of an old message in {@link Recovery.recovered}; -1 if it is from another old ring, or outside of the window. */
-function placeInOldRing(
+/**
+ * Returns the index of an old message in {@link Recovery.recovered}, or -1 if it is from another ring or outside the
+ * window.
+ */
+function slotInOldRing(
   r: RingContext,
   { old }: Recovery,
   view: DataView,
@@ -113,7 +116,10 @@ function placeInOldRing(
   return ours && old.queue.inWindow(seq) ? seq % SORT_QUEUE_SIZE : -1;
 }
 
-/** The commit token is back at the representative, which makes the new ring's first token, once (totemsrp orf_token_send_initial). */
+/**
+ * When the commit token returns, the representative creates the new ring's first token, once (totemsrp
+ * orf_token_send_initial).
+ */
 export function originateToken(r: RingContext, recovery: Recovery): void {
   if (!r.isRepresentative || recovery.tokenOriginated) return;
   recovery.tokenOriginated = true;
@@ -135,15 +141,15 @@ export function originateToken(r: RingContext, recovery: Recovery): void {
   r.resend.quickly();
 }
 
-/** The member that gets the token from this node. */
+/** Returns this node's successor on the ring. */
 export function nextMember(r: RingContext): number {
-  const { way } = r.membership;
-  return way[(way.indexOf(r.me) + 1) % way.length]!;
+  const { route } = r.membership;
+  return route[(route.indexOf(r.me) + 1) % route.length]!;
 }
 
 /**
- * Counts the quiet visits after the last old message (totemsrp, end of message_handler_orf_token). True when every
- * member is known to have all of them: the ring can be installed.
+ * Counts the visits after the last old message (totemsrp, end of message_handler_orf_token). Returns true when every
+ * member is known to have all of them, so that the ring can be installed.
  */
 export function recoveryFinished(recovery: Recovery, token: OrfToken): boolean {
   if (recovery.unsent.length > 0) {
@@ -163,9 +169,9 @@ export function recoveryFinished(recovery: Recovery, token: OrfToken): boolean {
 }
 
 /**
- * Several old rings together can have more messages than the new ring holds. It frees none of them before recovery is over,
- * so recovery would never end. Then the members of each old ring first form a ring alone, which holds their messages. The
- * rings merge when no member lacks any of them.
+ * Detects that the merging rings together have more messages than the sort queue holds. None is freed before recovery
+ * ends, so it never would. The members of each old ring then first form a ring of their own, and the rings merge once
+ * no member lacks a message.
  */
 export function recoveryIsTooLarge(r: RingContext, token: OrfToken): boolean {
   const { recovery, membership, order } = r;
@@ -182,7 +188,7 @@ export function recoveryIsTooLarge(r: RingContext, token: OrfToken): boolean {
   return true;
 }
 
-/** The new ring has failed before it was installed: the old one counts again (totemsrp old_ring_state_restore). */
+/** Restores the old ring when the new one has failed before its installation (totemsrp old_ring_state_restore). */
 export function abandonRecovery(r: RingContext, { old, unsent }: Recovery): void {
   r.order.queue.clear();
   unsent.clear();

@@ -11,7 +11,7 @@ import { checkHeader, headerNodeId, PacketType } from '../wire/header.js';
 import { decodeHoldCancel } from '../wire/hold-cancel.js';
 import { enterCommit } from './commit.js';
 import { RingContext } from './context.js';
-import { broadcastJoin, consensusTimedOut, enterGather, hearOwnJoin, scheduleJoin } from './gather.js';
+import { broadcastJoin, consensusTimedOut, enterGather, processOwnJoin, scheduleJoin } from './gather.js';
 import { brokenInvariant } from './invariants.js';
 import { receiveCommitToken, receiveJoin } from './membership.js';
 import { announceRing, endContradiction, receiveMcast, receiveMergeDetect } from './messages.js';
@@ -22,7 +22,7 @@ import { enterRecovery } from './recovery.js';
 import { ignoresTokens, receiveToken } from './token.js';
 import { cancelHold, endHold, mayBeHeld, releaseHeldToken, resendToken } from './token-hold.js';
 
-/** LEAVEs that can wait until this node has passed the token on. */
+/** The maximum number of LEAVEs that are deferred until this node has forwarded the token. */
 const MAX_DEFERRED = 16;
 
 /** The single-ring protocol: what each packet and each timer does in each state (corosync: totemsrp.c). */
@@ -30,7 +30,7 @@ export class Ring {
   readonly context: RingContext;
   private readonly pause: PauseDetector;
   private deferred: { readonly bytes: DataView; readonly sender: NodeId }[] = [];
-  /** Calls from outside that are being handled, one within the other. The packets that they cause leave at the end of the first. */
+  /** The nesting depth of external calls. Their packets are sent when the outermost one ends. */
   private depth = 0;
   private handlingToken = false;
 
@@ -132,7 +132,10 @@ export class Ring {
     }
   }
 
-  /** Keeps a LEAVE that comes while a token is handled. Packets of other types are dropped, because their senders repeat them. */
+  /**
+   * Defers a LEAVE that arrives while a token is handled. Packets of other types are dropped, because their senders
+   * repeat them.
+   */
   private defer(type: PacketType, view: DataView, offset: number, length: number, sender: NodeId): void {
     if (type !== PacketType.join || headerNodeId(view, offset) !== 0 || this.deferred.length >= MAX_DEFERRED)
       return;
@@ -158,7 +161,7 @@ export class Ring {
     if (representative === r.ring.representative && ringSequence === r.ring.sequence) releaseHeldToken(r);
   }
 
-  /** The layer above has queued a message. */
+  /** Called when the layer above has queued a message. */
   messageQueued(): void {
     this.context.token.requested = true;
     if (mayBeHeld(this.context)) this.run(cancelHold);
@@ -207,11 +210,11 @@ export class Ring {
     this.finish();
   }
 
-  /** The end of a call from outside: this node counts its own join, and all packets leave in one batch. */
+  /** Ends an external call: this node processes its own join, and sends all packets in one batch. */
   private finish(): void {
     const r = this.context;
     if (this.depth === 1 && !this.handlingToken) {
-      while (r.joins.ownDue && !r.left) hearOwnJoin(r);
+      while (r.joins.ownDue && !r.left) processOwnJoin(r);
       if (!r.left) this.checkInvariants();
       if (r.left) this.stop();
       else r.acks.flush();
@@ -220,7 +223,7 @@ export class Ring {
     this.depth--;
   }
 
-  /** A ring that contradicts itself ends here, where the cause is near, and not where messages get lost. */
+  /** A violated invariant stops the ring here, close to its cause, and before messages are lost. */
   private checkInvariants(): void {
     const r = this.context;
     const broken = brokenInvariant(r);
@@ -229,7 +232,7 @@ export class Ring {
   }
 }
 
-/** The token has not come in time (totemsrp timer_function_orf_token_timeout). */
+/** Handles the token loss timeout (totemsrp timer_function_orf_token_timeout). */
 function tokenLost(r: RingContext): void {
   switch (r.state) {
     case 'operational':

@@ -2,7 +2,10 @@ import { encodeJoin, joinSize, type Join } from '../wire/join.js';
 import type { RingContext } from './context.js';
 import { without } from './node-set.js';
 
-/** Says goodbye: a LEAVE is a join from node 0 whose sender is the last of the failed nodes (totemsrp memb_leave_message_send). */
+/**
+ * Broadcasts a LEAVE: a join from node 0, whose sender is the last of the failed nodes (totemsrp
+ * memb_leave_message_send).
+ */
 export function broadcastLeave(r: RingContext, ringSequence = r.ring.sequence): void {
   const { proc, failed } = r.membership;
   sendJoin(r, {

@@ -2,41 +2,51 @@ import { encodeHoldCancel, HOLD_CANCEL_SIZE } from '../wire/hold-cancel.js';
 import type { OrfToken } from '../wire/orf-token.js';
 import type { RingContext } from './context.js';
 
-/** Between messages that come within so many milliseconds of each other, the token keeps circulating. */
-const LINGER = 10;
-/** It does so for at most so many times `seqno_unchanged_const` rotations. */
+/** While messages follow each other within this interval, the token keeps circulating. */
+const LINGER_MS = 10;
+/** It circulates for at most this many times `seqno_unchanged_const` rotations. */
 const LINGER_FACTOR = 8;
-/** In `retrans_flg`, which only recovery uses otherwise: no member since the representative needs another visit. */
+/**
+ * A value of `retrans_flg`, which otherwise only recovery uses. It means that no member since the representative needs
+ * another visit.
+ */
 const IDLE_MARK = 2;
 /** A token that takes longer for a rotation costs little CPU time, and asking for it would delay the next message. */
 const SLOW_ROTATION_MS = 5;
-/** Who raises `seqno_unchanged_const` above this default wants the token to circulate. */
+/** An operator who raises `seqno_unchanged_const` above this default wants the token to circulate. */
 const DEFAULT_IDLE_ROTATIONS = 30;
 
-/** Decides at a visit whether the representative holds the token because the ring is idle. The thresholds differ by one, as in totemsrp. */
+/**
+ * Decides at a visit whether the representative holds the token because the ring is idle. The thresholds differ by one,
+ * as in totemsrp.
+ */
 export function decideHold(r: RingContext): void {
   const { seqnoUnchangedConst } = r.settings;
   const { token } = r;
   const idle = token.seqUnchanged >= seqnoUnchangedConst + (r.isRepresentative ? 1 : 0);
-  // The others take a lingering token for held, and would be slow to retransmit it: so it counts as asked for.
+  // The other members assume that a lingering token is held, and would be slow to retransmit it. So it counts as
+  // requested.
   token.wanted = idle && lingers(r);
   token.held = idle && !token.wanted;
 }
 
-/** A fast ring is through its idle rotations in 3 ms. Waking it from a hold takes several times as long as a rotation. */
+/**
+ * A fast ring completes its idle rotations in 3 ms. Waking it from a hold takes several times as long as a rotation.
+ */
 function lingers({ isRepresentative, membership, settings, token }: RingContext): boolean {
   return (
     isRepresentative &&
     membership.newMembers.length > 1 &&
-    token.messageGap < LINGER &&
-    token.lastAt - token.messageAt < LINGER &&
+    token.messageGap < LINGER_MS &&
+    token.lastAt - token.messageAt < LINGER_MS &&
     token.seqUnchanged <= LINGER_FACTOR * settings.seqnoUnchangedConst
   );
 }
 
 /**
- * Ends a visit. Between infrequent messages, the idle rotations would take most of a node's CPU time. So the representative marks
- * the token, a member that needs another visit removes the mark, and a token that returns with it is held at once.
+ * Ends a visit. Between infrequent messages, the idle rotations would take most of a node's CPU time. So the
+ * representative marks the token, a member that needs another visit removes the mark, and a token that returns with it
+ * is held at once.
  */
 export function decideEarlyHold(r: RingContext, token: OrfToken): void {
   const state = r.token;
@@ -49,27 +59,28 @@ export function decideEarlyHold(r: RingContext, token: OrfToken): void {
 
 function mayHoldEarly({ token, resend, settings }: RingContext): boolean {
   return (
-    (token.messageGap >= LINGER || token.lastAt - token.messageAt >= LINGER) &&
+    (token.messageGap >= LINGER_MS || token.lastAt - token.messageAt >= LINGER_MS) &&
     resend.shortest < SLOW_ROTATION_MS &&
     settings.seqnoUnchangedConst <= DEFAULT_IDLE_ROTATIONS
   );
 }
 
 /**
- * A token that is lost in the rotation that begins a hold splits the ring. The members that it has visited take it for held, and are slow to
- * retransmit it. So the others must ask for an overdue token too.
+ * Returns whether this node must ask for the token. If the token is lost in the rotation that begins a hold, the
+ * members that it has visited assume that it is held, and are slow to retransmit it. So the others must ask for an
+ * overdue token too.
  */
 export function mayBeHeld({ token, resend }: RingContext): boolean {
   return token.held || (token.quiet && !token.wanted && resend.overdue);
 }
 
-/** This node has a message to send: it asks the representative for the token. */
+/** Asks the representative for the token, because this node has a message to send. */
 export function cancelHold(r: RingContext): void {
   if (!mayBeHeld(r) || r.state !== 'operational') return;
   r.token.held = false;
   r.token.wanted = true;
   broadcastHoldCancel(r);
-  // A node does not hear its own multicast.
+  // A node does not receive its own multicast.
   if (r.isRepresentative) releaseHeldToken(r);
   else r.resend.quickly();
 }
@@ -90,8 +101,8 @@ function broadcastHoldCancel(r: RingContext): void {
 }
 
 /**
- * A member wants the token: the representative sends it, and all expect it soon. This happens at most once in a rotation, because a
- * flood of hold cancels must not multiply tokens.
+ * Handles a hold cancel: the representative releases the token, and all members expect it soon. This happens at most
+ * once per rotation, because a flood of hold cancels must not multiply tokens.
  */
 export function releaseHeldToken(r: RingContext): void {
   r.token.seqUnchanged = 0;
@@ -105,14 +116,14 @@ export function releaseHeldToken(r: RingContext): void {
   if (r.state === 'operational') r.resend.quickly();
 }
 
-/** The ring is still idle when the hold is over. */
+/** Forwards the token of a ring that is still idle at the end of the hold. */
 export function endHold(r: RingContext): void {
   if (r.state !== 'operational') return;
   r.transmitToken();
   r.resend.slowly();
 }
 
-/** Retransmits the last token, and the hold cancel, which may be what got lost. In the gather state there is none. */
+/** Retransmits the last token, and the hold cancel, which may have been lost instead. The gather state has no token. */
 export function resendToken(r: RingContext): void {
   if (r.state === 'gather' || r.left) return;
   const { token } = r;

@@ -10,7 +10,7 @@ import { deliver } from './operational.js';
 import { isRecovered, nextMember, recoveryFinished, recoveryIsTooLarge } from './recovery.js';
 import { decideEarlyHold, decideHold, preventHold } from './token-hold.js';
 
-/** A visit of the token (Totem §7.1; totemsrp message_handler_orf_token, whose order of steps this keeps). */
+/** Handles a token visit (Totem §7.1; the order of steps is that of totemsrp message_handler_orf_token). */
 export function receiveToken(r: RingContext, view: DataView, offset: number, length: number): void {
   const { token } = r.scratch;
   const reason = decodeOrfToken(view, offset, length, token) ?? refusal(r, token);
@@ -18,7 +18,7 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
     if (reason !== 'token_duplicate') r.counters.drop(reason);
     return;
   }
-  // Messages sent before this token may still wait in another socket: this node takes them first.
+  // Messages sent before this token may still wait in another socket, and must be received first.
   r.ports.transport.drain();
   r.token.requested = false;
   const tokenLast = r.state === 'operational' && !r.left && r.upcalls.tokenArrived?.() === true;
@@ -61,12 +61,12 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
   if (!r.left) r.upcalls.tokenForwarded();
 }
 
-/** Tokens have no effect while the membership is being found out, and after this node has left. */
+/** Tokens are ignored during a membership round, and after this node has left. */
 export function ignoresTokens({ token, left }: RingContext): boolean {
   return token.discarded || left;
 }
 
-/** Why a well-formed token is not this ring's next one. Such a token has no effect. */
+/** Returns the reason to drop a well-formed token that is not this ring's next one. */
 function refusal(r: RingContext, token: OrfToken): string | undefined {
   const { newMembers } = r.membership;
   if (token.representative !== r.ring.representative || token.ringSequence !== r.ring.sequence)
@@ -93,10 +93,13 @@ function noteRotation(r: RingContext, token: OrfToken): void {
   }
   r.lease.renew(state.lastAt, now);
   state.lastAt = now;
-  r.lateToken.came(now);
+  r.lateToken.received(now);
 }
 
-/** Counts the visits at which no message is new. While there are such visits, the ring looks for other rings and may hold the token. */
+/**
+ * Counts the visits at which no message is new. While there are such visits, the ring looks for other rings and may
+ * hold the token.
+ */
 function noteIdle(r: RingContext, token: OrfToken): void {
   if (token.seq === r.token.lastSeq) {
     if (!r.timers.merge.running) r.timers.merge.start(r.settings.merge);
@@ -112,9 +115,9 @@ function noteIdle(r: RingContext, token: OrfToken): void {
 }
 
 /**
- * Frees the messages that every member has and that this node has delivered. These are the messages up to the lower one of the
- * token's arus at two visits in a row. At the first visit every member had them, or it would have lowered the aru, and at the
- * second every member has had the chance to do so.
+ * Frees the messages that every member has and that this node has delivered. These are the messages up to the lower one
+ * of the token's arus at two visits in a row. At the first visit every member had them, or it would have lowered the
+ * aru, and at the second every member has had the chance to do so.
  */
 function releaseMessages(r: RingContext, token: OrfToken): void {
   const { order } = r;
@@ -126,8 +129,8 @@ function releaseMessages(r: RingContext, token: OrfToken): void {
 }
 
 /**
- * Sends the requested messages that this node has, and takes them off the token's list. A request that comes back at the
- * next visit was answered in vain: perhaps this node's packets do not reach the member. Then another member may answer.
+ * Retransmits the requested messages that this node has, and removes them from the token's list. If a request returns
+ * at the next visit, this node's packets may not reach the member, so it leaves the request to another member.
  */
 function retransmit(r: RingContext, token: OrfToken, allowed: number): number {
   const { packet } = r.scratch;
@@ -155,7 +158,7 @@ function retransmit(r: RingContext, token: OrfToken, allowed: number): number {
   return sent;
 }
 
-/** Requests the messages that were missing at `miss_count_const` visits. Until then they may just be on their way. */
+/** Requests the messages that were missing at `miss_count_const` visits. Until then they may just be in flight. */
 function requestMissing(r: RingContext, token: OrfToken): void {
   const { queue, aru } = r.order;
   let seq = aru;
@@ -174,16 +177,22 @@ function isListed(token: OrfToken, seq: number): boolean {
   return false;
 }
 
-/** So few messages hardly delay the token. Behind it they would reach the next member too late for an answer at this visit. */
+/**
+ * Up to this many messages hardly delay the token. Sent after it, they would reach the next member too late for an
+ * answer at this visit.
+ */
 const MAX_AHEAD_OF_TOKEN = 3;
 
-/** How many of the messages of this visit leave before the token? In recovery all, because it ends when nobody lacks anything. */
+/**
+ * Returns how many of this visit's messages are sent before the token. In recovery all are, because it ends only when
+ * no member lacks any.
+ */
 function aheadOfToken({ recovery, settings }: RingContext, count: number): number {
   if (recovery !== undefined || count <= MAX_AHEAD_OF_TOKEN) return count;
   return count - (settings.acceleratedWindow ?? 0);
 }
 
-/** Gives the next packets their places in the order and sends them. */
+/** Assigns sequence numbers to the next packets, and sends them. */
 function sendMessages(r: RingContext, token: OrfToken, allowed: number, tokenLast: boolean): number {
   const { order, recovery } = r;
   const { outgoing: header, packet } = r.scratch;
@@ -221,9 +230,9 @@ function sendMessages(r: RingContext, token: OrfToken, allowed: number, tokenLas
 }
 
 /**
- * Sends the last messages of this visit, up to this number. The next member already has the token, so both send at the same
- * time (Babay and Amir, "Fast Total Ordering for Modern Data Centers", ICDCS 2016). Members request a message only when it was
- * missing at several visits, so they do not request these.
+ * Sends the last messages of this visit, up to this number. The next member already has the token, so both send at the
+ * same time (Babay and Amir, "Fast Total Ordering for Modern Data Centers", ICDCS 2016). Members request a message only
+ * when it was missing at several visits, so they do not request these.
  */
 function sendBehindToken(r: RingContext, seq: number): void {
   const { packet } = r.scratch;
@@ -269,7 +278,7 @@ function failedToReceive(r: RingContext, token: OrfToken, lastAru: number): bool
   return true;
 }
 
-/** Passes the token on, unless the representative of an idle ring holds it. From here on the next visit is awaited. */
+/** Forwards the token, unless the representative of an idle ring holds it, and starts the timers for the next visit. */
 function forward(r: RingContext, token: OrfToken): void {
   token.nodeId = r.me;
   const length = orfTokenSize(token.rtrCount);
@@ -278,7 +287,7 @@ function forward(r: RingContext, token: OrfToken): void {
   const held = r.isRepresentative && r.token.held;
   if (!held) r.transmitToken();
   sendBehindToken(r, token.seq);
-  // All of this leaves before the layer above works on what is delivered.
+  // These packets are sent before the layer above processes the deliveries.
   r.ports.transport.flush();
   r.timers.tokenLoss.start(r.tokenLossTimeout);
   if (r.token.held) r.resend.slowly();

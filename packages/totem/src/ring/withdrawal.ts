@@ -4,24 +4,25 @@ import { union, without, type NodeSet } from './node-set.js';
 import { votesOf } from './nodelists.js';
 import { broadcastLeave } from './send-join.js';
 
-/** Token timeouts that a node stays away: at first, and at most. Each return can stall the others again. */
-const FIRST_ABSENCE = 8;
-const MAX_ABSENCE = 64;
+/** The initial and the maximum duration of a withdrawal, in token timeouts. Each return can stall the others again. */
+const MIN_ABSENCE_TIMEOUTS = 8;
+const MAX_ABSENCE_TIMEOUTS = 64;
 
-/** Do these nodes have more than half of the votes of all nodes that are listed or members? */
+/** Returns whether these nodes have more than half of the votes of all listed nodes and members. */
 export function areMajority({ settings, membership }: RingContext, nodes: NodeSet): boolean {
   const sum = (ids: NodeSet): number => ids.reduce((all, id) => all + votesOf(settings, id), 0);
   return 2 * sum(nodes) > sum(union(membership.newMembers, [...(settings.votes?.keys() ?? [])]));
 }
 
 /**
- * A member that holds the ring up leaves it, and neither hears nor answers the others for a while. It forms a ring alone before
- * it says goodbye, so it has lost quorum when they continue. An eviction by the others could not promise that order.
+ * A member that stalls the ring leaves it, and neither receives nor sends for a while. It forms a singleton ring before
+ * it sends its LEAVE, so it has lost quorum when the others continue. An eviction by the others could not guarantee
+ * that order.
  */
 export class Withdrawal {
-  /** Packets of other nodes are dropped, and none goes to them. */
+  /** Whether packets from and to other nodes are dropped. */
   active = false;
-  /** The last absence in milliseconds, and when it ends on the clock. */
+  /** The duration of the last withdrawal in milliseconds, and the time at which it ends. */
   private absence = 0;
   private until = -Infinity;
   private readonly goodbye: Timer;
@@ -30,7 +31,7 @@ export class Withdrawal {
   constructor(private readonly r: RingContext) {
     this.goodbye = r.ports.timers.timer(() =>
       r.transitions.resume(() => {
-        // Without the goodbye, the others wait as they do for a dead node.
+        // Without the LEAVE, the others wait as they do for a dead node.
         if (r.state !== 'operational') return;
         this.active = false;
         broadcastLeave(r);
@@ -40,14 +41,19 @@ export class Withdrawal {
     this.comeBack = r.ports.timers.timer(() => (this.active = false));
   }
 
-  /** Returns the milliseconds for which this node stays away; 0 if it stays, because the others would have no majority. */
+  /**
+   * Returns the duration of the withdrawal in milliseconds, or 0 if this node stays because the others would have no
+   * majority.
+   */
   begin(): number {
     const { r } = this;
     if (this.active || !areMajority(r, without(r.membership.newMembers, [r.me]))) return 0;
     const { token } = r.settings;
     const now = r.ports.clock.now();
-    const relapse = now - this.until < MAX_ABSENCE * token;
-    this.absence = relapse ? Math.min(2 * this.absence, MAX_ABSENCE * token) : FIRST_ABSENCE * token;
+    const relapse = now - this.until < MAX_ABSENCE_TIMEOUTS * token;
+    this.absence = relapse
+      ? Math.min(2 * this.absence, MAX_ABSENCE_TIMEOUTS * token)
+      : MIN_ABSENCE_TIMEOUTS * token;
     this.until = now + this.absence;
     this.active = true;
     this.goodbye.start(token / 4);

@@ -5,14 +5,17 @@ import { RING_ID_SIZE, readRingSequence, writeRing } from './ring-id.js';
 
 const FIXED_SIZE = 41;
 const ENTRY_SIZE = RING_ID_SIZE + 12;
-/** "Fail", then the failure timeout. */
+/** The letters `Fail`, which precede the failure timeout. */
 const FAILURE_MARK = 0x6c696146;
 const FAILURE_SIZE = 8;
-/** "Slow", then the token timeout in 16 bits. */
+/** The letters `Slow`, which precede the token timeout in 16 bits. */
 const ADAPTIVE_MARK = 0x776f6c53;
 const ADAPTIVE_SIZE = 6;
 
-/** What a member has of its old ring. All fields are 0 until the commit token has come to that member. */
+/**
+ * Describes which messages of its old ring a member has. All fields are 0 until the commit token has visited that
+ * member.
+ */
 export interface CommitEntry {
   representative: NodeId;
   ringSequence: number;
@@ -22,9 +25,9 @@ export interface CommitEntry {
   receivedFlag: number;
 }
 
-/** The token that forms a ring (memb_commit_token). Each member enters what it has of its old ring. */
+/** The token that forms a ring (memb_commit_token). Each member records which messages of its old ring it has. */
 export interface CommitToken {
-  /** The node that sent it on. */
+  /** The node that forwarded it. */
   nodeId: NodeId;
   tokenSeq: number;
   /** The ring being formed; the representative is its first member. */
@@ -34,13 +37,16 @@ export interface CommitToken {
   retransFlag: number;
   /** The number of members that have filled in their entry. */
   membIndex: number;
-  /** At least one, in the order in which tokens travel; the first is the representative. Ascending when this package makes it. */
+  /** The members in the order in which tokens travel, beginning with the representative. There is at least one. */
   readonly members: readonly NodeId[];
   /** One entry for each member, in the same order. */
   readonly entries: readonly CommitEntry[];
-  /** Coterie's addition behind the entries, in milliseconds; 0 or absent: none. Other nodes pass the token on without it. */
+  /**
+   * Coterie's extension after the entries, in milliseconds. 0 or absent means none. Other nodes forward the token
+   * without it.
+   */
   failureTimeout?: number;
-  /** Likewise, if there is no failure timeout: the longest token timeout that a member needs. */
+  /** The longest token timeout that a member needs. It takes the place of the failure timeout if there is none. */
   adaptiveToken?: number;
 }
 

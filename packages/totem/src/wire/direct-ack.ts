@@ -1,25 +1,25 @@
 import { encodeMergeDetect, MERGE_DETECT_SIZE, MergeDetect } from './merge-detect.js';
 import { readRingSequence, writeRingSequence } from './ring-id.js';
 
-/** A merge detect of the receiver's own ring, with a mark, two u32 and a u64 behind it. */
+/** A merge detect for the receiver's own ring, followed by a mark, two u32 and a u64. */
 export const DIRECT_ACK_SIZE = MERGE_DETECT_SIZE + 20;
 const MARK = 0x314b4341;
 
-/** Says how far a member is, without waiting for the token. */
+/** Reports a member's progress without waiting for the token. */
 export class DirectAck extends MergeDetect {
   /** The sender has delivered the messages up to this number. */
   delivered = 0;
-  /** Its disk has the changes of this service up to `position`. 0: the packet says nothing about a disk. */
+  /** The service whose changes up to `position` are on the sender's disk, or 0 if the packet has no disk report. */
   service = 0;
   position = 0;
 }
 
-/** For a packet that `checkHeader` says is a merge detect. */
+/** Returns whether a merge detect is a direct acknowledgement. */
 export function isDirectAck(view: DataView, offset: number, length: number): boolean {
   return length >= DIRECT_ACK_SIZE && view.getUint32(offset + MERGE_DETECT_SIZE, true) === MARK;
 }
 
-/** Reads the fields behind the merge detect. The position is -1 if it is no safe integer. */
+/** Reads the fields after the merge detect. The position is -1 if it is not a safe integer. */
 export function decodeDirectAck(view: DataView, offset: number, into: DirectAck): void {
   const at = offset + MERGE_DETECT_SIZE;
   into.delivered = view.getUint32(at + 4, true);

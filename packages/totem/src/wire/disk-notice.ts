@@ -2,14 +2,14 @@ import type { NodeId } from '@coterie/contract';
 import { encodeHoldCancel, HOLD_CANCEL_SIZE } from './hold-cancel.js';
 
 /**
- * Says that the sender's disk does not answer. It is a hold cancel for ring sequence 0 with a mark behind it. No ring has that
+ * Reports that the sender's disk hangs. It is a hold cancel for ring sequence 0, followed by a mark. No ring has that
  * sequence, so corosync ignores the packet.
  */
 export const DISK_NOTICE_SIZE = HOLD_CANCEL_SIZE + 4;
 /** The letters `Disk`. */
 const MARK = 0x6b736944;
 
-/** For a packet that `checkHeader` says is a hold cancel. */
+/** Returns whether a hold cancel is a disk notice. */
 export function isDiskNotice(view: DataView, offset: number, length: number): boolean {
   return length >= DISK_NOTICE_SIZE && view.getUint32(offset + HOLD_CANCEL_SIZE, true) === MARK;
 }

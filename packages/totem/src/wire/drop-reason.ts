@@ -1,6 +1,7 @@
 /**
- * The reasons to ignore a packet. Each is counted under its name (`rx_dropped.<reason>`). The first group is for packets
- * of every type, the other groups are for one type each. `pg_` stands for the process-group layer, the payload of an mcast.
+ * The reasons to ignore a packet. Each is counted under its name (`rx_dropped.<reason>`). The first group is for
+ * packets of every type, the other groups are for one type each. `pg_` stands for the process-group layer, the payload
+ * of an mcast.
  */
 export const dropReasons = [
   'short',

@@ -1,14 +1,14 @@
 import { encodeMergeDetect, MERGE_DETECT_SIZE, type MergeDetect } from './merge-detect.js';
 
-/** A merge detect of the receiver's own ring, which corosync ignores, with a mark and two u32 behind it. */
+/** A merge detect for the receiver's own ring, which corosync ignores, followed by a mark and two u32. */
 export const GAP_REPORT_SIZE = MERGE_DETECT_SIZE + 12;
 const MARK = 0x31504147;
 
-/** Says on which side of a gap in the order a member is. It travels outside the order, which is stuck. */
+/** Reports whether a member has the message at a gap. It is sent outside the agreed order, which is stalled. */
 export interface GapReport {
   /** All members have the messages up to this number, and not all have the next. */
   readonly stable: number;
-  /** The sender has the next one. */
+  /** Whether the sender has the next one. */
   readonly has: boolean;
 }
 

@@ -21,8 +21,8 @@ const MAGIC_SWAPPED = 0x70c0;
 const VERSION = 3;
 
 /**
- * The type of the packet of `length` bytes at `offset`, or the reason to ignore it. Packets of big-endian senders are
- * refused, because corosync does not convert all of what the layers above send.
+ * Returns the type of the packet of `length` bytes at `offset`, or the reason to ignore it. Packets of big-endian
+ * senders are refused, because corosync does not convert all of what the layers above send.
  */
 export function checkHeader(view: DataView, offset: number, length: number): PacketType | DropReason {
   if (length < HEADER_SIZE) return 'short';
@@ -33,7 +33,7 @@ export function checkHeader(view: DataView, offset: number, length: number): Pac
   return type <= PacketType.holdCancel ? (type as PacketType) : 'type';
 }
 
-/** The sender; 0 in a LEAVE. */
+/** Returns the sender, or 0 in a LEAVE. */
 export function headerNodeId(view: DataView, offset: number): NodeId {
   return view.getUint32(offset + 5, true);
 }

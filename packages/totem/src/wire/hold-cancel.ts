@@ -12,7 +12,7 @@ export class HoldCancel {
   ringSequence = 0;
 }
 
-/** Reads a packet that `checkHeader` says is a hold cancel. After a refusal the contents of `into` mean nothing. */
+/** Decodes a hold cancel. If it returns a drop reason, the contents of `into` are undefined. */
 export function decodeHoldCancel(
   view: DataView,
   offset: number,

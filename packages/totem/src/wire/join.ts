@@ -4,19 +4,19 @@ import { MAX_NODES, PacketType, headerNodeId, writeHeader } from './header.js';
 import { readRingSequence, writeRingSequence } from './ring-id.js';
 
 const FIXED_SIZE = 33;
-/** Begins the list of unlisted nodes behind corosync's join: "nlst". corosync ignores bytes behind its lists. */
+/** The letters `nlst`, which precede the list of unlisted nodes. corosync ignores the bytes after its own lists. */
 const UNLISTED = 0x74736c6e;
 const UNLISTED_HEADER = 8;
-/** Follows the lists of a LEAVE that is sent for a dead daemon: "dead". */
+/** The letters `dead`, which follow the lists of a LEAVE that is sent for a dead daemon. */
 const CRASHED = 0x64616564;
 const MARK_SIZE = 4;
 
-/** The membership that a node proposes, or the goodbye of a node that leaves (memb_join). */
+/** The membership that a node proposes, or the LEAVE of a node (memb_join). */
 export interface Join {
   /** The id in the header: the sender, or 0 in a LEAVE. */
   readonly nodeId: NodeId;
   readonly systemFrom: NodeId;
-  /** The nodes that the sender has heard of. A LEAVE names the nodes that stay. */
+  /** The nodes that the sender knows. A LEAVE names the nodes that stay. */
   readonly proc: readonly NodeId[];
   /** The nodes that the sender has declared failed. In a LEAVE the last one is the node that leaves. */
   readonly failed: readonly NodeId[];
@@ -24,7 +24,7 @@ export interface Join {
   readonly ringSequence: number;
   /** Those of {@link failed} that are not in the sender's nodelist. Absent if there are none. */
   readonly unlisted?: readonly NodeId[];
-  /** This LEAVE was prepared by a daemon that has died since. Absent in all other joins. */
+  /** Marks a LEAVE that was prepared by a daemon which has since died. */
   readonly crashed?: true;
 }
 
@@ -66,7 +66,7 @@ export function decodeJoin(view: DataView, offset: number, length: number): Deco
   return { join: unlisted.length === 0 ? join : { ...join, unlisted } };
 }
 
-/** Other bytes behind a join mean nothing, as in corosync. */
+/** Other bytes after a join are ignored, as in corosync. */
 function readUnlisted(view: DataView, offset: number, length: number, join: Join): NodeId[] {
   if (length < UNLISTED_HEADER || view.getUint32(offset, true) !== UNLISTED) return [];
   const count = view.getUint32(offset + 4, true);
@@ -115,7 +115,10 @@ export function encodeJoin(join: Join, view: DataView, offset: number): number {
   return joinSize(proc.length, failed.length, unlisted.length);
 }
 
-/** The LEAVE to send if this node's daemon dies. It names no nodes that stay, because that list could be outdated by then. */
+/**
+ * Encodes the LEAVE to send if this node's daemon dies. It names no nodes that stay, because that list could be
+ * outdated by then.
+ */
 export function encodeCrashLeave(me: NodeId, ringSequence: number): Uint8Array {
   const bytes = new Uint8Array(joinSize(0, 1) + MARK_SIZE);
   const view = new DataView(bytes.buffer);

@@ -11,17 +11,14 @@ export const MCAST_ENCAPSULATED = 1;
 /** The payload is a packet of the process-group layer. */
 export const MCAST_PLAIN = 2;
 
-/**
- * Where the header says whether the senders of the messages want safe delivery. corosync writes this field, and no corosync node
- * reads it.
- */
+/** The offset of the flag for safe delivery. corosync writes this field, but never reads it. */
 const GUARANTEE = 41;
 const AGREED = 0;
 const SAFE = 1;
 
-/** The header of a message packet. One object is made once and decoded into again and again. */
+/** The header of a message packet. One instance is reused for all packets. */
 export class McastHeader {
-  /** The node that made the packet, even if another node retransmits it. */
+  /** The node that originated the packet, even if another node retransmits it. */
   nodeId: NodeId = 0;
   systemFrom: NodeId = 0;
   seq = 0;
@@ -34,9 +31,9 @@ export class McastHeader {
 }
 
 /**
- * Reads a packet that `checkHeader` says is an mcast; the payload is the rest of its `length` bytes. The packet
- * inside an encapsulated one is a plain mcast with a whole header, ready to be decoded in turn. After a refusal
- * the contents of `into` mean nothing.
+ * Decodes the header of an mcast, whose payload is the rest of its `length` bytes. An encapsulated packet is a plain
+ * mcast with a complete header, which can be decoded in turn. If it returns a drop reason, the contents of `into` are
+ * undefined.
  */
 export function decodeMcastHeader(
   view: DataView,
@@ -85,17 +82,17 @@ export function encodeMcastHeader(header: McastHeader, view: DataView, offset: n
   return MCAST_SIZE;
 }
 
-/** Do the senders of the messages in this packet want safe delivery? */
+/** Returns whether the messages in this packet request safe delivery. */
 export function wantsSafe(view: DataView, offset: number): boolean {
   return view.getUint32(offset + GUARANTEE, true) === SAFE;
 }
 
-/** Notes it in the room for the header, which gets its other fields when the packet is sent. */
+/** Sets that flag in the reserved header, whose other fields are written when the packet is sent. */
 export function setSafe(view: DataView, offset: number, safe: boolean): void {
   view.setUint32(offset + GUARANTEE, safe ? SAFE : AGREED, true);
 }
 
-/** Writes its place in the order of the ring into a packet that is about to be sent. */
+/** Writes the sequence number into a packet that is about to be sent. */
 export function setMcastSeq(
   view: DataView,
   offset: number,

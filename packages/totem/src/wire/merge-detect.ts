@@ -13,7 +13,7 @@ export class MergeDetect {
   ringSequence = 0;
 }
 
-/** Reads a packet that `checkHeader` says is a merge detect. After a refusal the contents of `into` mean nothing. */
+/** Decodes a merge detect. If it returns a drop reason, the contents of `into` are undefined. */
 export function decodeMergeDetect(
   view: DataView,
   offset: number,

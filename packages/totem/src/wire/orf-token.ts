@@ -3,7 +3,7 @@ import type { DropReason } from './drop-reason.js';
 import { PacketType, headerNodeId, writeHeader } from './header.js';
 import { RING_ID_SIZE, readRingSequence, writeRing } from './ring-id.js';
 
-/** The most retransmission requests that a token carries (RETRANSMIT_ENTRIES_MAX). */
+/** The maximum number of retransmission requests that a token carries (RETRANSMIT_ENTRIES_MAX). */
 export const MAX_RTR = 30;
 
 const FIXED_SIZE = 57;
@@ -11,13 +11,13 @@ const RTR_SIZE = RING_ID_SIZE + 4;
 /** Longer datagrams are refused before anything else in them is read (CVE-2025-30472). */
 const MAX_SIZE = 1500;
 
-/** The token that orders the messages of the ring (orf_token). One object is made once and decoded into again and again. */
+/** The token that orders the messages of the ring (orf_token). One instance is reused for all tokens. */
 export class OrfToken {
-  /** The node that sent it on. */
+  /** The node that forwarded it. */
   nodeId: NodeId = 0;
-  /** The highest sequence number that a message of the ring has got. */
+  /** The highest sequence number that has been assigned to a message. */
   seq = 0;
-  /** Every node raises it by one, so that a new token differs from a repeated one. */
+  /** Every node increments it, so that a new token differs from a retransmitted one. */
   tokenSeq = 0;
   /** Every member has all messages up to here ("all received up to"). */
   aru = 0;
@@ -43,7 +43,7 @@ export function orfTokenSize(rtrCount: number): number {
   return FIXED_SIZE + RTR_SIZE * rtrCount;
 }
 
-/** Reads a packet that `checkHeader` says is a token. After a refusal the contents of `into` mean nothing. */
+/** Decodes a token. If it returns a drop reason, the contents of `into` are undefined. */
 export function decodeOrfToken(
   view: DataView,
   offset: number,

@@ -6,7 +6,7 @@ export const RING_ID_SIZE = 12;
 const HIGH = 0x1_0000_0000;
 const MAX_HIGH = 0x1f_ffff;
 
-/** The u64 at `offset` if it is a safe integer (at most 2^53 - 1), else -1. */
+/** Returns the u64 at `offset` if it is a safe integer (at most 2^53 - 1), and otherwise -1. */
 export function readRingSequence(view: DataView, offset: number): number {
   const high = view.getUint32(offset + 4, true);
   return high > MAX_HIGH ? -1 : high * HIGH + view.getUint32(offset, true);
@@ -28,7 +28,7 @@ export function writeRing(view: DataView, offset: number, representative: NodeId
   writeRingSequence(view, offset + 4, sequence);
 }
 
-/** Does this ring id stand at `offset`? */
+/** Returns whether this ring id is at `offset`. */
 export function ringEquals(view: DataView, offset: number, ring: RingId): boolean {
   return (
     view.getUint32(offset, true) === ring.representative &&

@@ -6,17 +6,17 @@
  * and the numbers of one ring are never further apart than its sort queue is long.
  */
 
-/** Is `a` before `b`? */
+/** Returns whether `a` precedes `b`. */
 export function seqLt(a: number, b: number): boolean {
   return ((a - b) | 0) < 0;
 }
 
-/** Is `a` before `b`, or the same? */
+/** Returns whether `a` precedes or equals `b`. */
 export function seqLte(a: number, b: number): boolean {
   return ((a - b) | 0) <= 0;
 }
 
-/** `a` plus `n`, which may be negative. */
+/** Adds `n`, which may be negative, with wraparound. */
 export function seqAdd(a: number, n: number): number {
   return (a + n) >>> 0;
 }

@@ -112,7 +112,7 @@ describe('the ring, simulated', function () {
     assert.ok(world.disks.get(1)! > 2 ** 50);
   });
 
-  it('forms at once with slow disks, and goes on while they store a higher ring sequence of another node', () => {
+  it('forms at once with slow disks, and continues while they store a higher ring sequence of another node', () => {
     const world = new World(1, [1, 2, 3], quick);
     world.diskDelay = 1200;
     for (const id of world.ids) world.disks.set(id, 100);
@@ -418,7 +418,7 @@ describe('the ring, simulated', function () {
     });
   }
 
-  it('lets a node go at once when it says goodbye', () => {
+  it('removes a node at once when it sends a LEAVE', () => {
     const world = new World(1, [1, 2, 3]);
     world.startAll();
     assert.ok(world.schedule.runUntil(() => world.stable(), 20_000));
@@ -559,7 +559,7 @@ describe('the ring, simulated', function () {
     }
   });
 
-  it('survives packets that are changed on their way', () => {
+  it('survives packets that are corrupted in transit', () => {
     for (let seed = 1; seed <= 6; seed++) {
       const world = new World(seed, [1, 2, 3], quick);
       world.startAll();
